@@ -440,7 +440,7 @@ impl Cluster {
         let status = self
             .wait_status("all nodes are active and at the settled version", |status| {
                 active(status) == status.members.len()
-                    && status.members.iter().all(|member| member.node.version == status.settled_version)
+                    && status.members.iter().all(|member| member.node.position.version == status.settled.version)
             })
             .await;
         let fingerprints: Vec<_> = status.members.iter().map(|member| &member.node.fingerprint).collect();

@@ -11,6 +11,7 @@ use crate::golden_locks;
 pub use crate::ground::Ground;
 use anyhow::{Context as _, Result, bail, ensure};
 use futures_util::StreamExt as _;
+use lockstep_core::footprint::Scope;
 use lockstep_core::rehearsal;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Action;
@@ -278,6 +279,7 @@ impl Golden {
         }
 
         let seen = stand.forward(&plan).await?;
+        stays_in_scope(&plan, &before.0, seen.iter().map(|(schema, _)| schema))?;
         let after = seen.last().unwrap_or(&before).clone();
         self.compare(&after.0, &wanted.0)?;
         ensure!(after.1 == wanted.1, "rows after the change: {:#?}\nplain: {:#?}", after.1, wanted.1);
@@ -545,6 +547,7 @@ impl Stand {
             fence: Fence(self.version),
             kind: Kind::Forward,
             targets: vec![],
+            scope: Default::default(),
             patience: Patience::default(),
         };
         let (progress, _) = watch::channel(Progress::default());
@@ -604,4 +607,13 @@ where
         .collect()
         .await;
     assert!(failures.is_empty(), "{} goldens do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
+}
+
+/// What a step changes outside of its scope would count as drift.
+fn stays_in_scope<'a>(plan: &Plan, before: &Schema, after_steps: impl Iterator<Item = &'a Schema>) -> Result<()> {
+    let (scope, before) = (Scope::of(plan.change.footprint.as_ref()), before.hashed());
+    let changed = after_steps.flat_map(|schema| schema.hashed().delta_from(&before).into_keys());
+    let outside: BTreeSet<String> = changed.filter(|name| !scope.owns(name)).collect();
+    ensure!(outside.is_empty(), "changed outside of its footprint: {outside:?}; {scope:?}");
+    Ok(())
 }

@@ -18,6 +18,7 @@ pub fn step(name: &str, phase: Phase, forward: Action, revert: Option<Action>) -
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy: false,
         prediction: None,
         approval_reason: String::new(),
     }
@@ -46,6 +47,7 @@ pub fn change(name: &str, engine: Engine, steps: Vec<Step>) -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 

@@ -188,7 +188,7 @@ impl Shards {
         wait::until(&format!("{replica} holds the ledger of {primary}"), async || {
             let database = connect(self.engine, &self.dsn(replica)).await.map_err(|error| error.to_string())?;
             let meta = if self.engine == Engine::Postgres { "lockstep.meta" } else { "lockstep_meta" };
-            let rows = database.query(&format!("SELECT fence FROM {meta}"), &[]).await;
+            let rows = database.query(&format!("SELECT format FROM {meta}"), &[]).await;
             rows.map(drop).map_err(|error| error.to_string())
         })
         .await;

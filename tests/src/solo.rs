@@ -58,7 +58,9 @@ impl Solo {
             database_id: ledger.database_id,
             version: ledger.head,
             version_hash: ledger.head_hash,
-            fingerprint: database.schema().await?.fingerprint(),
+            gaps: [].into(),
+            claimed: Vec::new(),
+            objects: database.schema().await?.hashed(),
             command_format: FORMAT,
         };
         let log = Arc::new(Log {
@@ -174,7 +176,7 @@ impl Desk {
     }
 
     fn submit(&self, spec: Spec) -> Result<()> {
-        self.log.apply(ActorRole::Operator, Command::SubmitChange { spec, retention_default_ms: 0 })?;
+        self.log.apply(ActorRole::Operator, Command::SubmitChange { spec, defaults: Default::default() })?;
         Ok(())
     }
 
@@ -253,7 +255,7 @@ impl Desk {
                 .collect::<Vec<_>>()
         });
         let trouble = self.log.trouble.lock().expect("nobody panicked with it");
-        format!("{steps:#?}\nit waits for {:#?}\nthe node says {trouble:?}", state.gate())
+        format!("{steps:#?}\nit waits for {:#?}\nthe node says {trouble:?}", state.gates())
     }
 }
 
@@ -323,8 +325,9 @@ impl Neighbours for Log {
 }
 
 impl ProgressSink for Log {
-    fn progress(&self, progress: &Progress) {
-        *self.trouble.lock().expect("nobody panicked with it") = progress.last_error.clone();
+    fn progress(&self, progress: Vec<Progress>) {
+        *self.trouble.lock().expect("nobody panicked with it") =
+            progress.into_iter().find_map(|progress| progress.last_error);
     }
 
     fn health(&self, _: &Health) {}

@@ -102,6 +102,7 @@ stories! {
     a_change_that_went_on_after_the_backup_is_accepted in recovery,
     a_folder_of_plain_sql_is_applied_in_order_and_once in migrations,
     a_cancelled_copy_leaves_nothing_behind in migrations,
+    others_settle_while_a_table_is_filled in migrations,
     migrations_of_another_tool_are_marked_and_not_run in migrations,
     secrets_stay_where_they_belong in secrets,
 }

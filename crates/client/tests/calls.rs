@@ -24,6 +24,7 @@ fn spec() -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 
@@ -182,6 +183,8 @@ fn change(revision: u64, status: Status) -> view::Change {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
+        heavy_steps_max: 1,
         submitted_by: "tester".into(),
         submitted_at: Timestamp(1),
         steps: Vec::new(),
@@ -196,6 +199,7 @@ fn change(revision: u64, status: Status) -> view::Change {
         node_names: [].into(),
         session_titles: [].into(),
         retry_problem: None,
+        dependents: Vec::new(),
         rollback_problem: None,
         revision: LogIndex(revision),
     }

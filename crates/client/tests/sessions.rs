@@ -205,10 +205,17 @@ async fn version_that_is_taken_back_is_left_before_that_is_acknowledged() {
     story.announce(9, 1);
     story.adopted(1).await;
     story.barrier().await;
-    assert!(story.acknowledged().is_empty(), "not 2, which is past, and not 1, while 2 is in use");
+    assert!(story.acknowledged().is_empty(), "work from before both is under way");
+    drop(oldest);
+    assert_eq!(
+        story.agent.called("acknowledge", 1).await[0].number,
+        8,
+        "a slow client catches up as far as it can"
+    );
+    story.barrier().await;
+    assert_eq!(story.acknowledged(), [8], "version 2 is in use");
     drop(newer);
-    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 1);
-    assert_eq!(oldest.version(), Version(1), "work on version 1 does not stand in the way of version 1");
+    assert_eq!(story.agent.called("acknowledge", 2).await[1].number, 9);
 }
 
 #[tokio::test(start_paused = true)]
@@ -231,7 +238,7 @@ async fn callbacks_come_in_order_and_before_acknowledgements() {
         story.announce(6 + version, version);
         assert_eq!(calls.recv().await, Some(version));
         story.barrier().await;
-        assert_eq!(story.acknowledged(), (2..version).collect::<Vec<_>>(), "not before the callback is done");
+        assert_eq!(story.acknowledged(), (8..6 + version).collect::<Vec<_>>(), "not before the callback is done");
         assert_eq!(story.session.guard().unwrap().version(), Version(version - 1));
         release.notify_one();
         story.agent.called("acknowledge", usize::try_from(version - 1).unwrap()).await;
@@ -263,7 +270,9 @@ async fn callback_is_not_cut_short_by_a_newer_announcement() {
     release.notify_one();
     assert_eq!(starts.recv().await, Some(1));
     release.notify_one();
-    assert_eq!(story.agent.called("acknowledge", 1).await.last().unwrap().number, 1);
+    while story.acknowledged().last() != Some(&9) {
+        story.barrier().await;
+    }
     assert_eq!(*log.lock().unwrap(), [2, 1]);
 }
 
@@ -286,16 +295,12 @@ async fn failed_callback_is_called_again_and_nothing_is_acknowledged() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn version_that_this_release_cannot_run_is_never_acknowledged() {
-    let compatibility = Compatibility { version_max: Some(Version(1)), ..Compatibility::default() };
-    let story = Story::with(Acknowledge::Automatic, compatibility).await;
-    story.announce(8, 2);
-    while story.session.snapshot().problem.is_none() {
-        story.barrier().await;
-    }
-    story.barrier().await;
-    assert_eq!((story.acknowledged(), story.session.guard().unwrap().version()), (vec![], Version(1)));
-    assert!(story.session.snapshot().problem.unwrap().contains("up to 1 only"));
+async fn announcement_with_the_same_newest_version_is_adopted_too() {
+    let story = Story::begin().await;
+    let phases = [("older".to_owned(), Phase::SwitchReads)].into();
+    story.agent.announce(Announcement { phases, ..announcement(8, 1) });
+    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 8);
+    assert_eq!(story.session.guard().unwrap().phase("older"), Some(Phase::SwitchReads));
 }
 
 #[tokio::test(start_paused = true)]
@@ -480,8 +485,11 @@ async fn incompatible_client_gets_no_session() {
     let _time = FrozenTime::new();
     let agent = Fake::start().await;
     let client = Client::connect(options(&[&agent])).await.unwrap();
-    let (name, reason) = ("shop/a".to_owned(), "it runs up to version 0 only".to_owned());
-    let refusal = Refusal::ClientIncompatible { client: name, version: Version(1), reason };
+    let name = "shop/a".to_owned();
+    let refusal = Refusal::ClientIncompatible {
+        client: name,
+        problem: lockstep_core::session::Incompatibility::Needs { change: "0001".into() },
+    };
     agent.refuse("open_session", status::from_refusal(&refusal));
     let error = Session::open(&client, session_options(Compatibility::default())).await.unwrap_err();
     assert_eq!((error.kind(), error.problem().reason.as_str()), (Kind::NotNow, "CLIENT_INCOMPATIBLE"));

@@ -92,6 +92,8 @@ impl Proposal {
             Command::MoveNode { node, .. }
             | Command::ReportCaughtUp { node, .. }
             | Command::ReportDrift { node, .. }
+            | Command::ReportLedgerMismatch { node, .. }
+            | Command::ReportObservation { node, .. }
             | Command::ReportPreparation { node, .. }
             | Command::ReportExecuted { node, .. }
             | Command::ReportExecuteFailed { node, .. }

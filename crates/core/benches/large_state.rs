@@ -41,7 +41,9 @@ impl World {
             database_id: "database".to_owned(),
             version: Version::BASELINE,
             version_hash: String::new(),
-            fingerprint: schema(),
+            gaps: [].into(),
+            claimed: Vec::new(),
+            objects: Default::default(),
             command_format: FORMAT,
         };
         let admin_token_hash = "hash".to_owned();
@@ -52,25 +54,32 @@ impl World {
     }
 
     fn submit(&mut self, number: usize) {
-        self.apply("ci", Role::Operator, Command::SubmitChange { spec: change(number), retention_default_ms: 0 });
+        self.apply(
+            "ci",
+            Role::Operator,
+            Command::SubmitChange { spec: change(number), defaults: Default::default() },
+        );
     }
 
     fn node_is_ready(&mut self) {
-        let version = self.state.in_flight().expect("a step").version;
-        let preparation = Preparation::Ready { fingerprint: schema() };
+        let version = self.state.flights().next().expect("a step").version;
+        let preparation = Preparation::Ready;
         self.apply("shard-1", Role::Agent, Command::ReportPreparation { node: NODE, version, preparation });
     }
 
     fn node_has_executed(&mut self) {
-        let version = self.state.in_flight().expect("a step").version;
-        let execution = Execution { fingerprint: schema(), measurement: Measurement::default() };
+        let version = self.state.flights().next().expect("a step").version;
+        let execution = Execution {
+            changed: [("users".to_owned(), Some(schema()))].into(),
+            measurement: Measurement::default(),
+        };
         self.apply("shard-1", Role::Agent, Command::ReportExecuted { node: NODE, version, execution });
     }
 
     fn open_session(&mut self, number: usize, changes: usize) {
         let oldest = changes.saturating_sub(UNDERSTOOD);
         let understands = (oldest..=changes).map(name).collect();
-        let compatibility = Compatibility { version_min: Version(oldest as u64), version_max: None, understands };
+        let compatibility = Compatibility { needs: [].into(), knows_up_to: Some(name(oldest)), understands };
         let command = Command::OpenSession {
             app: "shop".to_owned(),
             instance: format!("process-{number}"),
@@ -108,6 +117,7 @@ fn change(number: usize) -> Spec {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy: false,
         prediction: None,
     };
     Spec {
@@ -121,6 +131,7 @@ fn change(number: usize) -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 
@@ -160,14 +171,9 @@ fn main() {
     timed("find a change by its name", || state.change_named(&name(versions)).expect("it is there").id);
     timed("the phases that one session is told", || {
         let session = state.sessions().values().next().expect("a session");
-        session
-            .compatibility
-            .understands
-            .iter()
-            .filter(|name| state.phase_at(name, state.announced()).is_some())
-            .count()
+        session.compatibility.understands.iter().filter(|name| state.announced_phase(name).is_some()).count()
     });
-    timed("what the gate waits for", || state.gate().map(|gate| gate.holdouts.len()));
+    timed("what the gate waits for", || state.gates().pop().map(|gate| gate.holdouts.len()));
     timed("the spread of versions", || state.spread());
     timed("the digest", || state.digest());
     let stored = timed("a snapshot is written", || serde_json::to_vec(state).expect("a state serialises"));

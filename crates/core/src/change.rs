@@ -1,5 +1,6 @@
 //! Changes: what people submit, and how far each has come.
 
+use crate::canary::Canary;
 use crate::engine::Engine;
 use crate::footprint::Footprint;
 use crate::ids::{ChangeId, Timestamp, Version};
@@ -39,9 +40,25 @@ pub struct Spec {
     /// What it writes and reads. `None`: not known; it passes no change, and none passes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub footprint: Option<Footprint>,
-    /// True: runs before changes that have not begun.
+    /// True: runs before conflicting changes that have not begun, and does not wait for the heavy work of others.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_urgent: bool,
+    /// How its steps are tried on one node first. `None`: the default of the agent that receives it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<Canary>,
+}
+
+/// The settings of the agent that receives a change. They go into the log with it: the state must not depend on how the agents
+/// that read the log are configured.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Defaults {
+    /// For [`Spec::retention_ms`].
+    pub retention_ms: u64,
+    /// For [`Spec::canary`].
+    pub canary: Option<Canary>,
+    /// See [`Change::heavy_steps_max`].
+    pub heavy_steps_max: u32,
 }
 
 pub(crate) fn is_zero(number: &u64) -> bool {
@@ -82,6 +99,12 @@ pub struct Change {
     /// As submitted.
     #[serde(default, skip_serializing_if = "is_false")]
     pub is_urgent: bool,
+    /// As submitted, or the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub canary: Option<Canary>,
+    /// Its heavy steps wait while this many others are being executed. 0 counts as 1.
+    #[serde(default)]
+    pub heavy_steps_max: u32,
     /// Who submitted it.
     pub submitted_by: String,
     /// When.
@@ -333,6 +356,15 @@ impl Change {
         self.steps
             .iter()
             .any(|record| !record.is_rollback() && matches!(record.status, StepStatus::Settled { .. }))
+    }
+
+    /// When it last moved: its newest step settled, or it was submitted.
+    pub(crate) fn moved_at(&self) -> Timestamp {
+        let settled = self.steps.iter().filter_map(|record| match record.status {
+            StepStatus::Settled { at, .. } => Some(at),
+            _ => None,
+        });
+        settled.max().unwrap_or(self.submitted_at)
     }
 
     /// True if all that was submitted had settled, whether it was rolled back since or not.

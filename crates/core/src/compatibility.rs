@@ -1,80 +1,77 @@
-//! Which clients can run at which version, and in which phase of a change they are there.
+//! Which clients can run on the schema in use, and which phase of each change is announced to them.
 
 use crate::change::{Change, StepStatus};
 use crate::ids::Version;
-use crate::in_flight::Stage;
-use crate::session::Compatibility;
+use crate::in_flight::{InFlight, Stage};
+use crate::session::{Compatibility, Incompatibility, Session};
 use crate::state::State;
 use crate::step::Phase;
-use crate::version::Entry;
-use std::ops::Bound;
 
 impl State {
-    /// The versions that a client may meet on some node now.
+    /// Why a client cannot run on what it may meet on some node now; `None` if it can.
     #[must_use]
-    pub fn versions_in_use(&self) -> Vec<Version> {
-        match &self.in_flight {
-            Some(flight) if !matches!(flight.stage, Stage::Preparing { .. }) => vec![flight.base, flight.version],
-            _ => vec![self.version],
+    pub fn incompatibility(&self, client: &Compatibility) -> Option<Incompatibility> {
+        let is_missing = |name: &&String| !self.change_named(name).is_some_and(|change| self.is_usable(change));
+        if let Some(change) = client.needs.iter().find(is_missing) {
+            return Some(Incompatibility::Needs { change: change.clone() });
         }
+        let demanding = self.demanding.iter().filter(|version| !self.is_preparing(**version));
+        let in_effect =
+            demanding.filter_map(|version| self.entry(*version)).filter(|entry| entry.may_be_in_effect());
+        let unknown =
+            in_effect.map(|entry| &self.changes[&entry.change]).find(|change| !client.knows(&change.name))?;
+        Some(Incompatibility::DoesNotUnderstand { change: unknown.name.clone() })
     }
 
-    /// Why a client cannot run at `version`; `None` if it can.
+    /// True when all steps of a change have settled, apart from those that only remove something, and no rollback is confirmed.
+    fn is_usable(&self, change: &Change) -> bool {
+        let is_done = |index: usize| change.steps[index].is_contract() || change.settled_version(index).is_some();
+        let is_undoing =
+            |flight: &InFlight| flight.stage.is_confirmed() && change.steps[flight.step].is_rollback();
+        change.planned().all(is_done) && !self.flight_of(change.id).is_some_and(is_undoing)
+    }
+
+    fn is_preparing(&self, version: Version) -> bool {
+        self.flight(version).is_some_and(|flight| !flight.stage.is_confirmed())
+    }
+
+    /// Why a client that can run now could not once this step is confirmed; `None` if it could.
+    pub(crate) fn next_incompatibility(
+        &self,
+        client: &Compatibility,
+        flight: &InFlight,
+    ) -> Option<Incompatibility> {
+        let Change { name, steps, .. } = &self.changes[&flight.change];
+        let record = &steps[flight.step];
+        if record.is_rollback() && client.needs.contains(name) {
+            return Some(Incompatibility::Needs { change: name.clone() });
+        }
+        let is_unknown = record.requires_understanding() && !client.knows(name);
+        is_unknown.then(|| Incompatibility::DoesNotUnderstand { change: name.clone() })
+    }
+
+    /// True when a step cannot be confirmed while this session lives: it could not run afterwards, or cannot be notified. As long as
+    /// nothing is executed, the step can be cancelled without its clients.
+    pub(crate) fn is_unready(&self, flight: &InFlight, session: &Session) -> bool {
+        self.silent_since(session.id).is_some()
+            || self.next_incompatibility(&session.compatibility, flight).is_some()
+    }
+
+    /// The newest phase of a change that is announced to clients; `None` before its first step, or after it was rolled back.
     #[must_use]
-    pub fn incompatibility(&self, client: &Compatibility, version: Version) -> Option<String> {
-        if version < client.version_min {
-            return Some(format!("it needs version {} or newer", client.version_min));
-        }
-        if let Some(problem) = too_new(client, version) {
-            return Some(problem);
-        }
-        self.demanding
-            .range((Bound::Excluded(client.version_min), Bound::Unbounded))
-            .filter_map(|demanding| self.entry(*demanding))
-            .take_while(|entry| entry.base <= version)
-            .filter(|entry| entry.may_be_met_at(version))
-            .find_map(|entry| self.obstacle_at(entry, client, version))
-    }
-
-    /// Why a client that can run at the version below cannot run at `version`; `None` if it can. Looks at one step, not at the whole log.
-    pub(crate) fn next_incompatibility(&self, client: &Compatibility, version: Version) -> Option<String> {
-        too_new(client, version).or_else(|| self.obstacle_at(self.entry(version)?, client, version))
-    }
-
-    /// What in the step of `entry` a client cannot live with at `version`.
-    fn obstacle_at(&self, entry: &Entry, client: &Compatibility, version: Version) -> Option<String> {
-        let change = &self.changes[&entry.change];
-        let record = &change.steps[entry.step];
-        if let Some(undone) = record.rollback_of.and_then(|index| change.version_of(index)) {
-            return (client.version_min >= undone).then(|| {
-                format!(
-                    "version {} undoes version {undone} of change {}, which it needs",
-                    entry.version, change.name
-                )
-            });
-        }
-        let is_missing = record.requires_understanding() && !client.understands.contains(&change.name);
-        let is_undone = || change.undone_by(entry.step).is_some_and(|by| by <= version);
-        (is_missing && !is_undone())
-            .then(|| format!("version {} requires clients that understand change {}", entry.version, change.name))
-    }
-
-    /// The newest phase of a change that is in effect at `version`; `None` before its first step, or after it was rolled back.
-    #[must_use]
-    pub fn phase_at(&self, change_name: &str, version: Version) -> Option<Phase> {
+    pub fn announced_phase(&self, change_name: &str) -> Option<Phase> {
         let change = self.change_named(change_name)?;
-        (0..change.steps.len())
-            .filter(|index| !change.steps[*index].is_rollback())
-            .filter(|index| change.version_of(*index).is_some_and(|made| made <= version))
-            .filter(|index| change.undone_by(*index).is_none_or(|by| by > version))
-            .map(|index| change.steps[index].step.phase)
+        let settling = self.flight_of(change.id).filter(|flight| matches!(flight.stage, Stage::Settling { .. }));
+        let settling = settling.map(|flight| flight.step);
+        let undone = settling.and_then(|index| change.steps[index].rollback_of);
+        let is_announced = |index: &usize| change.settled_version(*index).is_some() || Some(*index) == settling;
+        let in_effect = (0..change.steps.len()).filter(is_announced).filter(|index| Some(*index) != undone);
+        in_effect
+            .map(|index| &change.steps[index])
+            .filter(|record| !record.is_rollback())
+            .map(|record| record.step.phase)
             .max()
     }
-}
-
-fn too_new(client: &Compatibility, version: Version) -> Option<String> {
-    let version_max = client.version_max.filter(|version_max| version > *version_max)?;
-    Some(format!("it runs up to version {version_max} only"))
 }
 
 impl Change {
@@ -89,13 +86,9 @@ impl Change {
         }
     }
 
-    /// The version of the reverting step that undoes, or undid, step `index`.
-    #[must_use]
-    pub fn undone_by(&self, index: usize) -> Option<Version> {
-        self.steps
-            .iter()
-            .enumerate()
-            .filter(|(_, record)| record.rollback_of == Some(index))
-            .find_map(|(position, _)| self.version_of(position))
+    /// Position and version of the settled step that step `index` is to undo.
+    pub(crate) fn undone_step(&self, index: usize) -> Option<(usize, Version)> {
+        let undone = self.steps[index].rollback_of?;
+        Some((undone, self.settled_version(undone)?))
     }
 }

@@ -2,10 +2,12 @@
 //!
 //! Deliberately absent: how to fix it. What an object is worth, only a person knows.
 
-use crate::ids::Version;
-use crate::node::Fingerprint;
+use crate::footprint::Scope;
+use crate::ids::Timestamp;
+use crate::objects::{Delta, listed};
 use crate::schema::Schema;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// Differences that go into the log; how many more there are is only counted.
@@ -17,6 +19,8 @@ pub const TEXT_CHARS_MAX: usize = 200;
 /// One object that is not as it must be: it is missing, it should not be there, or it is another one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Difference {
+    /// The table that it belongs to, or its own name.
+    pub owner: String,
     /// Its kind and name, with the table that it belongs to: `column users.email`, `index by_mail of users`.
     pub object: String,
     /// Its definition in the database; `None`: it is missing there.
@@ -38,31 +42,29 @@ impl fmt::Display for Difference {
     }
 }
 
-/// What an agent found in its database.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The objects of one database that differ from the expected schema.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drift {
-    /// The newest version in its ledger.
-    pub version: Version,
-    /// Of the schema that it has.
-    pub fingerprint: Fingerprint,
-    /// In what that differs from what the version should give, as far as the agent knows what that is.
+    /// As they are in the database.
+    pub objects: Delta,
+    /// How they differ, as far as the agent knows their expected definitions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub differences: Vec<Difference>,
     /// How many more differences there are.
     #[serde(default)]
     pub left_out: u32,
+    /// Those that the agent's configuration allows to adopt without an operator.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub adoptable: BTreeSet<String>,
+    /// Since when the node has had drift without interruption; set when the report is applied.
+    #[serde(default)]
+    pub since: Timestamp,
 }
 
 impl Drift {
-    /// A schema of which only the fingerprint is known.
-    pub(crate) fn unnamed(version: Version, fingerprint: &Fingerprint) -> Self {
-        Self { version, fingerprint: fingerprint.clone(), differences: Vec::new(), left_out: 0 }
-    }
-
-    /// What `found` has at `version`, with its differences from `expected` when that is known. Bounded in length.
+    /// With as many of the differences as go into the log.
     #[must_use]
-    pub fn of(version: Version, found: &Schema, expected: Option<&Schema>) -> Self {
-        let mut differences = expected.map(|expected| found.differences(expected)).unwrap_or_default();
+    pub fn new(objects: Delta, mut differences: Vec<Difference>) -> Self {
         let left_out = differences.len().saturating_sub(DIFFERENCES_MAX);
         differences.truncate(DIFFERENCES_MAX);
         for difference in &mut differences {
@@ -70,7 +72,36 @@ impl Drift {
             difference.found.iter_mut().chain(&mut difference.expected).for_each(shorten);
         }
         let left_out = u32::try_from(left_out).unwrap_or(u32::MAX);
-        Self { version, fingerprint: found.fingerprint(), differences, left_out }
+        Self { objects, differences, left_out, ..Self::default() }
+    }
+
+    /// How `found` differs from `expected`.
+    #[must_use]
+    pub fn of(found: &Schema, expected: &Schema) -> Self {
+        Self::new(found.hashed().delta_from(&expected.hashed()), found.differences(expected))
+    }
+
+    /// True when it blocks the steps that have this scope.
+    #[must_use]
+    pub fn touches(&self, scope: &Scope) -> bool {
+        self.objects.keys().any(|name| scope.uses(name))
+    }
+
+    /// The part that concerns a scope, in one sentence.
+    pub(crate) fn describe(&self, scope: &Scope) -> String {
+        const SHOWN_MAX: usize = 5;
+        let names = listed(self.objects.keys().filter(|name| scope.uses(name)));
+        let mut differences = self.differences.iter().filter(|difference| scope.uses(&difference.owner));
+        let mut facts: Vec<String> = differences.by_ref().take(SHOWN_MAX).map(ToString::to_string).collect();
+        facts.extend(differences.next().map(|_| "and more".to_owned()));
+        let colon = if facts.is_empty() { "" } else { ": " };
+        format!("drift in {names}{colon}{}", facts.join("; "))
+    }
+}
+
+impl fmt::Display for Drift {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.describe(&Scope::default()))
     }
 }
 
@@ -106,7 +137,9 @@ impl Ignored {
     }
 }
 
-fn matches(pattern: &str, name: &str) -> bool {
+/// True when a name fits a pattern, in which `*` stands for any text.
+#[must_use]
+pub fn matches(pattern: &str, name: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == name,
         Some((before, rest)) => name.strip_prefix(before).is_some_and(|name| {
@@ -143,7 +176,7 @@ mod tests {
     fn each_object_is_named_with_what_is_and_what_must_be() {
         let expected = schema(vec![column("id", "int"), column("mail", "text")], Some("(mail)"));
         let found = schema(vec![column("id", "bigint"), column("fax", "text")], None);
-        let drift = Drift::of(Version(3), &found, Some(&expected));
+        let drift = Drift::of(&found, &expected);
         let lines: Vec<String> = drift.differences.iter().map(ToString::to_string).collect();
         assert_eq!(
             lines,
@@ -154,7 +187,7 @@ mod tests {
                 "index by_mail of users is missing (expected (mail))",
             ]
         );
-        assert_eq!((drift.version, drift.left_out), (Version(3), 0));
+        assert_eq!((listed(drift.objects.keys()).as_str(), drift.left_out), ("users", 0));
     }
 
     #[test]
@@ -176,11 +209,9 @@ mod tests {
     fn what_goes_into_the_log_is_bounded() {
         let many = |number: usize| column(&format!("{}{number}", "é".repeat(300)), &"x".repeat(1_000));
         let found = schema((0..500).map(many).collect(), None);
-        let drift = Drift::of(Version(1), &found, Some(&schema(Vec::new(), None)));
+        let drift = Drift::of(&found, &schema(Vec::new(), None));
         assert_eq!(drift.differences.len() + drift.left_out as usize, 500);
         let texts = drift.differences.iter().flat_map(|each| [Some(&each.object), each.found.as_ref()]).flatten();
         assert!(texts.into_iter().all(|text| text.chars().count() <= TEXT_CHARS_MAX + 1));
-        let unknown = Drift::of(Version(1), &found, None);
-        assert!(unknown.differences.is_empty() && unknown.fingerprint == found.fingerprint());
     }
 }

@@ -19,7 +19,17 @@ pub enum Event {
         /// Which.
         node: NodeId,
     },
-    /// A node's schema is not what it should be.
+    /// A node has objects that differ from the expected schema, or other ones than before.
+    NodeDrifted {
+        /// Which.
+        node: NodeId,
+    },
+    /// A node has the expected schema again.
+    NodeRepaired {
+        /// Which.
+        node: NodeId,
+    },
+    /// A node's ledger lacks versions, or contradicts the log.
     NodeQuarantined {
         /// Which.
         node: NodeId,
@@ -57,9 +67,9 @@ pub enum Event {
         /// On which version.
         version: Version,
     },
-    /// Clients are told to use another version.
+    /// Clients are told to use a version, or to step back from one.
     Announced {
-        /// Which.
+        /// The newest version that they may use now.
         version: Version,
     },
     /// A client has a lease.

@@ -12,6 +12,8 @@ pub const CLAIMS_MAX: usize = 500;
 /// Characters of a hash: enough to tell definitions of one object apart.
 const HASH_CHARS: usize = 16;
 
+const SIDE_EFFECT: &str = "definition";
+
 /// One named part of a schema.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Object {
@@ -36,6 +38,12 @@ impl Object {
     #[must_use]
     pub fn part(kind: &str, table: &str, name: &str) -> Self {
         Self { table: Some(table.to_owned()), ..Self::whole(kind, name) }
+    }
+
+    /// Stands for an object whose definition may change as a side effect, such as a view of a renamed column, or a helper table.
+    #[must_use]
+    pub fn side_effect(owner: &str) -> Self {
+        Self::part(SIDE_EFFECT, owner, "")
     }
 
     /// The table that it belongs to, or itself. Two objects with names of their own never have the same name.
@@ -129,7 +137,8 @@ impl Footprint {
 
     /// Objects that it only reads.
     pub fn read(&self) -> impl Iterator<Item = &Object> {
-        self.claims.iter().filter(|claim| !claim.writes).map(|claim| &claim.object)
+        let read = self.claims.iter().filter(|claim| !claim.writes).map(|claim| &claim.object);
+        read.filter(|object| object.kind != SIDE_EFFECT)
     }
 
     /// Notes what `schema` has of each object, apart from those that are not what they are in `planned`.
@@ -148,6 +157,52 @@ impl Footprint {
         let is_other = |claim: &&Claim| claim.seen.as_ref().is_some_and(|seen| *seen != found.seen(&claim.object));
         self.claims.iter().filter(is_other).map(|claim| &claim.object).collect()
     }
+}
+
+/// The tables and other objects that the steps of a change use: its footprint, coarsened to whole tables.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scope {
+    /// By [`folded`] name; true for those that a confirmed step has to itself. `None`: everything.
+    objects: Option<BTreeMap<String, bool>>,
+}
+
+impl Scope {
+    /// Of a change with this footprint. Without one, it has the whole schema to itself.
+    #[must_use]
+    pub fn of(footprint: Option<&Footprint>) -> Self {
+        let Some(footprint) = footprint else { return Self::default() };
+        let mut objects = BTreeMap::new();
+        for Claim { object, writes, .. } in &footprint.claims {
+            // A table that is only read is locked all the same. Functions and types are shared.
+            *objects.entry(folded(object.owner())).or_default() |=
+                *writes || object.table.is_some() || object.kind == "table";
+        }
+        Self { objects: Some(objects) }
+    }
+
+    /// True for an object that the steps may change.
+    #[must_use]
+    pub fn owns(&self, name: &str) -> bool {
+        self.objects.as_ref().is_none_or(|objects| objects.get(&folded(name)) == Some(&true))
+    }
+
+    /// True for an object that the steps may change, or depend on.
+    #[must_use]
+    pub fn uses(&self, name: &str) -> bool {
+        self.objects.as_ref().is_none_or(|objects| objects.contains_key(&folded(name)))
+    }
+
+    /// True when one of the two may change an object that the other uses.
+    #[must_use]
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let (Some(one), Some(other)) = (&self.objects, &other.objects) else { return true };
+        one.iter().any(|(name, owns)| other.get(name).is_some_and(|also| *owns || *also))
+    }
+}
+
+/// A name without what people, planner and engine spell differently: case, quotes, the arguments of a function.
+fn folded(name: &str) -> String {
+    name.split('(').next().unwrap_or(name).replace(['"', '`'], "").to_lowercase()
 }
 
 /// The definitions of a schema's objects.

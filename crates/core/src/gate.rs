@@ -1,70 +1,77 @@
 //! The gate: decides, from the state alone, what may happen next. Level-triggered: it asks what *is*, not what changed.
 //!
-//! One question serves both the machine and people: [`holdouts`](State::holdouts) lists whom the present stage waits for. The
-//! stage is left when that list is empty, so nothing can wait for something that an operator does not see.
+//! One question serves both the machine and people: whom does the present stage of a step wait for? The stage is left when that
+//! list is empty, and [`State::gates`] shows the same list, so nothing can wait for something that an operator does not see.
 
+use crate::canary::Trial;
 use crate::change::StepStatus;
-use crate::command::{accept_schemas, note_proved, note_repaired};
+use crate::command::{adopt_leftovers, adopt_where_allowed, judge_canary, note_proved, note_repaired};
 use crate::event::Event;
-use crate::holdout::{Gate, Holdout, Subject};
-use crate::ids::{ChangeId, LogIndex, NodeId, Timestamp, Version};
+use crate::holdout::Subject;
+use crate::ids::{ChangeId, LogIndex, NodeId, Version};
 use crate::in_flight::{InFlight, RevertReason, Stage};
-use crate::node::Fingerprint;
+use crate::objects::Patch;
 use crate::state::{Context, State};
+use crate::step::Action;
 use crate::version::{Entry, GENESIS_HASH, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Moves until nothing more is enabled.
 pub(crate) fn advance(state: &mut State, context: &mut Context<'_>) {
-    note_repaired(state);
-    note_proved(state);
-    while advance_once(state, context) {}
+    loop {
+        adopt_where_allowed(state, context);
+        note_repaired(state);
+        note_proved(state);
+        state.forget_finished_changes();
+        if !move_one(state, context) && !start_one(state, context) {
+            return;
+        }
+    }
 }
 
-fn advance_once(state: &mut State, context: &mut Context<'_>) -> bool {
-    ask_for_approval(state, context);
-    if state.holdouts().any(|holdout| !is_over(state, &holdout)) {
+/// Moves the oldest step in flight that waits for nobody to its next stage; false if there is none.
+fn move_one(state: &mut State, context: &mut Context<'_>) -> bool {
+    let Some(flight) = state.flights().find(|flight| state.flight_holdouts(flight).next().is_none()).cloned()
+    else {
         return false;
-    }
-    match state.in_flight.as_ref().map(|flight| &flight.stage) {
-        None => match state.candidate() {
-            None => return false,
-            Some((change, step)) => start_preparing(state, context, change, step),
-        },
-        Some(Stage::Preparing { .. }) => confirm(state, context),
-        Some(Stage::Executing { .. }) => start_settling(state, context),
-        Some(Stage::Settling { .. }) => settle(state, context),
-        Some(Stage::Reverting { .. }) => finish_reverting(state, context),
+    };
+    match &flight.stage {
+        Stage::Preparing { .. } => confirm(state, context, &flight),
+        Stage::Executing { .. } if state.trial(flight.version).is_some() => judge_canary(state, context, &flight),
+        Stage::Executing { confirm, .. } => {
+            let owing = state.sessions.keys().copied().collect();
+            enter(state, context, flight.version, Stage::Settling { confirm: *confirm, owing });
+            announce(state, context, flight.version);
+        }
+        Stage::Settling { confirm, .. } => settle(state, context, &flight, *confirm),
+        Stage::Reverting { reason, .. } => finish_reverting(state, context, &flight, reason.clone()),
     }
     true
 }
 
-/// A time that has come is shown until a command is accepted after it: nothing waits for what is not shown.
-fn is_over(state: &State, holdout: &Holdout) -> bool {
-    matches!(holdout.subject, Subject::Time(_)) && state.due_at().is_some_and(|due| due <= state.clock)
-}
-
-fn ask_for_approval(state: &mut State, context: &mut Context<'_>) {
-    if state.in_flight.is_some() {
-        return;
+/// Starts the first step whose turn has come and that waits for nobody; false if there is none.
+fn start_one(state: &mut State, context: &mut Context<'_>) -> bool {
+    for (change, step) in state.turns() {
+        let record = state.record_mut(change, step);
+        if record.awaits_approval() && record.status == StepStatus::Queued {
+            record.status = StepStatus::AwaitingApproval { since: context.at };
+            context.events.push(Event::ChangeUpdated { change });
+        }
+        // A time that has come is shown until a command is accepted after it, and this is such a command.
+        let is_due = state.kept_until(change).is_some_and(|until| until <= state.clock);
+        if state.turn_holdouts(change, step).all(|holdout| is_due && holdout.subject == Subject::Time(change)) {
+            start_preparing(state, context, change, step);
+            return true;
+        }
     }
-    let is_to_ask = |(change, step): &(ChangeId, usize)| {
-        let record = &state.changes[change].steps[*step];
-        record.awaits_approval() && record.status == StepStatus::Queued
-    };
-    let waiting = state.turns().take_while(|turn| state.is_waiting(*turn));
-    let asked: Vec<_> = waiting.filter(is_to_ask).collect();
-    for (change, step) in asked {
-        state.record_mut(change, step).status = StepStatus::AwaitingApproval { since: context.at };
-        context.events.push(Event::ChangeUpdated { change });
-    }
+    false
 }
 
 fn start_preparing(state: &mut State, context: &mut Context<'_>, change: ChangeId, step: usize) {
-    let version = Version(state.log.len() as u64 + 1);
+    let (version, base) = (Version(state.log.len() as u64 + 1), state.version);
     let mut entry = Entry {
         version,
-        base: state.version,
+        base,
         change,
         step,
         step_hash: state.changes[&change].steps[step].step.content_hash(),
@@ -74,116 +81,124 @@ fn start_preparing(state: &mut State, context: &mut Context<'_>, change: ChangeI
         outcome: Outcome::InFlight,
     };
     entry.hash = entry.compute_hash();
-    let record = state.record_of(&entry);
-    if record.requires_understanding() || record.is_rollback() {
+    if state.record_of(&entry).requires_understanding() {
         state.demanding.insert(version);
     }
     state.log.push(entry);
-    state.in_flight = Some(InFlight {
+    let flight = InFlight {
         change,
         step,
         version,
-        base: state.version,
+        base,
         since: context.at,
         stage: Stage::Preparing { reports: BTreeMap::new() },
         hurried_at: LogIndex::default(),
-    });
-    state.set_step(context, StepStatus::InFlight { version }, "preparing");
-    state.unready_sessions =
-        state.sessions.values().filter(|s| state.session_problem(s).is_some()).map(|s| s.id).collect();
+        announced_at: LogIndex::default(),
+    };
+    state.record_mut(change, step).status = StepStatus::InFlight { version };
+    context.events.push(moved(&flight, flight.stage.name()));
+    let unready = state.sessions.values().filter(|session| state.is_unready(&flight, session));
+    state.unready_sessions.insert(version, unready.map(|session| session.id).collect());
+    state.flights.insert(version, flight);
 }
 
-fn confirm(state: &mut State, context: &mut Context<'_>) {
-    let confirm = context.index;
-    enter(state, context, Stage::Executing { confirm, executed: BTreeMap::new(), failures: BTreeMap::new() });
+fn confirm(state: &mut State, context: &mut Context<'_>, flight: &InFlight) {
+    let stage = Stage::Executing { confirm: context.index, executed: BTreeMap::new(), failures: BTreeMap::new() };
+    enter(state, context, flight.version, stage);
+    if !state.step_of(flight).changes_schema() {
+        state.patches.insert(flight.version, Patch::default());
+    }
+    start_trial(state, flight);
+    // Other steps were prepared for these tables as they were before this one.
+    let scope = state.scope_of(flight.change);
+    state.forget_readiness(|other| other.overlaps(&scope), |_| true);
 }
 
-fn start_settling(state: &mut State, context: &mut Context<'_>) {
-    let owing = state.sessions.keys().copied().collect();
-    if let Some(InFlight { stage: Stage::Executing { confirm, .. }, version, .. }) = state.in_flight {
-        enter(state, context, Stage::Settling { confirm, owing });
+/// Lets only the canary execute, if the change has one, the step writes something, and there are nodes to compare with.
+pub(crate) fn start_trial(state: &mut State, flight: &InFlight) {
+    let change = &state.changes[&flight.change];
+    let record = &change.steps[flight.step];
+    let writes = matches!(record.step.forward, Action::Statements { .. } | Action::Backfill(_));
+    let Some(canary) = change.canary.as_ref().filter(|_| writes && !record.is_rollback()) else { return };
+    let primaries = || state.nodes.values().filter(|node| node.is_primary() && node.counts());
+    let chosen = primaries().min_by_key(|node| (Some(&node.name) != canary.node.as_ref(), &node.name));
+    if let Some(node) = chosen.filter(|_| primaries().count() > 1) {
+        state.trials.insert(flight.version, Trial { node: node.id, observations: BTreeMap::new() });
+    }
+}
+
+/// Reverts a step in flight, or accepts what there is of it. Before its confirmation no node has executed, so there is nothing to
+/// wait for.
+pub(crate) fn start_reverting(
+    state: &mut State,
+    context: &mut Context<'_>,
+    version: Version,
+    reason: RevertReason,
+) {
+    let Some(flight) = state.flight(version) else { return };
+    let (owing, reverted): (BTreeSet<_>, BTreeSet<_>) = match &flight.stage {
+        Stage::Preparing { .. } => (BTreeSet::new(), state.nodes.keys().copied().collect()),
+        Stage::Executing { .. } => (BTreeSet::new(), BTreeSet::new()),
+        Stage::Settling { .. } => (state.sessions.keys().copied().collect(), BTreeSet::new()),
+        // Accepted while it is being reverted: who has not stepped back still has to.
+        Stage::Reverting { owing, .. } => (owing.clone(), BTreeSet::new()),
+    };
+    let was_announced = matches!(flight.stage, Stage::Settling { .. });
+    let fence = context.index;
+    enter(state, context, version, Stage::Reverting { fence, reason, owing, reverted, failures: BTreeMap::new() });
+    if was_announced {
         announce(state, context, version);
     }
 }
 
-/// Undoes the step in flight, or accepts what there is of it. Before its confirmation no node has executed, so there is nothing to
-/// wait for.
-pub(crate) fn start_reverting(state: &mut State, context: &mut Context<'_>, reason: RevertReason) {
-    let Some(flight) = &state.in_flight else { return };
-    let base = flight.base;
-    let (owing, reverted): (BTreeSet<_>, BTreeSet<_>) = match flight.stage {
-        Stage::Preparing { .. } => (BTreeSet::new(), state.nodes.keys().copied().collect()),
-        Stage::Settling { .. } => (state.sessions.keys().copied().collect(), BTreeSet::new()),
-        // Accepted while it is being undone: who has not stepped back still has to.
-        Stage::Reverting { ref owing, .. } => (owing.clone(), BTreeSet::new()),
-        _ => (BTreeSet::new(), BTreeSet::new()),
-    };
-    let was_announced = matches!(flight.stage, Stage::Settling { .. });
-    let fence = context.index;
-    enter(state, context, Stage::Reverting { fence, reason, owing, reverted, failures: BTreeMap::new() });
-    if was_announced {
-        announce(state, context, base);
-    }
-}
-
+/// Tells clients that they are to use a version in flight, or to step back from it.
 fn announce(state: &mut State, context: &mut Context<'_>, version: Version) {
     state.announced_at = context.index;
-    context.events.push(Event::Announced { version });
+    state.flights.entry(version).and_modify(|flight| flight.announced_at = context.index);
+    context.events.push(Event::Announced { version: state.announced() });
 }
 
-fn enter(state: &mut State, context: &mut Context<'_>, stage: Stage) {
-    let Some(flight) = &mut state.in_flight else { return };
-    state.unready_sessions.clear();
+fn enter(state: &mut State, context: &mut Context<'_>, version: Version, stage: Stage) {
+    let Some(flight) = state.flights.get_mut(&version) else { return };
+    state.unready_sessions.remove(&version);
+    state.trials.remove(&version);
     flight.stage = stage;
     flight.since = context.at;
-    context.events.push(Event::StepMoved {
-        change: flight.change,
-        step: flight.step,
-        version: flight.version,
-        to: flight.stage.name().to_owned(),
-    });
+    context.events.push(moved(flight, flight.stage.name()));
 }
 
-fn settle(state: &mut State, context: &mut Context<'_>) {
-    let Some(InFlight { stage: Stage::Settling { confirm, .. }, change, step, version, .. }) = state.in_flight
-    else {
-        return;
-    };
-    let fingerprint = fingerprint_at(state, version).expect("a settling version is held by an active node");
-    let at = context.at;
-    state.set_step(context, StepStatus::Settled { version, at }, "settled");
-    if let Some(entry) = state.log.last_mut() {
-        entry.outcome = Outcome::Settled { at, confirm, fingerprint };
-    }
-    state.version = version;
-    state.in_flight = None;
-    let record = state.changes[&change].steps[step].rollback_of;
-    if let Some(undone) = record.and_then(|index| Some((index, state.changes[&change].settled_version(index)?))) {
-        let (index, made) = undone;
+fn moved(flight: &InFlight, to: &str) -> Event {
+    Event::StepMoved { change: flight.change, step: flight.step, version: flight.version, to: to.to_owned() }
+}
+
+fn settle(state: &mut State, context: &mut Context<'_>, flight: &InFlight, confirm: LogIndex) {
+    let (&InFlight { change, step, version, .. }, at) = (flight, context.at);
+    state.objects.apply(&state.patches.entry(version).or_default().after);
+    let outcome = Outcome::Settled { at, confirm, fingerprint: state.objects.fingerprint() };
+    end(state, flight, StepStatus::Settled { version, at }, outcome);
+    context.events.push(moved(flight, "settled"));
+    if let Some((index, made)) = state.changes[&change].undone_step(step) {
         state.record_mut(change, index).status = StepStatus::RolledBack { version: made, by: version };
+        state.demanding.remove(&made);
     }
-    state.record_mut(change, step).bound_measurements();
-    state.forget_finished_changes();
 }
 
-fn finish_reverting(state: &mut State, context: &mut Context<'_>) {
-    let Some(InFlight { stage: Stage::Reverting { reason, .. }, change, step, version, .. }) = &state.in_flight
-    else {
-        return;
-    };
-    let (change, step, version, at) = (*change, *step, *version, context.at);
-    let (status, outcome) = match reason.clone() {
+fn finish_reverting(state: &mut State, context: &mut Context<'_>, flight: &InFlight, reason: RevertReason) {
+    let (&InFlight { change, step, version, .. }, at) = (flight, context.at);
+    let (status, outcome) = match reason {
         RevertReason::Accepted { by, reason } => {
             (StepStatus::Accepted { version, at, by, reason }, Outcome::Accepted { at, in_part: true })
         }
         reason => (StepStatus::Reverted { version, at, reason }, Outcome::Reverted { at }),
     };
-    let is_accepted = matches!(outcome, Outcome::Accepted { .. });
-    state.set_step(context, status, if is_accepted { "accepted" } else { "reverted" });
-    if let Some(entry) = state.log.last_mut() {
-        entry.outcome = outcome;
+    let is_accepted = flight.stage.is_accepting();
+    end(state, flight, status, outcome);
+    context.events.push(moved(flight, if is_accepted { "accepted" } else { "reverted" }));
+    state.patches.remove(&version);
+    // The version is no gap in the nodes' positions any more.
+    for id in state.nodes.keys().copied().collect::<Vec<_>>() {
+        state.set_held(id, version, false);
     }
-    state.in_flight = None;
     // A forward step that fails leaves the rollback of the settled ones to go on; a reverting step that fails stops it all.
     let stops_all = is_accepted || state.changes[&change].steps[step].is_rollback();
     for record in &mut state.change_mut(change).steps {
@@ -191,123 +206,27 @@ fn finish_reverting(state: &mut State, context: &mut Context<'_>) {
             record.status = StepStatus::Cancelled;
         }
     }
-    state.record_mut(change, step).bound_measurements();
     if !stops_all {
         state.remove_scaffolding(change);
     }
-    state.forget_finished_changes();
     if is_accepted {
-        accept_schemas(state, context);
+        adopt_leftovers(state, context, flight);
     }
 }
 
-/// True when the step in flight can be undone after its confirmation.
-pub(crate) fn is_reversible(state: &State) -> bool {
-    state.record_in_flight().is_some_and(|record| record.step.revert.is_some())
+fn end(state: &mut State, flight: &InFlight, status: StepStatus, outcome: Outcome) {
+    let record = state.record_mut(flight.change, flight.step);
+    record.status = status;
+    record.bound_measurements();
+    state.entry_mut(flight.version).outcome = outcome;
+    state.flights.remove(&flight.version);
+    state.version = state.settled().version;
 }
 
-/// The schema that a node must have at `version`: as settled, or, for the version in flight, as it must become.
-pub(crate) fn fingerprint_at(state: &State, version: Version) -> Option<Fingerprint> {
-    let Some(flight) = state.in_flight.as_ref().filter(|flight| flight.version == version) else {
-        return state.expected_fingerprint(version).cloned();
-    };
-    let record = state.record_in_flight()?;
-    if !record.step.forward.changes_schema() {
-        return state.expected_fingerprint(flight.base).cloned();
-    }
-    let undone = record.rollback_of.and_then(|index| state.changes[&flight.change].settled_version(index));
-    // What was accepted since, or made by another change, stays when the step is undone, and nobody has seen the two together.
-    let has_stayed_alone = |entry: &&Entry| {
-        state.accepted.keys().all(|version| *version <= entry.base) && !state.has_moved_since(entry)
-    };
-    if let Some(entry) = undone.and_then(|version| state.entry(version)).filter(has_stayed_alone) {
-        return state.expected_fingerprint(entry.base).cloned();
-    }
-    // What the first node got is what all must get; a node that drifted since counts only when there is no other.
-    let holders = || state.nodes.values().filter(|node| node.counts() && node.version == version);
-    let holder = holders().find(|node| node.is_active()).or_else(|| holders().next());
-    holder.map(|node| node.fingerprint.clone())
-}
-
-/// What a gate now waits for from this node, in words.
+/// What the gates now wait for from this node, in words.
 pub(crate) fn node_holdouts(state: &State, id: NodeId) -> Vec<String> {
-    let is_it = |holdout: &Holdout| holdout.subject == Subject::Node(id);
-    state.holdouts().filter(is_it).map(|holdout| format!("{} ({})", holdout.name, holdout.reason)).collect()
-}
-
-impl State {
-    /// True when something is in effect that was made after the version of `made`.
-    fn has_moved_since(&self, made: &Entry) -> bool {
-        let later = self.log.iter().rev().take_while(|entry| entry.version > made.version);
-        later.filter(|entry| matches!(entry.outcome, Outcome::Settled { .. })).any(|entry| {
-            let (change, record) = (&self.changes[&entry.change], self.record_of(entry));
-            let is_undone = matches!(record.status, StepStatus::RolledBack { .. });
-            // A step that undoes one made since leaves things as they were.
-            let undoes_a_later_one = || {
-                let undone = record.rollback_of.and_then(|index| change.version_of(index));
-                undone.is_some_and(|undone| undone > made.version)
-            };
-            !is_undone && !undoes_a_later_one()
-        })
-    }
-
-    /// The schema that a node at `version` must have: as settled, or, for the version in flight, as it must become. `None`
-    /// when the log does not tell: the version in flight changes the schema and no node holds it yet.
-    #[must_use]
-    pub fn required_fingerprint(&self, version: Version) -> Option<Fingerprint> {
-        fingerprint_at(self, version)
-    }
-
-    /// What the cluster waits for now; `None` when there is nothing to do.
-    #[must_use]
-    pub fn gate(&self) -> Option<Gate> {
-        let (id, step) = match &self.in_flight {
-            Some(flight) => (flight.change, flight.step),
-            None => self.candidate()?,
-        };
-        let version = self.in_flight.as_ref().map(|flight| flight.version);
-        Some(self.gate_at(id, step, version, self.holdouts().collect()))
-    }
-
-    /// What one change waits for; `None` when nothing of it is left to do.
-    #[must_use]
-    pub fn gate_of(&self, id: ChangeId) -> Option<Gate> {
-        let first = self.gate()?;
-        if first.change == id {
-            let is_own = |holdout: &Holdout| !holdout.is_of_another_change(id);
-            return Some(Gate { holdouts: first.holdouts.into_iter().filter(is_own).collect(), ..first });
-        }
-        let change = self.changes.get(&id)?;
-        let step = change.next_step()?;
-        let blocker = self.blocker_of(change);
-        if blocker.is_none() && self.is_waiting((id, step)) {
-            return Some(self.gate_at(id, step, None, self.waits((id, step)).collect()));
-        }
-        let before = blocker.filter(|blocker| *blocker != first.change).and_then(|blocker| {
-            let step = self.changes[&blocker].next_step()?;
-            Some(self.gate_at(blocker, step, None, Vec::new()))
-        });
-        let holdout = self.behind(before.as_ref().unwrap_or(&first));
-        let blocked_at = first.blocked_at.max(change.submitted_at);
-        let gate = self.gate_at(id, step, None, vec![holdout]);
-        Some(Gate { stage: "queued".to_owned(), since: change.submitted_at, blocked_at, ..gate })
-    }
-
-    fn gate_at(&self, id: ChangeId, step: usize, version: Option<Version>, holdouts: Vec<Holdout>) -> Gate {
-        let change = &self.changes[&id];
-        let (stage, since) = self.stage_of(change, step);
-        // Nothing is wrong with a step that is kept waiting on purpose.
-        let kept_until = self.retention(id, step).filter(|_| version.is_none()).map_or(since, |(_, until)| until);
-        Gate {
-            change: id,
-            change_name: change.name.clone(),
-            step,
-            step_name: change.steps[step].step.name.clone(),
-            version,
-            stage,
-            since,
-            blocked_at: Timestamp(since.max(kept_until).0.saturating_add(change.block_deadline_ms)),
-            holdouts,
-        }
-    }
+    let holdouts = state.gates().into_iter().flat_map(|gate| gate.holdouts);
+    let own = holdouts.filter(|holdout| holdout.subject == Subject::Node(id));
+    let own: BTreeSet<String> = own.map(|holdout| format!("{} ({})", holdout.name, holdout.reason)).collect();
+    own.into_iter().collect()
 }

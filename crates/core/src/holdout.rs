@@ -36,14 +36,7 @@ pub enum Subject {
     Cluster,
 }
 
-impl Holdout {
-    /// True when it is a change other than `change` that waits for it.
-    pub(crate) fn is_of_another_change(&self, change: ChangeId) -> bool {
-        matches!(self.subject, Subject::Operator(other) | Subject::Time(other) if other != change)
-    }
-}
-
-/// What the cluster waits for now.
+/// What one change waits for now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Gate {
     /// The change whose step waits.

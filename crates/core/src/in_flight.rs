@@ -1,12 +1,12 @@
-//! The one step that is in flight, and what has been reported of it.
+//! The steps in flight, and what has been reported of them.
 
 use crate::ids::{ChangeId, LogIndex, NodeId, SessionId, Timestamp, Version};
 use crate::limits::Breach;
-use crate::node::Fingerprint;
+use crate::objects::{Delta, listed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The step in flight.
+/// A step in flight. A change has one at most.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InFlight {
     /// Its change.
@@ -15,7 +15,7 @@ pub struct InFlight {
     pub step: usize,
     /// The version that it makes.
     pub version: Version,
-    /// The settled version on which it builds.
+    /// See [`crate::version::Entry::base`].
     pub base: Version,
     /// When its present stage began.
     pub since: Timestamp,
@@ -24,6 +24,9 @@ pub struct InFlight {
     /// Log index of an operator's newest order to try at once what waits for its next attempt. 0 if there was none.
     #[serde(default, skip_serializing_if = "LogIndex::is_none")]
     pub hurried_at: LogIndex,
+    /// The newest announcement that concerns it: clients must acknowledge this one or a later one. 0 if there was none.
+    #[serde(default, skip_serializing_if = "LogIndex::is_none")]
+    pub announced_at: LogIndex,
 }
 
 /// How far the step in flight is. What a stage needs to resume lives in its variant.
@@ -39,8 +42,8 @@ pub enum Stage {
     Executing {
         /// Log index of the confirmation: the fence under which nodes execute.
         confirm: LogIndex,
-        /// Nodes that executed.
-        executed: BTreeMap<NodeId, Execution>,
+        /// Nodes that executed, with what it cost.
+        executed: BTreeMap<NodeId, Measurement>,
         /// Nodes that could not execute a step that has no revert, with the newest error; they go on trying.
         failures: BTreeMap<NodeId, Failure>,
     },
@@ -79,6 +82,18 @@ impl Stage {
         }
     }
 
+    /// True when databases may hold something of the step.
+    #[must_use]
+    pub fn is_confirmed(&self) -> bool {
+        !matches!(self, Self::Preparing { .. })
+    }
+
+    /// True when the step waits for this session's acknowledgement.
+    #[must_use]
+    pub fn awaits(&self, session: SessionId) -> bool {
+        matches!(self, Self::Settling { owing, .. } | Self::Reverting { owing, .. } if owing.contains(&session))
+    }
+
     /// True when the step ends with every database as it is.
     #[must_use]
     pub fn is_accepting(&self) -> bool {
@@ -91,10 +106,7 @@ impl Stage {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Preparation {
     /// It could execute now.
-    Ready {
-        /// Of its schema before.
-        fingerprint: Fingerprint,
-    },
+    Ready,
     /// It could not, and tries again by itself.
     NotReady {
         /// What stands in the way. At least one.
@@ -123,8 +135,8 @@ impl Obstacle {
 /// A node's report that it executed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Execution {
-    /// Of its schema after.
-    pub fingerprint: Fingerprint,
+    /// The objects that the step changed, as they are now.
+    pub changed: Delta,
     /// What it cost.
     pub measurement: Measurement,
 }
@@ -190,10 +202,8 @@ pub enum RevertReason {
     Diverged {
         /// The node's name.
         node: String,
-        /// What it reported.
-        fingerprint: Fingerprint,
-        /// What the others reported.
-        expected: Fingerprint,
+        /// The objects that differ.
+        objects: Vec<String>,
     },
     /// A reading was beyond its threshold on a node.
     Breached {
@@ -210,8 +220,8 @@ impl std::fmt::Display for RevertReason {
             Self::Cancelled { by, reason } => write!(formatter, "cancelled by {by}: {reason}"),
             Self::Accepted { by, reason } => write!(formatter, "accepted as it is by {by}: {reason}"),
             Self::Failed { node, message } => write!(formatter, "failed on {node}: {message}"),
-            Self::Diverged { node, fingerprint, expected } => {
-                write!(formatter, "{node} got schema {fingerprint} where the others have {expected}")
+            Self::Diverged { node, objects } => {
+                write!(formatter, "on {node}, it did not give the expected definition of {}", listed(objects))
             }
             Self::Breached { node, breach } => write!(formatter, "on {node}, {breach}"),
         }

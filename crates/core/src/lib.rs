@@ -9,6 +9,7 @@
 //! progress of long work (soft state), data source names (never replicated).
 
 pub mod audit;
+pub mod canary;
 pub mod change;
 pub mod command;
 mod compatibility;
@@ -22,6 +23,8 @@ pub mod ids;
 pub mod in_flight;
 pub mod limits;
 pub mod node;
+pub mod objects;
+mod position;
 pub mod refusal;
 pub mod rehearsal;
 pub mod request;
@@ -33,7 +36,7 @@ pub mod state;
 pub mod step;
 pub mod text;
 pub mod token;
-mod turn;
+pub mod turn;
 pub mod version;
 mod waiting;
 
@@ -43,6 +46,8 @@ pub use engine::Engine;
 pub use event::Event;
 pub use footprint::Footprint;
 pub use ids::{ChangeId, Fence, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
+pub use objects::Objects;
+pub use position::Position;
 pub use refusal::Refusal;
 pub use schema::Schema;
 pub use source::Source;

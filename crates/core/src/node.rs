@@ -3,13 +3,30 @@
 use crate::drift::Drift;
 use crate::engine::Engine;
 use crate::ids::{NodeId, Timestamp, Version};
+use crate::objects::Objects;
+use crate::position::Position;
 use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 use std::fmt;
 
-/// Hash of an introspected schema, lower-case hex; equal schemas have equal fingerprints.
+/// Hash of an introspected schema, or of one of its objects, in lower-case hex. Equal definitions have equal fingerprints.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Fingerprint(pub String);
+
+impl Fingerprint {
+    /// The first 64 bits of a SHA-256: it is only ever compared with another definition of the same object.
+    pub(crate) fn of<'a>(texts: impl Iterator<Item = &'a String>) -> Self {
+        let mut hasher = Sha256::new();
+        for text in texts {
+            // With their lengths, no two lists of texts run together into the same bytes.
+            hasher.update((text.len() as u64).to_be_bytes());
+            hasher.update(text);
+        }
+        Self(crate::version::hex(&hasher.finalize()[..8]))
+    }
+}
 
 impl fmt::Display for Fingerprint {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -63,10 +80,14 @@ pub struct Node {
     pub database_id: String,
     /// Whether it counts.
     pub status: Status,
-    /// The newest version whose effect its database holds, as last reported.
-    pub version: Version,
-    /// The schema that it reported at that version.
+    /// The versions whose effect its database holds, as last reported.
+    #[serde(flatten)]
+    pub position: Position,
+    /// Of its schema, according to its reports.
     pub fingerprint: Fingerprint,
+    /// Its objects that differ from the expected schema. They block the changes that use them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drift: Option<Drift>,
     /// When it joined.
     pub joined_at: Timestamp,
 }
@@ -85,15 +106,12 @@ pub enum Status {
     },
     /// Counts: every gate waits for it.
     Active,
-    /// Its schema is not what its version should give. No step moves forward until it is fixed or removed.
+    /// Its ledger lacks versions, or contradicts the log. No step moves forward until it has caught up or is removed.
     Quarantined {
         /// What differs, for an operator.
         reason: String,
         /// Since when.
         since: Timestamp,
-        /// What its agent found; `None` when it is not the schema that does not fit.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        drift: Option<Drift>,
     },
 }
 
@@ -102,6 +120,12 @@ impl Node {
     #[must_use]
     pub fn is_active(&self) -> bool {
         self.status == Status::Active
+    }
+
+    /// True when it executes steps itself.
+    #[must_use]
+    pub fn is_primary(&self) -> bool {
+        self.role == Role::Primary
     }
 
     /// True when clients may be using its database: it is active, or it was and no gate opens before it is again.
@@ -127,8 +151,14 @@ pub struct Candidate {
     pub version: Version,
     /// [`crate::version::Entry::hash`] that the ledger recorded with that version; empty for 0.
     pub version_hash: String,
-    /// Of the schema as it is now.
-    pub fingerprint: Fingerprint,
-    /// The newest command format that the agent's program can apply; see [`crate::command::FORMAT`].
+    /// Older versions that the ledger does not hold.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub gaps: BTreeSet<Version>,
+    /// Versions that are half done.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub claimed: Vec<Version>,
+    /// The schema as it is now.
+    pub objects: Objects,
+    /// The command format of the agent's program; see [`crate::command::FORMAT`].
     pub command_format: u32,
 }

@@ -2,7 +2,8 @@
 
 use crate::command::Role;
 use crate::engine::Engine;
-use crate::ids::{RequestId, SessionId, Timestamp, Version};
+use crate::ids::{LogIndex, RequestId, SessionId, Timestamp, Version};
+use crate::session::Incompatibility;
 use serde::{Deserialize, Serialize};
 
 /// Why a command was refused: what, with which names, and what to do.
@@ -33,8 +34,12 @@ pub enum Refusal {
     InvalidChange { name: String, problem: String },
     #[error("request id `{request}` was used for another request; a new request needs a new id")]
     RequestReused { request: RequestId },
-    #[error("client {client} cannot run at version {version}: {reason}")]
-    ClientIncompatible { client: String, version: Version, reason: String },
+    #[error("client {client} cannot run: {problem}")]
+    ClientIncompatible {
+        client: String,
+        #[serde(flatten)]
+        problem: Incompatibility,
+    },
     #[error("client {client} is not valid: {problem}")]
     InvalidSession { client: String, problem: String },
     #[error("node `{node}` may not join: {reason}; {remedy}")]
@@ -68,8 +73,8 @@ pub enum Refusal {
     WrongState { action: String, subject: String, state: String },
     #[error("the report of node `{node}` on version {version} is out of date: {state}")]
     StaleReport { node: String, version: Version, state: String },
-    #[error("session {session} cannot acknowledge version {version}: version {announced} is announced")]
-    StaleAcknowledgement { session: SessionId, version: Version, announced: Version },
+    #[error("session {session} cannot acknowledge announcement {revision}: the newest one is {newest}")]
+    UnknownAnnouncement { session: SessionId, revision: LogIndex, newest: LogIndex },
     #[error("session {session} moved since the lease keeper looked; it does not expire")]
     ExpiryVoid { session: SessionId },
     #[error("no time has come that the cluster waits for")]
@@ -121,7 +126,7 @@ impl Refusal {
             | Self::RollbackRefused { .. }
             | Self::WrongState { .. }
             | Self::StaleReport { .. }
-            | Self::StaleAcknowledgement { .. }
+            | Self::UnknownAnnouncement { .. }
             | Self::ExpiryVoid { .. }
             | Self::NotDue { .. }
             | Self::SessionEvicting { .. } => Class::NotNow,

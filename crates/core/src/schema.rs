@@ -6,13 +6,40 @@
 use crate::drift::Difference;
 use crate::footprint::Object;
 use crate::node::Fingerprint;
+use crate::objects::Objects;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-/// What stands before the canonical form when it is hashed: another form must give other fingerprints.
-const FORM: &str = "lockstep schema 2";
+/// A table with its parts, or another object: each definition by kind and name, e.g. `column users.email`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Definition(BTreeMap<String, String>);
+
+impl Definition {
+    /// Its hash.
+    #[must_use]
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint::of(self.0.iter().flat_map(|(part, text)| [part, text]))
+    }
+
+    /// The parts that differ from `expected`; `owner` is the name of both.
+    #[must_use]
+    pub fn differences(&self, owner: &str, expected: &Self) -> Vec<Difference> {
+        let parts: BTreeSet<&String> = self.0.keys().chain(expected.0.keys()).collect();
+        let differing = parts.into_iter().filter(|part| self.0.get(*part) != expected.0.get(*part));
+        let difference = |part: &String| Difference {
+            owner: owner.to_owned(),
+            object: part.clone(),
+            found: self.0.get(part).cloned(),
+            expected: expected.0.get(part).cloned(),
+        };
+        differing.map(difference).collect()
+    }
+}
+
+/// Characters of an object's name that go into the log. Only the arguments of a function make it longer.
+const NAME_CHARS_MAX: usize = 300;
 
 /// A schema.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -116,23 +143,28 @@ pub struct Size {
 }
 
 impl Schema {
-    /// SHA-256 over the canonical form.
+    /// One hash of everything.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
-        let mut hasher = Sha256::new();
-        hasher.update(FORM);
-        for (object, definition) in self.definitions() {
-            let object = object.to_string();
-            // Lengths before the texts: no two different schemas run together into the same bytes.
-            hasher.update((object.len() as u64).to_be_bytes());
-            hasher.update(object.as_bytes());
-            hasher.update((definition.len() as u64).to_be_bytes());
-            hasher.update(definition.as_bytes());
+        self.hashed().fingerprint()
+    }
+
+    /// The hash of each table and each other object.
+    #[must_use]
+    pub fn hashed(&self) -> Objects {
+        Objects(self.by_owner().into_iter().map(|(name, definition)| (name, definition.fingerprint())).collect())
+    }
+
+    /// The definition of each table and each other object, by a name that is safe to print.
+    #[must_use]
+    pub fn by_owner(&self) -> BTreeMap<String, Definition> {
+        let mut owners: BTreeMap<String, Definition> = BTreeMap::new();
+        for (object, text) in self.definitions() {
+            let escaped = crate::text::escape(object.owner(), false);
+            let name = escaped.as_deref().unwrap_or(object.owner()).chars().take(NAME_CHARS_MAX).collect();
+            owners.entry(name).or_default().0.insert(object.to_string(), text);
         }
-        Fingerprint(hasher.finalize().iter().fold(String::with_capacity(64), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        }))
+        owners
     }
 
     /// What differs from `expected`, one line an object. Empty exactly when the two are equal.
@@ -144,18 +176,11 @@ impl Schema {
     /// What differs from `expected`, by object. Empty exactly when the two are equal.
     #[must_use]
     pub fn differences(&self, expected: &Self) -> Vec<Difference> {
-        let (mut here, mut there) = (self.definitions(), expected.definitions());
-        here.retain(|object, definition| match there.get(object) == Some(&*definition) {
-            true => there.remove(object).is_none(),
-            false => true,
-        });
-        let objects: BTreeSet<Object> = here.keys().chain(there.keys()).cloned().collect();
-        let difference = |object: Object| Difference {
-            found: here.remove(&object),
-            expected: there.remove(&object),
-            object: object.to_string(),
-        };
-        objects.into_iter().map(difference).collect()
+        let (here, there, none) = (self.by_owner(), expected.by_owner(), Definition::default());
+        let names: BTreeSet<&String> = here.keys().chain(there.keys()).collect();
+        let of =
+            |name: &String| here.get(name).unwrap_or(&none).differences(name, there.get(name).unwrap_or(&none));
+        names.into_iter().flat_map(of).collect()
     }
 
     /// The canonical form: each object with its definition.

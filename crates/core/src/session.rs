@@ -7,14 +7,48 @@ use std::collections::BTreeSet;
 /// What a client release can run on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compatibility {
-    /// The oldest version that the release can run on; it knows every change up to there.
-    pub version_min: Version,
-    /// The newest version that the release can run on; `None`: any, as long as it understands what is required.
+    /// Names of changes that the release cannot run without. It is refused until their steps have settled, Contract steps apart, and
+    /// it blocks their rollback.
     #[serde(default)]
-    pub version_max: Option<Version>,
-    /// Names of changes whose old *and* new form the release can use, whichever it is told.
+    pub needs: BTreeSet<String>,
+    /// Names of changes whose old *and* new form the release can use, whichever is announced.
     #[serde(default)]
     pub understands: BTreeSet<String>,
+    /// Saves listing old changes: the release uses nothing that a change removes whose name sorts up to this one, byte by byte.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub knows_up_to: Option<String>,
+}
+
+impl Compatibility {
+    /// True when the release can do without what this change removes.
+    #[must_use]
+    pub fn knows(&self, change: &str) -> bool {
+        let is_old = self.knows_up_to.as_deref().is_some_and(|newest| change <= newest);
+        is_old || self.understands.contains(change) || self.needs.contains(change)
+    }
+
+    /// All changes that it names.
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        self.needs.iter().chain(&self.understands).chain(&self.knows_up_to)
+    }
+}
+
+/// Why a client cannot run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(tag = "problem", rename_all = "snake_case")]
+pub enum Incompatibility {
+    /// A change that it needs is not in effect, or is about to be rolled back.
+    #[error("it needs change {change} to be in effect")]
+    Needs {
+        /// Its name.
+        change: String,
+    },
+    /// A change that it does not name removes something, or switches clients to something else.
+    #[error("it does not understand change {change}")]
+    DoesNotUnderstand {
+        /// Its name.
+        change: String,
+    },
 }
 
 /// A client's lease.
@@ -31,7 +65,7 @@ pub struct Session {
     pub instance: String,
     /// What it can run on.
     pub compatibility: Compatibility,
-    /// The newest announcement that it acknowledged: the version that it uses.
+    /// The newest version that it has acknowledged.
     pub acknowledged: Version,
     /// How long the lease lasts after a renewal, in milliseconds.
     pub ttl_ms: u64,
@@ -70,7 +104,7 @@ impl Session {
     pub fn bytes(&self) -> u64 {
         const BESIDE_SESSION: usize = 512;
         const BESIDE_NAME: usize = 64;
-        let names = self.compatibility.understands.iter().map(|name| name.len() + BESIDE_NAME).sum::<usize>();
+        let names = self.compatibility.names().map(|name| name.len() + BESIDE_NAME).sum::<usize>();
         (BESIDE_SESSION + self.owner.len() + self.app.len() + self.instance.len() + names) as u64
     }
 
@@ -89,7 +123,7 @@ pub const TTL_MAX_MS: u64 = 60 * 60 * 1_000;
 /// The longest name of an application, an instance or an understood change, in bytes.
 pub const NAME_BYTES_MAX: usize = crate::change::NAME_BYTES_MAX;
 
-/// How many changes a client can say that it understands.
+/// How many changes a client can name.
 pub const UNDERSTANDS_MAX: usize = 1_000;
 
 /// How many bytes their names have together at most. Every agent keeps them for every session.

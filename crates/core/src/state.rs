@@ -1,17 +1,21 @@
 //! The replicated state and the one door through which it changes.
 
 use crate::audit;
-use crate::change::{Change, StepRecord, StepStatus};
+use crate::canary::Trial;
+use crate::change::{Change, StepRecord};
 use crate::command::{Actor, Reply, Role, Stamped};
 use crate::engine::Engine;
 use crate::event::Event;
+use crate::footprint::Scope;
 use crate::gate;
 use crate::ids::{ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{InFlight, Stage};
-use crate::node::{Fingerprint, Node};
+use crate::node::Node;
+use crate::objects::{Adoption, Objects, Patch};
 use crate::refusal::Refusal;
 use crate::request;
 use crate::session::{Session, Usage};
+use crate::step::Step;
 use crate::token::Token;
 use crate::version::{Entry, Outcome};
 use serde::{Deserialize, Serialize};
@@ -31,32 +35,41 @@ pub struct State {
     #[serde(default, skip_serializing_if = "LogIndex::is_none")]
     pub(crate) clock_repaired_at: LogIndex,
     pub(crate) cluster: Option<Cluster>,
-    /// The newest settled version: the one that every node holds and every client may use.
+    /// See [`State::version`].
     pub(crate) version: Version,
     pub(crate) log: Vec<Entry>,
+    /// See [`State::objects`].
+    pub(crate) objects: Objects,
+    /// See [`State::patch`].
+    pub(crate) patches: BTreeMap<Version, Patch>,
     /// Versions that ask something of clients: all others need not be looked at to find whether a client can run.
     pub(crate) demanding: BTreeSet<Version>,
     pub(crate) changes: BTreeMap<ChangeId, Change>,
     pub(crate) change_names: BTreeMap<String, ChangeId>,
-    /// Changes that may have a step that has not started: all others need not be looked at to find whose turn it is.
+    /// Changes that have an unfinished step: all others need not be looked at to find whose turn it is.
     pub(crate) open_changes: BTreeSet<ChangeId>,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) sessions: BTreeMap<SessionId, Session>,
     /// By owner; none without sessions.
     pub(crate) session_usage: BTreeMap<String, Usage>,
-    pub(crate) in_flight: Option<InFlight>,
-    /// Live sessions that keep the preparing step from its confirmation; kept so that a command need not look at all sessions.
-    #[serde(default)]
-    pub(crate) unready_sessions: BTreeSet<SessionId>,
+    pub(crate) flights: BTreeMap<Version, InFlight>,
+    /// For each preparing step, the live sessions that block it; kept so that a command need not look at all sessions.
+    pub(crate) unready_sessions: BTreeMap<Version, BTreeSet<SessionId>>,
+    /// See [`State::trial`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) trials: BTreeMap<Version, Trial>,
     /// Sessions that carry on although their lease ran out, and when that was.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) silent_sessions: BTreeMap<SessionId, Timestamp>,
     /// Log index at which clients were last told to use another version.
     #[serde(default)]
     pub(crate) announced_at: LogIndex,
-    /// Schemas that operators accepted as what a settled version gives, in place of what it gave when it settled.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) accepted: BTreeMap<Version, Fingerprint>,
+    /// Oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) adoptions: Vec<Adoption>,
+    /// Accepted versions whose leftovers are neither removed nor adopted yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unrepaired: BTreeSet<Version>,
     /// Log index of an operator's newest order to compare every database's schema at once. 0 if there was none.
     #[serde(default, skip_serializing_if = "LogIndex::is_none")]
     pub(crate) schemas_asked_at: LogIndex,
@@ -87,8 +100,6 @@ pub struct Cluster {
     pub id: String,
     /// Of all its databases.
     pub engine: Engine,
-    /// Of the schema at version 0.
-    pub baseline: Fingerprint,
     /// The command format that its agents must be able to apply.
     pub command_format: u32,
     /// When it was bootstrapped.
@@ -238,7 +249,7 @@ impl State {
         self.cluster.as_ref()
     }
 
-    /// The newest settled version.
+    /// The low watermark: the newest settled version below which none is in flight.
     #[must_use]
     pub fn version(&self) -> Version {
         self.version
@@ -280,18 +291,33 @@ impl State {
         self.silent_sessions.get(&session).copied()
     }
 
-    /// The step in flight, if any.
-    #[must_use]
-    pub fn in_flight(&self) -> Option<&InFlight> {
-        self.in_flight.as_ref()
+    /// The steps in flight, by version.
+    pub fn flights(&self) -> impl Iterator<Item = &InFlight> {
+        self.flights.values()
     }
 
-    /// Log index of an operator's newest order to try and to look at once, instead of after a pause. 0 if there was none.
+    /// The step in flight that makes this version.
     #[must_use]
-    pub fn hurried_at(&self) -> LogIndex {
-        self.in_flight
-            .as_ref()
-            .map_or(self.schemas_asked_at, |flight| flight.hurried_at.max(self.schemas_asked_at))
+    pub fn flight(&self, version: Version) -> Option<&InFlight> {
+        self.flights.get(&version)
+    }
+
+    /// The step in flight of this change.
+    #[must_use]
+    pub fn flight_of(&self, change: ChangeId) -> Option<&InFlight> {
+        self.flights().find(|flight| flight.change == change)
+    }
+
+    /// `Some` while only a canary may execute this version.
+    #[must_use]
+    pub fn trial(&self, version: Version) -> Option<&Trial> {
+        self.trials.get(&version)
+    }
+
+    /// Log index of an operator's newest order to compare every database's schema at once. 0 if there was none.
+    #[must_use]
+    pub fn schemas_asked_at(&self) -> LogIndex {
+        self.schemas_asked_at
     }
 
     /// Log index at which the cluster last went on from a survivor or a backup, with whatever that one knew. 0 if never.
@@ -306,16 +332,21 @@ impl State {
         &self.audit
     }
 
-    /// The version that clients are told to use.
+    /// The newest version that clients are told to use.
     #[must_use]
     pub fn announced(&self) -> Version {
-        match &self.in_flight {
-            Some(InFlight { stage: Stage::Settling { .. }, version, .. }) => *version,
-            _ => self.version,
-        }
+        self.newest(|stage| matches!(stage, Stage::Settling { .. }))
     }
 
-    /// Log index at which clients were last told to use another version; what a session's watch resumes after. 0 if never.
+    /// The newest version that has settled, or is in flight at a stage that `counts`.
+    pub(crate) fn newest(&self, counts: impl Fn(&Stage) -> bool) -> Version {
+        let is_meant = |entry: &&Entry| {
+            entry.is_settled() || self.flight(entry.version).is_some_and(|flight| counts(&flight.stage))
+        };
+        self.entries_after(self.version).iter().rfind(is_meant).map_or(self.version, |entry| entry.version)
+    }
+
+    /// The number of the newest announcement to clients: the log index at which it was decided. 0 if there was none.
     #[must_use]
     pub fn announced_at(&self) -> LogIndex {
         self.announced_at
@@ -324,10 +355,7 @@ impl State {
     /// True when `session` was told of a version and has not acknowledged it.
     #[must_use]
     pub fn owes_acknowledgement(&self, session: SessionId) -> bool {
-        match self.in_flight.as_ref().map(|flight| &flight.stage) {
-            Some(Stage::Settling { owing, .. } | Stage::Reverting { owing, .. }) => owing.contains(&session),
-            _ => false,
-        }
+        self.flights().any(|flight| flight.stage.awaits(session))
     }
 
     /// The change with this name.
@@ -358,48 +386,52 @@ impl State {
         &self.changes[&entry.change].steps[entry.step]
     }
 
-    /// The schema that a node at this settled version must have.
+    /// What a step in flight does.
+    ///
+    /// # Panics
+    ///
+    /// Never for a step of this state.
     #[must_use]
-    pub fn expected_fingerprint(&self, version: Version) -> Option<&Fingerprint> {
-        if let Some(accepted) = self.accepted.get(&version) {
-            return Some(accepted);
-        }
-        if version == Version::BASELINE {
-            return self.cluster.as_ref().map(|cluster| &cluster.baseline);
-        }
-        match &self.entry(version)?.outcome {
-            Outcome::Settled { fingerprint, .. } => Some(fingerprint),
+    pub fn step_of(&self, flight: &InFlight) -> &Step {
+        &self.changes[&flight.change].steps[flight.step].step
+    }
+
+    /// The entries of the version log above `version`.
+    #[must_use]
+    pub fn entries_after(&self, version: Version) -> &[Entry] {
+        usize::try_from(version.0).ok().and_then(|first| self.log.get(first..)).unwrap_or_default()
+    }
+
+    /// Log index of an entry's confirmation; `None` before it, and once the step is being reverted.
+    #[must_use]
+    pub fn confirmation(&self, entry: &Entry) -> Option<LogIndex> {
+        match (&entry.outcome, self.flight(entry.version).map(|flight| &flight.stage)) {
+            (Outcome::Settled { confirm, .. }, _)
+            | (_, Some(Stage::Executing { confirm, .. } | Stage::Settling { confirm, .. })) => Some(*confirm),
             _ => None,
         }
     }
 
-    /// The next entry for a database that holds `version`: the first one after it that was not reverted.
-    #[must_use]
-    pub fn next_entry(&self, version: Version) -> Option<&Entry> {
-        self.log.iter().skip(usize::try_from(version.0).ok()?).find(|entry| entry.is_effective())
-    }
-
-    /// How many versions lie between the oldest and the newest that an active node holds or a live session may be using,
-    /// reverted ones not counted. Invariant 1: at most 1.
+    /// By how many steps of one change the active nodes and live sessions are apart, for the change where that is most. Invariant 1: at
+    /// most 1.
     #[must_use]
     pub fn spread(&self) -> usize {
-        let announced = self.announced();
-        let owing = |session: &Session| self.owes_acknowledgement(session.id).then_some(announced);
-        let used: BTreeSet<Version> = self
-            .nodes
-            .values()
-            .filter(|node| node.is_active())
-            .map(|node| node.version)
-            .chain(self.sessions.values().flat_map(|s| [Some(s.acknowledged), owing(s)]).flatten())
-            .collect();
-        match (used.first(), used.last()) {
-            (Some(oldest), Some(newest)) => self.position(*newest) - self.position(*oldest),
-            _ => 0,
-        }
-    }
-
-    fn position(&self, version: Version) -> usize {
-        self.log.iter().filter(|entry| entry.is_effective() && entry.version <= version).count()
+        let active = || self.nodes.values().filter(|node| node.is_active());
+        let is_uneven = |entry: &&Entry| {
+            let holds = |node: &Node| node.position.holds(entry.version);
+            let clients_lack_it = self.flight(entry.version).is_some_and(|flight| match &flight.stage {
+                Stage::Settling { owing, .. } => !owing.is_empty(),
+                _ => !self.sessions.is_empty(),
+            });
+            entry.is_effective() && active().any(holds) && (clients_lack_it || !active().all(holds))
+        };
+        let floor = active().map(|node| node.position.version).fold(self.version, Version::min);
+        let mut uneven: BTreeMap<ChangeId, usize> = BTreeMap::new();
+        self.entries_after(floor)
+            .iter()
+            .filter(is_uneven)
+            .for_each(|entry| *uneven.entry(entry.change).or_default() += 1);
+        uneven.into_values().max().unwrap_or(0)
     }
 }
 
@@ -431,7 +463,7 @@ impl State {
 
     pub(crate) fn forget_finished_changes(&mut self) {
         let changes = &self.changes;
-        self.open_changes.retain(|id| changes[id].next_step().is_some());
+        self.open_changes.retain(|id| changes[id].steps.iter().any(StepRecord::is_unfinished));
     }
 
     /// The change with an id that the state itself holds.
@@ -443,17 +475,30 @@ impl State {
         &mut self.change_mut(change).steps[step]
     }
 
-    /// The record of the step in flight.
-    pub(crate) fn record_in_flight(&self) -> Option<&StepRecord> {
-        let flight = self.in_flight.as_ref()?;
-        Some(&self.changes.get(&flight.change)?.steps[flight.step])
+    /// The entry of a version that the state itself holds.
+    pub(crate) fn entry_mut(&mut self, version: Version) -> &mut Entry {
+        &mut self.log[version.0 as usize - 1]
     }
 
-    pub(crate) fn set_step(&mut self, context: &mut Context<'_>, status: StepStatus, to: &str) {
-        let Some(flight) = &self.in_flight else { return };
-        let (change, step, version) = (flight.change, flight.step, flight.version);
-        self.record_mut(change, step).status = status;
-        context.events.push(Event::StepMoved { change, step, version, to: to.to_owned() });
+    pub(crate) fn stage_mut(&mut self, version: Version) -> Option<&mut Stage> {
+        self.flights.get_mut(&version).map(|flight| &mut flight.stage)
+    }
+
+    /// True when a step in flight can be reverted after its confirmation.
+    pub(crate) fn is_reversible(&self, flight: &InFlight) -> bool {
+        self.step_of(flight).revert.is_some()
+    }
+
+    /// Makes some nodes run the preflight of some steps again.
+    pub(crate) fn forget_readiness(&mut self, of_step: impl Fn(&Scope) -> bool, of_node: impl Fn(NodeId) -> bool) {
+        for flight in self.flights.values_mut() {
+            if let Stage::Preparing { reports } = &mut flight.stage
+                && !reports.is_empty()
+                && of_step(&Scope::of(self.changes[&flight.change].footprint.as_ref()))
+            {
+                reports.retain(|node, _| !of_node(*node));
+            }
+        }
     }
 }
 

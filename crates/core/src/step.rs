@@ -80,6 +80,9 @@ pub struct Step {
     /// True: what it takes away, such as a default, comes back at once in a rollback. It waits for clients, and not for a time.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub restores_at_once: bool,
+    /// True: it reads or writes a large table, as a backfill or an index build does. Few such steps run at once.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_heavy: bool,
     /// What it is expected to take; `None` where nobody tried it on rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prediction: Option<Prediction>,
@@ -193,6 +196,12 @@ pub enum ClientRequirement {
 }
 
 impl Step {
+    /// True when executing or reverting it may change the schema.
+    #[must_use]
+    pub fn changes_schema(&self) -> bool {
+        self.forward.changes_schema() || self.revert.as_ref().is_some_and(Action::changes_schema)
+    }
+
     /// What is wrong with it; `None` if nothing is.
     #[must_use]
     pub fn problem(&self) -> Option<String> {

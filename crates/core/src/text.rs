@@ -13,7 +13,7 @@ const SEVERAL_LINES: [&str; 8] =
     ["description", "statements", "set", "copy", "select", "end", "only_where", "violations_query"];
 
 /// Fields whose length another rule limits, with a better message.
-const LIMITED_ELSEWHERE: [&str; 5] = ["reason", "now", "app", "instance", "understands"];
+const LIMITED_ELSEWHERE: [&str; 6] = ["reason", "now", "app", "instance", "needs", "understands"];
 
 /// The longest name of a hold or a step, in bytes.
 const NAME_BYTES_MAX: usize = crate::change::NAME_BYTES_MAX;

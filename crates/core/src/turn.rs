@@ -1,13 +1,32 @@
-//! Whose turn it is. Changes run in the order of their submission, one step at a time. A change that only waits, for a person or a
-//! time, lets others pass that have nothing to do with it.
+//! Which changes wait for each other. There are two rules:
+//!
+//! 1. **Per object while waiting.** Changes whose footprints conflict ([`Claim::conflicts_with`]) run one after the other, in the order
+//!    of submission. All others prepare their steps at the same time.
+//! 2. **Per table while executing.** A step is confirmed only while no other confirmed step has one of its tables
+//!    ([`Scope::overlaps`]), and while the nodes have room for it.
 
-use crate::change::{Change, StepStatus};
-use crate::footprint::{Claim, Footprint};
-use crate::ids::{ChangeId, Timestamp};
+use crate::change::Change;
+use crate::footprint::{Claim, Footprint, Scope};
+use crate::ids::ChangeId;
+use crate::in_flight::{InFlight, Stage};
 use crate::state::State;
 use std::collections::BTreeMap;
 
-/// What changes before a change write and read.
+/// Steps that are executed at the same time. Each takes two connections to every database.
+pub const EXECUTING_MAX: usize = 8;
+
+/// Why a step is not confirmed while another one is in flight.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Contention {
+    /// They have a table in common.
+    Table,
+    /// Both read or write a large table, and no more such steps may run at once.
+    HeavyWork,
+    /// [`EXECUTING_MAX`] steps are being executed.
+    Capacity,
+}
+
+/// What the changes further ahead in the queue write and read, by table.
 #[derive(Default)]
 struct Taken<'a>(BTreeMap<&'a str, Vec<&'a Claim>>);
 
@@ -27,16 +46,8 @@ impl<'a> Taken<'a> {
 }
 
 impl Change {
-    fn last_settled_at(&self) -> Timestamp {
-        let settled = self.steps.iter().filter_map(|record| match record.status {
-            StepStatus::Settled { at, .. } => Some(at),
-            _ => None,
-        });
-        settled.max().unwrap_or_default()
-    }
-
-    /// True when it makes no difference which of the two runs first, or is rolled back first. A change of which nobody knows what it touches
-    /// is never independent.
+    /// True when it makes no difference which of the two runs first, or is rolled back first. A change without a footprint is never
+    /// independent.
     #[must_use]
     pub fn is_independent_of(&self, other: &Self) -> bool {
         Footprint::are_apart(self.footprint.as_ref(), other.footprint.as_ref())
@@ -44,78 +55,67 @@ impl Change {
 }
 
 impl State {
-    /// The change and step whose turn it is when no step is in flight: the first that does not wait for a person or a time. When all
-    /// wait, the first.
-    pub(crate) fn candidate(&self) -> Option<(ChangeId, usize)> {
-        let first = self.turns().next()?;
-        Some(self.turns().find(|turn| !self.is_waiting(*turn)).unwrap_or(first))
-    }
-
-    /// The next step of each change that no other one keeps from going on, in order.
-    pub(crate) fn turns(&self) -> impl Iterator<Item = (ChangeId, usize)> + '_ {
-        let mut queue = self.queue();
-        let (mut taken, mut is_first, mut is_blocked) = (Taken::default(), true, false);
-        std::iter::from_fn(move || {
-            while !is_blocked {
-                let (change, step) = queue.next()?;
-                let has_turn = match &change.footprint {
-                    Some(footprint) => {
-                        let is_free = !taken.meets(footprint);
-                        taken.add(footprint);
-                        is_free
-                    }
-                    // It passes nobody, and nobody passes it.
-                    None => {
-                        is_blocked = true;
-                        is_first
-                    }
-                };
-                is_first = false;
-                if has_turn {
-                    return Some((change.id, step));
-                }
+    /// The next step of each change that has none in flight and waits for no other change, in order.
+    pub(crate) fn turns(&self) -> Vec<(ChangeId, usize)> {
+        let (mut taken, mut turns) = (Taken::default(), Vec::new());
+        for (place, change) in self.queue().into_iter().enumerate() {
+            let is_free = change.footprint.as_ref().map_or(place == 0, |footprint| !taken.meets(footprint));
+            if is_free && self.flight_of(change.id).is_none() {
+                turns.extend(change.next_step().map(|step| (change.id, step)));
             }
-            None
-        })
-    }
-
-    /// Changes with a step that has not started, in the order in which they run. Those that have begun go on before others begin, even
-    /// when an older one is tried again meanwhile. Urgent ones begin before the others.
-    fn queue(&self) -> impl Iterator<Item = (&Change, usize)> + '_ {
-        let open = || self.open_changes.iter().map(|id| &self.changes[id]);
-        let begun = open().filter(|change| change.is_in_effect());
-        let others =
-            |is_urgent| open().filter(move |change| !change.is_in_effect() && change.is_urgent == is_urgent);
-        begun.chain(others(true)).chain(others(false)).filter_map(|change| Some((change, change.next_step()?)))
-    }
-
-    /// True while the step waits for a person or a time, so that others may pass.
-    pub(crate) fn is_waiting(&self, (id, step): (ChangeId, usize)) -> bool {
-        let change = &self.changes[&id];
-        let is_kept = || self.retention(id, step).is_some_and(|(_, until)| until > self.clock);
-        change.is_held() || change.steps[step].awaits_approval() || is_kept()
-    }
-
-    /// The change that must go on before this one can; `None` when its turn has come.
-    pub(crate) fn blocker_of(&self, change: &Change) -> Option<ChangeId> {
-        let in_flight = self.in_flight.as_ref().map(|flight| &self.changes[&flight.change]);
-        let before = self.queue().map(|(change, _)| change).take_while(|before| before.id != change.id);
-        in_flight
-            .into_iter()
-            .chain(before)
-            .find(|before| !before.is_independent_of(change))
-            .map(|before| before.id)
-    }
-
-    /// Where a change stands, as an operator reads it, and since when.
-    pub(crate) fn stage_of(&self, change: &Change, step: usize) -> (String, Timestamp) {
-        if let Some(flight) = self.in_flight.as_ref().filter(|flight| flight.change == change.id) {
-            return (flight.stage.name().to_owned(), flight.since);
+            let Some(footprint) = &change.footprint else { break };
+            taken.add(footprint);
         }
-        match change.steps[step].status {
-            StepStatus::AwaitingApproval { since } => ("awaiting_approval".to_owned(), since),
-            // Its turn came when it was submitted, or when the step before it was done.
-            _ => ("queued".to_owned(), change.submitted_at.max(change.last_settled_at())),
+        turns
+    }
+
+    /// The unfinished changes, in the order in which conflicting ones run: those that have begun, urgent ones, the rest.
+    pub(crate) fn queue(&self) -> Vec<&Change> {
+        let mut queue: Vec<&Change> = self.open_changes.iter().map(|id| &self.changes[id]).collect();
+        queue.sort_by_cached_key(|change| {
+            (self.flight_of(change.id).is_none(), !change.is_in_effect(), !change.is_urgent)
+        });
+        queue
+    }
+
+    /// The change that must end before this one can go on; `None` when its turn has come.
+    pub(crate) fn blocker_of(&self, change: &Change) -> Option<&Change> {
+        let mut before = self.queue().into_iter().take_while(|before| before.id != change.id);
+        before.find(|before| !before.is_independent_of(change))
+    }
+
+    /// The confirmed step that a preparing one has to wait for, and why.
+    #[must_use]
+    pub fn contender(&self, flight: &InFlight) -> Option<(&InFlight, Contention)> {
+        let mut confirmed = self.flights().filter(|other| other.stage.is_confirmed()).peekable();
+        confirmed.peek()?;
+        let scope = self.scope_of(flight.change);
+        if let Some(other) = confirmed.find(|other| self.scope_of(other.change).overlaps(&scope)) {
+            return Some((other, Contention::Table));
         }
+        let change = &self.changes[&flight.change];
+        let is_heavy = |flight: &&InFlight| self.step_of(flight).is_heavy;
+        let working = || self.flights().filter(|other| self.is_working(other));
+        let heavy = working().filter(is_heavy).nth(change.heavy_steps_max.max(1) as usize - 1);
+        let heavy = heavy.filter(|_| is_heavy(&flight) && !change.is_urgent);
+        heavy
+            .map(|other| (other, Contention::HeavyWork))
+            .or_else(|| working().nth(EXECUTING_MAX - 1).map(|other| (other, Contention::Capacity)))
+    }
+
+    /// A step that is paused, or keeps failing, takes no room from others.
+    fn is_working(&self, flight: &InFlight) -> bool {
+        matches!(&flight.stage, Stage::Executing { failures, .. } if failures.is_empty())
+            && !self.changes[&flight.change].is_held()
+    }
+
+    /// The tables and other objects that the steps of a change use.
+    ///
+    /// # Panics
+    ///
+    /// Never for an id of this state: changes are not deleted.
+    #[must_use]
+    pub fn scope_of(&self, change: ChangeId) -> Scope {
+        Scope::of(self.changes[&change].footprint.as_ref())
     }
 }

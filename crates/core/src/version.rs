@@ -11,7 +11,7 @@ use std::fmt::Write as _;
 pub struct Entry {
     /// Its position; the first entry is 1.
     pub version: Version,
-    /// The settled version on which it builds: `version - 1`, unless entries between were reverted.
+    /// The low watermark when it was appended. A database that holds it also holds every settled version up to this one.
     pub base: Version,
     /// The change that the step belongs to.
     pub change: ChangeId,
@@ -41,7 +41,7 @@ pub enum Outcome {
         at: Timestamp,
         /// Log index of the confirmation under which nodes executed: the fence with which a late node catches up.
         confirm: LogIndex,
-        /// Of the schema that every node then had.
+        /// Of the expected schema at that moment.
         fingerprint: Fingerprint,
     },
     /// Undone on every node: no database holds it.
@@ -90,11 +90,10 @@ impl Entry {
         self.is_effective() || matches!(self.outcome, Outcome::Accepted { in_part: true, .. })
     }
 
-    /// True when a client that uses `version` may meet something of it.
-    pub(crate) fn may_be_met_at(&self, version: Version) -> bool {
-        // What was accepted as it was is no version of its own: it is found at the one on which it was to build.
-        let from = if self.is_effective() { self.version } else { self.base };
-        self.may_be_in_effect() && from <= version
+    /// True once every node holds it and every client has acknowledged it.
+    #[must_use]
+    pub fn is_settled(&self) -> bool {
+        matches!(self.outcome, Outcome::Settled { .. })
     }
 
     /// True while some database may hold it or will hold it: in flight or settled.

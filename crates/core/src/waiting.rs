@@ -1,67 +1,119 @@
 //! Whom each stage waits for. The lists are lazy: a gate asks only whether there is a first one.
 
+use crate::canary::Trial;
 use crate::change::{Change, Hold, StepStatus};
+use crate::footprint::Scope;
 use crate::holdout::{Gate, Holdout, Subject};
 use crate::ids::{ChangeId, NodeId, SessionId, Timestamp};
 use crate::in_flight::{Failure, InFlight, Obstacle, Preparation, Stage};
 use crate::node::{Node, Role, Status};
-use crate::session::Session;
+use crate::session::{Incompatibility, Session};
 use crate::state::State;
 use crate::step::{Phase, Step};
+use crate::turn::{Contention, EXECUTING_MAX};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Holdouts<'a> = Box<dyn Iterator<Item = Holdout> + 'a>;
 
 impl State {
-    /// Whom the present stage waits for. Empty when there is nothing to do, or nothing to wait for.
-    pub fn holdouts(&self) -> Holdouts<'_> {
-        let Some(flight) = &self.in_flight else { return self.queued_holdouts() };
+    /// What each unfinished change waits for, those with a step in flight first.
+    #[must_use]
+    pub fn gates(&self) -> Vec<Gate> {
+        self.queue().into_iter().filter_map(|change| self.gate_of(change.id)).collect()
+    }
+
+    /// What one change waits for; `None` when nothing of it is left to do.
+    #[must_use]
+    pub fn gate_of(&self, id: ChangeId) -> Option<Gate> {
+        let change = self.changes.get(&id)?;
+        let mut gate = self.standing(change)?;
+        let before = match self.flight_of(id) {
+            Some(flight) => {
+                gate.holdouts = self.flight_holdouts(flight).collect();
+                None
+            }
+            None => self.blocker_of(change).and_then(|before| self.standing(before)),
+        };
+        if let Some(before) = before {
+            gate.holdouts.push(behind(&before, "is before it"));
+            gate.blocked_at = gate.blocked_at.max(before.blocked_at);
+        } else if gate.version.is_none() {
+            gate.holdouts = self.turn_holdouts(id, gate.step).collect();
+        }
+        Some(gate)
+    }
+
+    /// Where a change stands: its gate without the blockers.
+    fn standing(&self, change: &Change) -> Option<Gate> {
+        let flight = self.flight_of(change.id);
+        let step = flight.map(|flight| flight.step).or_else(|| change.next_step())?;
+        let (stage, since) = match (flight, &change.steps[step].status) {
+            (Some(flight), _) => (flight.stage.name(), flight.since),
+            (None, StepStatus::AwaitingApproval { since }) => ("awaiting_approval", *since),
+            (None, _) => ("queued", change.moved_at()),
+        };
+        // Nothing is wrong with a step that waits on purpose.
+        let kept_until = self.kept_until(change.id).filter(|_| flight.is_none()).unwrap_or(since);
+        let soak_ms = change.canary.as_ref().filter(|_| flight.is_some()).map_or(0, |canary| canary.soak_ms);
+        Some(Gate {
+            change: change.id,
+            change_name: change.name.clone(),
+            step,
+            step_name: change.steps[step].step.name.clone(),
+            version: flight.map(|flight| flight.version),
+            stage: stage.to_owned(),
+            since,
+            blocked_at: Timestamp(
+                since.max(kept_until).0.saturating_add(soak_ms).saturating_add(change.block_deadline_ms),
+            ),
+            holdouts: Vec::new(),
+        })
+    }
+
+    /// Whom the present stage of a step in flight waits for.
+    pub(crate) fn flight_holdouts<'a>(&'a self, flight: &'a InFlight) -> Holdouts<'a> {
         let (since, change) = (flight.since, &self.changes[&flight.change]);
         match &flight.stage {
-            Stage::Preparing { reports } => Box::new(
-                self.held(change)
-                    .chain(self.unfit())
-                    .chain(self.unprepared(reports, since))
-                    .chain(self.unready(flight)),
-            ),
+            Stage::Preparing { reports } => {
+                // Nodes do not prepare a step while it has to wait for another one.
+                let contender = self.contender(flight).and_then(|(other, why)| self.contended(other, why));
+                let unprepared = contender.is_none().then(|| self.unprepared(change, reports, since));
+                let nodes = self.unfit(change).chain(contender).chain(unprepared.into_iter().flatten());
+                Box::new(self.held(change).chain(nodes).chain(self.unready(flight)))
+            }
             Stage::Executing { executed, failures, .. } => {
-                let waiting = move |node: &&Node| node.is_active() && !executed.contains_key(&node.id);
+                let trial = self.trial(flight.version);
+                if let Some(trial) = trial.filter(|trial| executed.contains_key(&trial.node)) {
+                    return Box::new(self.unfit(change).chain(self.soaking(flight, trial)));
+                }
+                let is_due = move |node: &&Node| {
+                    !executed.contains_key(&node.id) && trial.is_none_or(|trial| trial.node == node.id)
+                };
                 let mut unexecuted = self
-                    .nodes
-                    .values()
-                    .filter(waiting)
+                    .fit(change)
+                    .filter(is_due)
                     .map(move |node| unexecuted(node, change, failures, since))
                     .peekable();
                 // Nodes do not execute while the change is held; what they have executed already is no reason to wait.
                 let held = unexecuted.peek().is_some().then(|| self.held(change));
-                Box::new(held.into_iter().flatten().chain(self.unfit()).chain(unexecuted))
+                Box::new(held.into_iter().flatten().chain(self.unfit(change)).chain(unexecuted))
             }
-            Stage::Settling { owing, .. } => {
-                Box::new(self.unfit().chain(self.owing(owing, since, self.announced())))
-            }
+            Stage::Settling { owing, .. } => Box::new(self.unfit(change).chain(self.owing(flight, owing))),
             Stage::Reverting { owing, reverted, failures, .. } => {
                 let waiting = move |node: &&Node| node.counts() && !reverted.contains(&node.id);
                 let is_accepting = flight.stage.is_accepting();
-                Box::new(self.owing(owing, since, flight.base).chain(self.nodes.values().filter(waiting).map(
-                    move |node| match is_accepting {
+                Box::new(self.owing(flight, owing).chain(self.nodes.values().filter(waiting).map(move |node| {
+                    match is_accepting {
                         true => unaccepted(node, failures, since),
                         false => unreverted(node, change, failures, since),
-                    },
-                )))
+                    }
+                })))
             }
         }
     }
 
-    /// When all changes wait whose turn has come, each says for whom: the first to be answered goes on.
-    fn queued_holdouts(&self) -> Holdouts<'_> {
-        let Some(candidate) = self.candidate() else { return Box::new(std::iter::empty()) };
-        let others = self.turns().filter(move |turn| *turn != candidate && self.is_waiting(candidate));
-        let waits = std::iter::once(candidate).chain(others).flat_map(|turn| self.waits(turn));
-        Box::new(waits.chain(self.unfit()))
-    }
-
-    /// What a step waits for whose turn has come: people, and a time.
-    pub(crate) fn waits(&self, (id, step): (ChangeId, usize)) -> impl Iterator<Item = Holdout> + '_ {
+    /// What a step waits for whose turn has come: people, a time, and nodes that are not what they should be.
+    pub(crate) fn turn_holdouts(&self, id: ChangeId, step: usize) -> impl Iterator<Item = Holdout> + '_ {
         let change = &self.changes[&id];
         let approval = change.steps[step].awaits_approval().then(|| Holdout {
             subject: Subject::Operator(id),
@@ -74,7 +126,8 @@ impl State {
             },
         });
         // A time that has come is no answer to what is still waited for.
-        let is_alone = self.held(change).next().is_none() && approval.is_none() && self.unfit().next().is_none();
+        let is_alone =
+            self.held(change).next().is_none() && approval.is_none() && self.unfit(change).next().is_none();
         let kept = self.retention(id, step).filter(|(_, until)| *until > self.clock || is_alone);
         let kept = kept.map(|(since, _)| Holdout {
             subject: Subject::Time(id),
@@ -83,7 +136,7 @@ impl State {
             remedy: format!("wait, or: lockstep change approve {} --now --reason ...", change.name),
             since,
         });
-        self.held(change).chain(approval).chain(kept)
+        self.held(change).chain(approval).chain(kept).chain(self.unfit(change))
     }
 
     fn approval_in_words(&self, step: &Step) -> String {
@@ -103,15 +156,35 @@ impl State {
         format!("step {} needs an operator's approval: {reason}{unseen}", step.name)
     }
 
-    /// What a change waits for whose turn has not come: the one that is before it.
-    pub(crate) fn behind(&self, first: &Gate) -> Holdout {
-        Holdout {
-            subject: Subject::Change(first.change),
-            name: first.change_name.clone(),
-            reason: format!("is before it: step {} is {}", first.step_name, first.stage.replace('_', " ")),
-            remedy: "lockstep cluster why".to_owned(),
-            since: first.since,
-        }
+    fn contended(&self, other: &InFlight, contention: Contention) -> Option<Holdout> {
+        let before = self.standing(&self.changes[&other.change])?;
+        Some(match contention {
+            Contention::Table => behind(&before, "is working on the same table"),
+            Contention::Capacity => {
+                behind(&before, &format!("is one of the {EXECUTING_MAX} changes that may run at once"))
+            }
+            Contention::HeavyWork => Holdout {
+                remedy: format!(
+                    "wait, or let this one pass: lockstep change pause {} --reason ...",
+                    before.change_name
+                ),
+                ..behind(&before, "is doing heavy work, too")
+            },
+        })
+    }
+
+    fn soaking<'a>(&'a self, flight: &'a InFlight, trial: &'a Trial) -> impl Iterator<Item = Holdout> + 'a {
+        let (change, since) = (&self.changes[&flight.change], flight.since);
+        let step = self.step_of(flight).name.replace('\'', r"'\''");
+        let observing =
+            self.fit(change).filter(|node| node.is_primary() && !trial.observations.contains_key(&node.id));
+        observing.map(move |node| {
+            let role = if node.id == trial.node { "is the canary" } else { "is compared with the canary" };
+            let soak = crate::command::in_words(change.canary.as_ref().map_or(0, |canary| canary.soak_ms));
+            let remedy =
+                format!("wait, or: lockstep change approve {} --step '{step}' --now --reason ...", change.name);
+            of_node(node, format!("{role}: the step soaks for {soak}"), remedy, since)
+        })
     }
 
     fn held<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Holdout> + 'a {
@@ -127,9 +200,35 @@ impl State {
         })
     }
 
-    /// What stops every move forward: nobody to move, and nodes that are not what they should be.
-    fn unfit(&self) -> impl Iterator<Item = Holdout> + '_ {
-        self.nobody().into_iter().chain(self.quarantined()).chain(self.replacing())
+    /// What stops every move forward of a change: nobody to move, and nodes that are not what they should be.
+    fn unfit<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Holdout> + 'a {
+        let drifted = self.nodes.values().filter(|node| node.counts()).filter_map(|node| {
+            let drift = node.drift.as_ref().filter(|_| self.is_blocked_by_drift(change.id, node))?;
+            Some(of_node(node, drift.describe(&self.guarded(change.id)), self.repair(node), drift.since))
+        });
+        self.nobody().into_iter().chain(self.quarantined()).chain(drifted).chain(self.replacing())
+    }
+
+    /// The active nodes that [`State::unfit`] does not name.
+    fn fit<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = &'a Node> + 'a {
+        self.nodes.values().filter(|node| node.is_active() && !self.is_blocked_by_drift(change.id, node))
+    }
+
+    /// True when a node has drift in an object that this change uses.
+    #[must_use]
+    pub fn is_blocked_by_drift(&self, change: ChangeId, node: &Node) -> bool {
+        node.drift.as_ref().is_some_and(|drift| drift.touches(&self.guarded(change)))
+    }
+
+    /// True when some change waits because of this node's drift.
+    #[must_use]
+    pub fn drift_blocks_a_change(&self, node: &Node) -> bool {
+        self.open_changes.iter().any(|change| self.is_blocked_by_drift(*change, node))
+    }
+
+    /// After a recovery, any drift may be the work of changes that the cluster has forgotten.
+    fn guarded(&self, change: ChangeId) -> Scope {
+        if self.is_unproved { Scope::default() } else { self.scope_of(change) }
     }
 
     fn nobody(&self) -> Option<Holdout> {
@@ -155,16 +254,16 @@ impl State {
     fn quarantined(&self) -> impl Iterator<Item = Holdout> + '_ {
         self.nodes.values().filter_map(|node| match &node.status {
             Status::Quarantined { reason, since, .. } => {
-                Some(of_node(node, format!("quarantined: {reason}"), self.repair(&node.name), *since))
+                Some(of_node(node, format!("quarantined: {reason}"), see_node(node), *since))
             }
             _ => None,
         })
     }
 
-    /// The ways back for a quarantined node. A schema can only be accepted while no step is half way.
+    /// The ways out of a node's drift. An object can only be adopted while no step is changing it.
     #[must_use]
-    pub fn repair(&self, node: &str) -> String {
-        let flight = self.in_flight.as_ref().filter(|flight| !matches!(flight.stage, Stage::Preparing { .. }));
+    pub fn repair(&self, node: &Node) -> String {
+        let (flight, node) = (node.drift.as_ref().and_then(|drift| self.flight_on(drift)), &node.name);
         let end = match flight.map(|flight| (&self.changes[&flight.change].name, &flight.stage)) {
             None => String::new(),
             Some((name, _)) if self.doubt().is_some() => {
@@ -176,65 +275,54 @@ impl State {
             }
         };
         format!(
-            "undo the change that was made by hand (lockstep node repair {node} shows it): the node comes back by itself; \
+            "undo the change that was made by hand (lockstep node repair {node} shows it); \
              or make it on every node, then: {end}lockstep node accept {node} --reason ..."
         )
     }
 
     fn unprepared<'a>(
         &'a self,
+        change: &'a Change,
         reports: &'a BTreeMap<NodeId, Preparation>,
         since: Timestamp,
     ) -> impl Iterator<Item = Holdout> + 'a {
-        self.nodes.values().filter(|node| node.is_active()).filter_map(move |node| match reports.get(&node.id) {
-            Some(Preparation::Ready { .. }) => None,
+        self.fit(change).filter_map(move |node| match reports.get(&node.id) {
+            Some(Preparation::Ready) => None,
             Some(Preparation::NotReady { obstacles, since }) => Some(unready_node(node, obstacles, *since)),
             None => Some(of_node(node, "has not said whether it is ready".to_owned(), see_node(node), since)),
         })
     }
 
     fn unready<'a>(&'a self, flight: &'a InFlight) -> impl Iterator<Item = Holdout> + 'a {
-        self.unready_sessions.iter().filter_map(|id| self.sessions.get(id)).filter_map(move |session| {
-            let problem = self.session_problem(session)?;
-            let change = &self.changes[&flight.change];
-            let release = match change.steps[flight.step].requires_understanding() {
-                true if !session.compatibility.understands.contains(&change.name) => {
-                    format!("whose session names {} in `understands`", change.name)
-                }
-                _ => format!("that can run at versions {} and {}", flight.base, flight.version),
+        let unready = self.unready_sessions.get(&flight.version).into_iter().flatten();
+        unready.filter_map(|id| self.sessions.get(id)).map(move |session| {
+            let problem = self.next_incompatibility(&session.compatibility, flight);
+            let release = match &problem {
+                Some(Incompatibility::Needs { change }) => format!("that does not need {change}"),
+                _ => format!("whose session names {} in `understands`", self.changes[&flight.change].name),
             };
+            let problem = problem
+                .map_or_else(|| "it cannot be told of another version".to_owned(), |problem| problem.to_string());
             let remedy = format!(
                 "deploy a release {release}, or an administrator can: lockstep session evict {} --reason ...",
                 session.id
             );
-            Some(self.of_session(session, format!("cannot go on: {problem}"), remedy, flight.since))
+            self.of_session(session, format!("cannot go on: {problem}"), remedy, flight.since)
         })
-    }
-
-    /// Why the step in flight cannot be confirmed while this session lives: it cannot run at both versions, may still be using an
-    /// older one, or cannot be told of another one. As long as nothing is executed, the step can be cancelled without its clients.
-    pub(crate) fn session_problem(&self, session: &Session) -> Option<String> {
-        let flight = self.in_flight.as_ref()?;
-        // That it can run at the base was made sure of when it opened, and at each step since.
-        self.next_incompatibility(&session.compatibility, flight.version)
-            .or_else(|| {
-                (session.acknowledged != flight.base)
-                    .then(|| format!("it has acknowledged version {} only", session.acknowledged))
-            })
-            .or_else(|| self.silent_since(session.id).map(|_| "it cannot be told of another version".to_owned()))
     }
 
     fn owing<'a>(
         &'a self,
+        flight: &'a InFlight,
         owing: &'a BTreeSet<SessionId>,
-        since: Timestamp,
-        announced: crate::ids::Version,
     ) -> impl Iterator<Item = Holdout> + 'a {
+        let (version, since) = (flight.version, flight.since);
         owing.iter().filter_map(move |id| self.sessions.get(id)).map(move |session| {
             let reason = match &session.eviction {
                 Some(eviction) if session.carries_on => format!("being evicted by {}", eviction.by),
                 Some(eviction) => format!("being evicted by {}; gone when its lease has run out", eviction.by),
-                None => format!("has not acknowledged version {announced}"),
+                None if matches!(flight.stage, Stage::Settling { .. }) => format!("has not acknowledged version {version}"),
+None => format!("has not stepped back from version {version}"),
             };
             let remedy = format!(
                 "see the log of {}; if it will not move, an administrator can: lockstep session evict {} --reason ...",
@@ -258,6 +346,17 @@ impl State {
             session.id
         );
         Holdout { subject, name, reason, remedy, since: silent_since }
+    }
+}
+
+/// Another change that has to move first.
+fn behind(first: &Gate, why: &str) -> Holdout {
+    Holdout {
+        subject: Subject::Change(first.change),
+        name: first.change_name.clone(),
+        reason: format!("{why}: step {} is {}", first.step_name, first.stage.replace('_', " ")),
+        remedy: format!("lockstep change show {}", first.change_name),
+        since: first.since,
     }
 }
 

@@ -71,13 +71,13 @@ pub trait Database: Debug + Send + Sync {
     /// As [`Database::ledger`].
     async fn ledger_rows(&self, after: Version, rows_max: u32) -> Result<Vec<ledger::Row>, Error>;
 
-    /// Takes the ledger rows from `first` on out of the ledger; the schema stays as it is. For versions that the cluster does not know,
+    /// Removes a version's row from the ledger; the schema stays as it is. For versions that the cluster does not know,
     /// because it went on from an older state.
     ///
     /// # Errors
     ///
     /// [`Error::NotClaimed`], and as [`Database::ledger`].
-    async fn forget_versions(&self, first: Version) -> Result<(), Error>;
+    async fn forget_version(&self, version: Version) -> Result<(), Error>;
 
     /// The schema as it is now, without Lockstep's own objects. Takes no lock that an application could wait for.
     ///
@@ -129,7 +129,8 @@ pub trait Database: Debug + Send + Sync {
     /// error. Does not look at the ledger or the fingerprint: the caller knows what they should be.
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle>;
 
-    /// Executes or reverts one version, exactly once: a version that the ledger already has as wanted is a success at once.
+    /// Executes or reverts one version, exactly once: a version that the ledger already has as wanted is a success at once. Jobs of
+    /// different versions may run at the same time.
     ///
     /// Transactional statements, the ledger row and the fence check are one transaction. Other statements and backfills claim a
     /// row first and go on from it after a crash. `progress` receives each finished batch. `control` ends the

@@ -3,15 +3,13 @@
 use crate::error::Error;
 use crate::job::{Job, Kind};
 use crate::ledger::{Reached, Row, State};
+use lockstep_core::Fence;
 use lockstep_core::step::Action;
-use lockstep_core::{Fence, Version};
 
-/// What an adapter read of the ledger, with the ledger locked or inside the transaction that will write it.
+/// What an adapter read of the ledger, with the job's version locked or inside the transaction that will write it.
 pub(crate) struct Found {
-    pub(crate) fence: Fence,
-    pub(crate) head: Version,
-    /// The version that is half done, if any.
-    pub(crate) claimed: Option<Version>,
+    /// The row of the version on which the job builds.
+    pub(crate) base: Option<Row>,
     /// The job's own row.
     pub(crate) row: Option<Row>,
 }
@@ -81,15 +79,16 @@ pub(crate) fn decide(database: &str, job: &Job, found: Found) -> Result<Decision
             offered: job.hash.clone(),
         });
     }
-    check_fence(database, found.fence, job.fence)?;
+    check_fence(database, found.row.as_ref().map(|row| row.fence).unwrap_or_default(), job.fence)?;
     match job.kind {
         Kind::Forward => forward(database, job, found),
-        Kind::Revert => revert(database, job, found),
-        Kind::Accept => accept(database, job, found),
+        Kind::Revert => Ok(found.row.map_or(Decision::RecordOnly, revert)),
+        // However far the version got here: the ledger says what was decided, and nothing is run.
+        Kind::Accept => Ok(Decision::RecordOnly),
     }
 }
 
-/// Refuses a job whose decision is older than one that has already written here.
+/// Refuses a job whose decision is older than one that has already written its row.
 pub(crate) fn check_fence(database: &str, stored: Fence, offered: Fence) -> Result<(), Error> {
     if stored > offered {
         return Err(Error::Fenced { database: database.to_owned(), stored, offered });
@@ -105,52 +104,19 @@ fn forward(database: &str, job: &Job, found: Found) -> Result<Decision, Error> {
         }
         _ => {}
     }
-    check_no_other_claim(database, job, found.claimed)?;
-    if found.head != job.base {
-        return Err(Error::BaseMismatch {
-            database: database.to_owned(),
-            version: job.version,
-            base: job.base,
-            head: found.head,
-        });
+    if job.base.0 > 0 && found.base.is_none_or(|row| row.state != State::Executed) {
+        return Err(Error::BaseMismatch { database: database.to_owned(), version: job.version, base: job.base });
     }
     Ok(found.row.map_or(Decision::Run, |row| Decision::Resume(Box::new(row))))
 }
 
-fn revert(database: &str, job: &Job, found: Found) -> Result<Decision, Error> {
-    let Some(row) = found.row else {
-        return Ok(Decision::RecordOnly);
-    };
+fn revert(row: Row) -> Decision {
     match row.state {
-        State::Reverted => Ok(Decision::RecordOnly),
-        State::Accepted => Ok(Decision::AlreadyDone),
-        State::Claimed if row.is_untouched() => Ok(Decision::RecordOnly),
-        State::Claimed => Ok(Decision::Resume(Box::new(row))),
-        State::Executed if found.head > job.version => {
-            Err(Error::NotHead { database: database.to_owned(), version: job.version, head: found.head })
-        }
-        State::Executed => {
-            check_no_other_claim(database, job, found.claimed)?;
-            Ok(Decision::Run)
-        }
-    }
-}
-
-/// However far the version got here: the ledger says what was decided, and nothing is run.
-fn accept(database: &str, job: &Job, found: Found) -> Result<Decision, Error> {
-    if found.row.is_some_and(|row| row.state == State::Executed) && found.head > job.version {
-        return Err(Error::NotHead { database: database.to_owned(), version: job.version, head: found.head });
-    }
-    check_no_other_claim(database, job, found.claimed)?;
-    Ok(Decision::RecordOnly)
-}
-
-fn check_no_other_claim(database: &str, job: &Job, claimed: Option<Version>) -> Result<(), Error> {
-    match claimed {
-        Some(claimed) if claimed != job.version => {
-            Err(Error::HalfDone { database: database.to_owned(), version: job.version, claimed })
-        }
-        _ => Ok(()),
+        State::Reverted => Decision::RecordOnly,
+        State::Accepted => Decision::AlreadyDone,
+        State::Claimed if row.is_untouched() => Decision::RecordOnly,
+        State::Claimed => Decision::Resume(Box::new(row)),
+        State::Executed => Decision::Run,
     }
 }
 
@@ -158,60 +124,53 @@ fn check_no_other_claim(database: &str, job: &Job, claimed: Option<Version>) -> 
 mod tests {
     use super::*;
     use crate::job::Patience;
+    use lockstep_core::Version;
 
-    /// A row of version 5, if any; what the job asks; what comes of it. The job's fence is 50, its base 4.
+    /// The row of version 5 and its fence; that of its base, version 4; what the job asks, under fence 50; what comes of it.
     const TABLE: &str = "
-        row                | head | claimed | fence | asks    | outcome
-        none               | 4    | -       | 40    | forward | Run
-        none               | 4    | -       | 50    | forward | Run
-        none               | 4    | -       | 51    | forward | fence 50 is stale
-        none               | 3    | -       | 40    | forward | builds on version 4
-        none               | 6    | -       | 40    | forward | builds on version 4
-        none               | 4    | 3       | 40    | forward | version 3 is half done
-        claimed forward    | 4    | 5       | 50    | forward | Resume
-        claimed forward    | 4    | 5       | 51    | forward | fence 50 is stale
-        claimed forward    | 3    | 5       | 50    | forward | builds on version 4
-        claimed revert     | 4    | 5       | 50    | forward | was reverted
-        executed forward   | 5    | -       | 50    | forward | AlreadyDone
-        executed forward   | 7    | -       | 50    | forward | AlreadyDone
-        executed forward   | 5    | -       | 51    | forward | fence 50 is stale
-        reverted revert    | 4    | -       | 50    | forward | was reverted
-        other hash         | 5    | -       | 50    | forward | was written with hash
-        none               | 4    | -       | 40    | revert  | RecordOnly
-        none               | 4    | -       | 51    | revert  | fence 50 is stale
-        claimed forward    | 4    | 5       | 40    | revert  | Resume
-        claimed forward, 0 | 4    | 5       | 40    | revert  | RecordOnly
-        claimed forward, 0 | 4    | 5       | 50    | forward | Resume
-        claimed revert, 0  | 4    | 5       | 50    | revert  | Resume
-        claimed revert     | 4    | 5       | 50    | revert  | Resume
-        executed forward   | 5    | -       | 40    | revert  | Run
-        executed forward   | 5    | -       | 51    | revert  | fence 50 is stale
-        executed forward   | 6    | -       | 40    | revert  | version 6 stands on it
-        executed forward   | 5    | 6       | 40    | revert  | version 6 is half done
-        reverted revert    | 4    | -       | 50    | revert  | RecordOnly
-        accepted accept    | 4    | -       | 50    | revert  | AlreadyDone
-        other hash         | 5    | -       | 40    | revert  | was written with hash
-        none               | 4    | -       | 40    | accept  | RecordOnly
-        claimed forward    | 4    | 5       | 40    | accept  | RecordOnly
-        claimed revert     | 4    | 5       | 40    | accept  | RecordOnly
-        executed forward   | 5    | -       | 40    | accept  | RecordOnly
-        reverted revert    | 4    | -       | 40    | accept  | RecordOnly
-        accepted accept    | 4    | -       | 50    | accept  | RecordOnly
-        claimed forward    | 4    | 5       | 51    | accept  | fence 50 is stale
-        executed forward   | 6    | -       | 40    | accept  | version 6 stands on it
-        none               | 4    | 3       | 40    | accept  | version 3 is half done
-        accepted accept    | 4    | -       | 50    | forward | was reverted
+        row                | fence | base             | asks    | outcome
+        none               | -     | executed forward | forward | Run
+        none               | -     | none             | forward | builds on version 4
+        none               | -     | claimed forward  | forward | builds on version 4
+        none               | -     | reverted revert  | forward | builds on version 4
+        claimed forward    | 50    | executed forward | forward | Resume
+        claimed forward, 0 | 50    | executed forward | forward | Resume
+        claimed forward    | 51    | executed forward | forward | fence 50 is stale
+        claimed forward    | 50    | none             | forward | builds on version 4
+        claimed revert     | 50    | executed forward | forward | was reverted
+        executed forward   | 50    | executed forward | forward | AlreadyDone
+        executed forward   | 51    | executed forward | forward | fence 50 is stale
+        reverted revert    | 50    | executed forward | forward | was reverted
+        accepted accept    | 50    | executed forward | forward | was reverted
+        other hash         | 50    | executed forward | forward | was written with hash
+        none               | -     | executed forward | revert  | RecordOnly
+        claimed forward    | 40    | executed forward | revert  | Resume
+        claimed forward, 0 | 40    | executed forward | revert  | RecordOnly
+        claimed revert, 0  | 50    | executed forward | revert  | Resume
+        claimed revert     | 50    | executed forward | revert  | Resume
+        executed forward   | 40    | executed forward | revert  | Run
+        executed forward   | 51    | executed forward | revert  | fence 50 is stale
+        reverted revert    | 50    | executed forward | revert  | RecordOnly
+        accepted accept    | 50    | executed forward | revert  | AlreadyDone
+        other hash         | 40    | executed forward | revert  | was written with hash
+        none               | -     | executed forward | accept  | RecordOnly
+        claimed forward    | 40    | executed forward | accept  | RecordOnly
+        claimed revert     | 40    | executed forward | accept  | RecordOnly
+        executed forward   | 40    | executed forward | accept  | RecordOnly
+        reverted revert    | 40    | executed forward | accept  | RecordOnly
+        accepted accept    | 50    | executed forward | accept  | RecordOnly
+        claimed forward    | 51    | executed forward | accept  | fence 50 is stale
     ";
 
     #[test]
     fn follows_the_table() {
         for line in TABLE.lines().map(str::trim).filter(|line| !line.is_empty()).skip(1) {
             let cells: Vec<&str> = line.split('|').map(str::trim).collect();
-            let outcome = match decide("shop", &job(cells[4]), found(&cells)) {
+            let outcome = match decide("shop", &job(cells[3]), found(&cells)) {
                 Ok(decision) => format!("{decision:?}"),
                 Err(error) => error.to_string(),
             };
-            assert!(outcome.contains(cells[5]), "{line}\n{outcome}");
+            assert!(outcome.contains(cells[4]), "{line}\n{outcome}");
         }
     }
 
@@ -225,21 +184,17 @@ mod tests {
             fence: Fence(50),
             kind: Kind::from_name(kind).unwrap(),
             targets: vec![],
+            scope: Default::default(),
             patience: Patience::default(),
         }
     }
 
     fn found(cells: &[&str]) -> Found {
-        let number = |cell: &str| cell.parse().ok();
-        Found {
-            head: Version(number(cells[1]).unwrap()),
-            claimed: number(cells[2]).map(Version),
-            fence: Fence(number(cells[3]).unwrap()),
-            row: row(cells[0]),
-        }
+        // The fences of other rows do not count.
+        Found { row: row(cells[0], cells[1]), base: row(cells[2], "99") }
     }
 
-    fn row(cell: &str) -> Option<Row> {
+    fn row(cell: &str, fence: &str) -> Option<Row> {
         let (cell, cursor) = cell.split_once(", ").map_or((cell, None), |(row, cursor)| (row, Some(cursor)));
         let (state, kind) = match cell {
             "none" => return None,
@@ -252,7 +207,7 @@ mod tests {
             step_name: "step".to_owned(),
             state: State::from_name(state).unwrap(),
             kind: Kind::from_name(kind).unwrap(),
-            fence: Fence(40),
+            fence: Fence(fence.parse().unwrap()),
             cursor: cursor.map(str::to_owned),
             rows_done: 0,
             rows_written: 0,

@@ -174,19 +174,15 @@ pub enum Error {
         /// The job's.
         offered: Fence,
     },
-    /// The database does not stand where the version builds.
-    #[error(
-        "version {version} builds on version {base}, but {database} is at version {head}; let it catch up first"
-    )]
+    /// The database lacks the version on which this one builds.
+    #[error("version {version} builds on version {base}, which {database} does not hold; let it catch up first")]
     BaseMismatch {
         /// Where.
         database: String,
         /// The job's.
         version: Version,
-        /// Where it should stand.
+        /// What it lacks.
         base: Version,
-        /// Where it stands.
-        head: Version,
     },
     /// The ledger has another step under this version.
     #[error(
@@ -202,18 +198,6 @@ pub enum Error {
         /// The job's.
         offered: String,
     },
-    /// Another version is half done.
-    #[error(
-        "version {claimed} is half done in {database}; it must be finished or reverted before version {version}"
-    )]
-    HalfDone {
-        /// Where.
-        database: String,
-        /// The job's.
-        version: Version,
-        /// The unfinished one.
-        claimed: Version,
-    },
     /// The version was reverted here: it is never executed again.
     #[error(
         "version {version} was reverted in {database}; a reverted version is never executed again: submit the change anew"
@@ -223,16 +207,6 @@ pub enum Error {
         database: String,
         /// Which.
         version: Version,
-    },
-    /// Newer versions stand on the one to revert.
-    #[error("version {version} cannot be reverted in {database}: version {head} stands on it; revert that first")]
-    NotHead {
-        /// Where.
-        database: String,
-        /// The job's.
-        version: Version,
-        /// The newest executed.
-        head: Version,
     },
     /// A lock was not to be had until the deadline. Retryable.
     #[error(

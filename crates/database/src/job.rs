@@ -2,6 +2,7 @@
 
 use crate::blocker::Blocker;
 use crate::ledger::State;
+use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
 use lockstep_core::{Fence, Version};
 use std::time::Duration;
@@ -11,7 +12,7 @@ use std::time::Duration;
 pub struct Job {
     /// Which.
     pub version: Version,
-    /// The version on which it builds: executing demands that it is the ledger's head.
+    /// The version on which it builds: executing demands that the database holds it.
     pub base: Version,
     /// [`lockstep_core::version::Entry::hash`] of it.
     pub hash: String,
@@ -25,6 +26,8 @@ pub struct Job {
     pub kind: Kind,
     /// The tables that it is about ([`lockstep_core::Step::targets`]): who holds them is waited out before each attempt.
     pub targets: Vec<String>,
+    /// The objects that it may change. Other jobs may change all others meanwhile.
+    pub scope: Scope,
     /// How long to wait for what.
     pub patience: Patience,
 }
@@ -105,7 +108,8 @@ impl Default for Patience {
 }
 
 /// How far a job is. Soft state: what counts is in the ledger.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(default)]
 pub struct Progress {
     /// Rows that finished batches went through.
     pub rows_done: u64,

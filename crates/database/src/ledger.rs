@@ -1,4 +1,5 @@
-//! The ledger: the tables inside a database that record which versions it holds, under which fence.
+//! The ledger: the tables inside a database that record which versions it holds. Each version has a row, and each row a fence of its
+//! own: several versions are executed at once, and none fences out another.
 
 use crate::job::Kind;
 use lockstep_core::{Fence, NodeId, Version};
@@ -28,11 +29,11 @@ pub struct Ledger {
     pub head: Version,
     /// The hash that was recorded with `head`; empty for 0.
     pub head_hash: String,
-    /// The highest fence that ever wrote here.
+    /// The highest fence of all rows.
     pub fence: Fence,
     /// What the owner's data directory counted last; see [`crate::Database::raise_incarnation`]. 0 if nothing.
     pub incarnation: u64,
-    /// The version that is half done here, if any.
+    /// The oldest version that is half done here, if any.
     pub claimed: Option<Row>,
 }
 

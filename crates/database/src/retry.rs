@@ -147,3 +147,17 @@ fn cancelled(database: &str, what: &str) -> Error {
 pub(crate) fn milliseconds(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
+
+/// Reads a catalogue again when that fails: another job may drop an object while its definition is read.
+pub(crate) async fn introspection<T, F: Future<Output = Result<T, Error>>>(
+    read: impl Fn() -> F,
+) -> Result<T, Error> {
+    const ATTEMPTS_MAX: u32 = 5;
+    let mut attempt = 1;
+    loop {
+        match read().await {
+            Err(Error::Statement { .. } | Error::Busy { .. }) if attempt < ATTEMPTS_MAX => attempt += 1,
+            result => return result,
+        }
+    }
+}

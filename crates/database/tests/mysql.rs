@@ -54,6 +54,7 @@ fn stand_on(server: &LocalMysql, name: &str) -> Stand {
         engine: server.engine(),
         dsn: server.dsn(name),
         meta: "lockstep_meta",
+        ledger: "lockstep_ledger",
         endless: endless(server.engine()),
         hold_users: "BEGIN; SELECT count(*) FROM users",
         _kept: Box::new(()),
@@ -95,6 +96,19 @@ async fn killed_in_the_statement(stand: &Stand, job: &Job, plain: &plain::Connec
     let now = database.schema().await.unwrap().fingerprint().0;
     let claimed = format!("UPDATE lockstep_ledger SET progress = '0 {now}' WHERE state = 'claimed'");
     assert_eq!(plain.execute(&claimed, &[]).await.unwrap(), 1);
+}
+
+#[tokio::test]
+async fn what_another_job_changed_does_not_pass_for_a_statement_in_doubt() {
+    use lockstep_core::footprint::{Footprint, Object, Scope};
+    let stand = stand().await;
+    let plain = stand.users(1).await;
+    let scope = Scope::of(Some(&Footprint::of([Object::whole("table", "users")].into(), [].into())));
+    let job = Job { scope, ..forward(1, statements(&["ALTER TABLE users ADD email text AFTER name"])) };
+    killed_in_the_statement(&stand, &job, &plain).await;
+    plain.batch("CREATE TABLE orders (id integer)").await.unwrap();
+    execute(&stand.claimed().await, &job).await.unwrap();
+    plain.query("SELECT email FROM users", &[]).await.unwrap();
 }
 
 /// What a person wrote of rows means what it means without an agent.
@@ -298,7 +312,7 @@ async fn a_ledger_that_was_made_in_part_is_made() {
         plain.batch(lost).await.unwrap();
         let database = stand.claimed().await;
         execute(&database, &forward(1, Action::Nothing)).await.unwrap();
-        plain.batch("UPDATE lockstep_meta SET fence = 1").await.unwrap_err();
+        plain.batch("UPDATE lockstep_ledger SET fence = 1").await.unwrap_err();
         drop(database);
         plain.batch("DELETE FROM lockstep_ledger").await.unwrap();
     }
@@ -553,7 +567,7 @@ async fn a_newer_fence_stops_what_is_half_done() {
     holder.batch(stand.hold_users).await.unwrap();
     let mut running = Running::start(&database, &forward(1, statements(&["ALTER TABLE users ADD email text"])));
     running.progress.wait_for(|progress| !progress.blockers.is_empty()).await.unwrap();
-    plain.execute("UPDATE lockstep_meta SET fence = 11", &[]).await.unwrap();
+    plain.execute("UPDATE lockstep_ledger SET fence = 11", &[]).await.unwrap();
     holder.batch("COMMIT").await.unwrap();
     let error = running.result.await.unwrap().unwrap_err();
     assert!(matches!(error, Error::Fenced { stored: Fence(11), .. }), "{error}");

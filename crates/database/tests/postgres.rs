@@ -45,6 +45,7 @@ async fn stand() -> Stand {
         engine: Engine::Postgres,
         dsn: server.dsn(&name),
         meta: "lockstep.meta",
+        ledger: "lockstep.ledger",
         endless: "SELECT pg_sleep(600)",
         hold_users: "BEGIN; SELECT count(*) FROM users",
         _kept: Box::new(()),

@@ -16,6 +16,7 @@ async fn stand() -> Stand {
         engine: Engine::Sqlite,
         dsn,
         meta: "lockstep_meta",
+        ledger: "lockstep_ledger",
         endless: "CREATE TABLE endless AS WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n)
             SELECT count(*) FROM n",
         hold_users: "BEGIN IMMEDIATE",
@@ -64,6 +65,7 @@ fn nothing() -> lockstep_core::Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy: false,
         prediction: None,
         approval_reason: String::new(),
     }

@@ -7,36 +7,61 @@
 //! Deliberately absent: fingerprints of the database (the loop looks at them before it acts), time, retries.
 
 mod active;
+mod job;
 mod late;
-mod mismatch;
-mod work;
+pub(crate) mod mismatch;
 
 use crate::ledger_view::LedgerView;
-use lockstep_core::in_flight::{InFlight, Stage};
-use lockstep_core::node::{Node, Role};
-use lockstep_core::{NodeId, State, Step, Version};
-use lockstep_database::job::Kind;
-pub(crate) use mismatch::is_foreign;
-pub use work::Work;
+use lockstep_core::in_flight::Stage;
+use lockstep_core::node::Node;
+use lockstep_core::version::Entry;
+use lockstep_core::{NodeId, Position, State, Step, Version};
+use lockstep_database::job::{Job, Kind};
 
-/// What a node owes.
+/// What a node works on. Each lane has one duty at a time, and lanes do not wait for each other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Lane {
+    /// The node as a whole: catching up, and looking for drift.
+    Node,
+    /// One step in flight.
+    Step(Version),
+}
+
+/// How urgently a node's schema is compared with the expected one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pace {
+    /// It has no drift.
+    Routine,
+    /// It has drift.
+    Drifted,
+    /// A change waits because of its drift.
+    Blocking,
+}
+
+/// What a node owes in one lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[allow(clippy::large_enum_variant, reason = "a lane has one at a time")]
 pub enum Duty {
     /// Say whether the step could be executed here now.
     Preflight {
         /// The version in flight.
         version: Version,
-        /// The version on which it builds: the ledger's head.
-        base: Version,
         /// Its step.
         step: Step,
     },
     /// Execute the step in flight: it is confirmed.
-    Execute(Work),
+    Execute(Job),
+    /// Observe the database while the step soaks on its canary, and report the readings.
+    Observe {
+        /// The version in flight.
+        version: Version,
+        /// The node that has executed it.
+        canary: NodeId,
+    },
     /// Revert the step in flight, or write down that it is not here and never will be.
-    Revert(Work),
+    Revert(Job),
     /// Bring a database that is late, or that holds a version which the cluster has reverted, one version on.
-    CatchUp(Work),
+    CatchUp(Job),
     /// A replica: the effect comes by replication.
     AwaitReplication {
         /// Which version it waits for.
@@ -53,16 +78,16 @@ pub enum Duty {
     ReportReverted {
         /// Which.
         version: Version,
-        /// The version that it holds.
-        base: Version,
     },
-    /// The node could count again if its schema is as it must be.
+    /// The node could count again.
     ReportCaughtUp {
-        /// The version that its ledger holds.
-        version: Version,
+        /// The versions that its ledger holds.
+        position: Position,
     },
+    /// Compare the schema with the expected one from time to time.
+    CompareSchema(Pace),
     /// The database lost what the node had reported, e.g. it was restored from a backup.
-    ReportDrift {
+    ReportLedgerMismatch {
         /// What was lost.
         reason: String,
     },
@@ -76,45 +101,54 @@ pub enum Duty {
         /// What contradicts what, and what to do.
         reason: String,
     },
-    /// The node is no member any more.
-    Removed,
-    /// Nothing.
-    Idle {
-        /// Why, for people.
-        why: &'static str,
-    },
+    /// The lane ends: its step is not in flight any more, or the node is no member.
+    End,
+    /// Nothing, until the state changes.
+    Idle,
 }
 
 impl Duty {
     /// What is to be done in the database, if anything.
     #[must_use]
-    pub fn work(&self) -> Option<&Work> {
+    pub fn job(&self) -> Option<&Job> {
         match self {
-            Self::Execute(work) | Self::Revert(work) | Self::CatchUp(work) => Some(work),
+            Self::Execute(job) | Self::Revert(job) | Self::CatchUp(job) => Some(job),
             _ => None,
         }
     }
 }
 
-/// What `node` owes, given the replicated state as far as it is applied here and its database's ledger.
+/// What `node` owes in a lane, given the replicated state as far as it is applied here and its database's ledger.
 #[must_use]
-pub fn duty(state: &State, node: NodeId, ledger: &LedgerView) -> Duty {
-    let Some(member) = state.nodes().get(&node) else {
-        let is_too_early = state.cluster().is_none() || state.applied().0 < node.0;
-        return match is_too_early {
-            true => Duty::Idle { why: "the log has not reached this node's join yet" },
-            false => Duty::Removed,
-        };
+pub fn duty(state: &State, node: NodeId, lane: Lane, ledger: &LedgerView) -> Duty {
+    let step = match lane {
+        Lane::Node => None,
+        Lane::Step(version) => match state.flight(version).zip(state.entry(version)) {
+            None => return Duty::End,
+            step => step,
+        },
     };
+    let Some(node) = state.nodes().get(&node) else {
+        let is_too_early = state.cluster().is_none() || state.applied().0 < node.0;
+        return if is_too_early { Duty::Idle } else { Duty::End };
+    };
+    if step.is_some() && !node.is_active() {
+        return Duty::Idle;
+    }
     if let Some(reason) = mismatch::between(state, ledger) {
         // A replica's ledger follows that of its primary.
-        let is_older = ledger.fence.0 < state.recovered_at().0 && member.role == Role::Primary;
-        return if is_older { Duty::ForgetVersions { reason } } else { Duty::Stop { reason } };
+        let is_older = ledger.fence().0 < state.recovered_at().0 && node.is_primary();
+        return if is_older && step.is_none() { Duty::ForgetVersions { reason } } else { Duty::Stop { reason } };
     }
-    let owed = Place { state, node: member, ledger }.duty();
-    match (member.role, owed.work()) {
-        (Role::Replica, Some(work)) => Duty::AwaitReplication { version: work.version, kind: work.kind },
-        _ => owed,
+    let place = Place { state, node, ledger };
+    let owed = match step {
+        Some((flight, entry)) => place.step(flight, entry),
+        None if node.is_active() => place.active(),
+        None => place.late(),
+    };
+    match owed.job().filter(|_| !node.is_primary()) {
+        Some(job) => Duty::AwaitReplication { version: job.version, kind: job.kind },
+        None => owed,
     }
 }
 
@@ -126,40 +160,19 @@ struct Place<'a> {
 }
 
 impl Place<'_> {
-    fn duty(&self) -> Duty {
-        if let Some(duty) = self.void_to_undo() {
-            return duty;
-        }
-        match self.state.in_flight() {
-            Some(flight) if self.must_revert(flight) => self.revert(flight),
-            flight if self.node.is_active() => self.active(flight),
-            flight => self.late(flight),
-        }
-    }
-
-    /// A version that the cluster has reverted, and this database still holds, whole or half.
-    fn void_to_undo(&self) -> Option<Duty> {
-        let held = self.ledger.claimed.as_ref().map_or(self.ledger.head, |claimed| claimed.version);
-        let entry = self.state.entry(held).filter(|entry| !entry.is_effective())?;
-        // The decision to revert it is older than this ledger's newest, or the row itself, once reverted, keeps it out for good:
-        // the fence need not rise, and must not rise above the confirmation of a version that is to be executed next.
-        Some(Work::revert(self.state, entry, self.ledger.fence).map_or_else(stop, Duty::CatchUp))
-    }
-
-    /// True when the cluster waits for this node's report that the step in flight is undone here.
-    fn must_revert(&self, flight: &InFlight) -> bool {
-        let catches_up = matches!(self.node.status, lockstep_core::node::Status::CatchingUp { .. });
-        let is_awaited = matches!(&flight.stage, Stage::Reverting { reverted, .. }
-            if !reverted.contains(&self.node.id));
-        is_awaited && !catches_up && self.ledger.head >= flight.base
-    }
-
-    fn holds(&self, version: Version) -> bool {
-        self.ledger.head == version
-    }
-
-    fn has_begun(&self, version: Version) -> bool {
-        self.ledger.claimed.as_ref().is_some_and(|claimed| claimed.version == version)
+    /// The versions that the database lacks although clients may use them, or the node has reported them.
+    fn missing(&self) -> impl Iterator<Item = &Entry> {
+        let is_due = |entry: &&Entry| match self.state.flight(entry.version).map(|flight| &flight.stage) {
+            None => entry.is_settled(),
+            Some(Stage::Executing { executed, .. }) => executed.contains_key(&self.node.id),
+            Some(Stage::Settling { .. }) => true,
+            Some(Stage::Preparing { .. } | Stage::Reverting { .. }) => false,
+        };
+        self.state
+            .entries_after(self.ledger.floor)
+            .iter()
+            .filter(|entry| !self.ledger.holds(entry.version))
+            .filter(is_due)
     }
 }
 

@@ -1,44 +1,68 @@
 //! What a duty depends on of a database's ledger.
 
-use lockstep_core::{Fence, Version};
-use lockstep_database::Ledger;
+use lockstep_core::{Fence, Position, State, Version};
 use lockstep_database::job::Kind;
+use lockstep_database::ledger::{self, Row};
+use std::collections::BTreeMap;
 
-/// What a database's ledger says, as far as it decides what the node owes.
+/// The newest part of a database's ledger.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LedgerView {
-    /// The newest executed version; 0 if none.
-    pub head: Version,
-    /// [`lockstep_core::version::Entry::hash`] that was recorded with `head`; empty for 0.
-    pub head_hash: String,
-    /// The highest fence that ever wrote there.
-    pub fence: Fence,
-    /// The version that is half done, if any.
-    pub claimed: Option<Claimed>,
+    /// Up to here the database holds every settled version, and no other.
+    pub floor: Version,
+    /// The rows above it.
+    pub rows: BTreeMap<Version, Record>,
 }
 
-/// A version that was begun in a database and not finished.
+/// A row of the ledger, without the progress of its job.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Claimed {
-    /// Which.
-    pub version: Version,
+pub struct Record {
     /// [`lockstep_core::version::Entry::hash`] that was recorded with it.
     pub hash: String,
-    /// Whether it was being executed or reverted.
+    /// How far it is.
+    pub state: ledger::State,
+    /// What was last asked of it.
     pub kind: Kind,
+    /// Under which decision.
+    pub fence: Fence,
 }
 
-impl From<&Ledger> for LedgerView {
-    fn from(ledger: &Ledger) -> Self {
-        Self {
-            head: ledger.head,
-            head_hash: ledger.head_hash.clone(),
-            fence: ledger.fence,
-            claimed: ledger.claimed.as_ref().map(|row| Claimed {
-                version: row.version,
-                hash: row.hash.clone(),
-                kind: row.kind,
-            }),
-        }
+impl LedgerView {
+    pub(crate) fn new(floor: Version, rows: Vec<Row>) -> Self {
+        let record =
+            |Row { version, hash, state, kind, fence, .. }| (version, Record { hash, state, kind, fence });
+        Self { floor, rows: rows.into_iter().map(record).collect() }
+    }
+
+    /// True when a version that was not reverted is executed here.
+    pub(crate) fn holds(&self, version: Version) -> bool {
+        version <= self.floor || self.rows.get(&version).is_some_and(|row| row.state == ledger::State::Executed)
+    }
+
+    pub(crate) fn has_begun(&self, version: Version) -> bool {
+        self.rows.get(&version).is_some_and(|row| row.state == ledger::State::Claimed)
+    }
+
+    /// The rows of which the database holds something, whole or half.
+    pub(crate) fn present(&self) -> impl DoubleEndedIterator<Item = (Version, &Record)> {
+        let rows = self.rows.iter().map(|(version, row)| (*version, row));
+        rows.filter(|(version, _)| self.holds(*version) || self.has_begun(*version))
+    }
+
+    pub(crate) fn fence(&self) -> Fence {
+        self.rows.values().map(|row| row.fence).max().unwrap_or_default()
+    }
+
+    /// The executed versions.
+    #[must_use]
+    pub fn position(&self, state: &State) -> Position {
+        state.position(self.floor, |entry| self.holds(entry.version))
+    }
+
+    /// The versions that were being executed or reverted at some time since an earlier view with the same floor.
+    pub(crate) fn unsteady_since(&self, earlier: &Self) -> Vec<Version> {
+        let is_unsteady =
+            |version: &Version| self.has_begun(*version) || self.rows.get(version) != earlier.rows.get(version);
+        self.rows.keys().copied().filter(is_unsteady).collect()
     }
 }

@@ -16,10 +16,12 @@ mod repeated;
 mod settings;
 mod surroundings;
 
-pub use duty::{Duty, Work, duty};
-pub use ledger_view::{Claimed, LedgerView};
+pub use duty::{Duty, Lane, duty};
+pub use ledger_view::{LedgerView, Record};
 pub use progress::{Activity, Progress};
 pub use reconciler::{Ended, Reconciler};
 pub use repeated::Repeated;
 pub use settings::{Probing, Settings};
-pub use surroundings::{Neighbours, ProgressSink, Replica, ReportError, Reporter, SchemaMemory, StateSource};
+pub use surroundings::{
+    Definitions, Neighbours, ProgressSink, Replica, ReportError, Reporter, SchemaMemory, StateSource,
+};

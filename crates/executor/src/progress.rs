@@ -2,40 +2,35 @@
 
 use lockstep_core::Version;
 use lockstep_core::limits::Stop;
-use lockstep_database::Blocker;
-use std::time::SystemTime;
+use serde::{Deserialize, Serialize};
+use std::time::{Duration, Instant};
 
-/// How far the node is with what it does.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// How far the node is with one thing that it does. Every field may be missing when it comes from another release.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Progress {
     /// The version that it works on; `None` when there is none.
     pub version: Option<Version>,
     /// What it does.
     pub activity: Activity,
-    /// Rows that finished batches went through.
-    pub rows_done: u64,
-    /// How many there may be in all, by the engine's own estimate.
-    pub rows_total_estimate: Option<u64>,
-    /// Finished batches.
-    pub batches: u64,
-    /// Sessions that work on it beside the first one.
-    pub helpers: u32,
+    /// How far its job in the database is.
+    pub job: lockstep_database::Progress,
+    /// Rows a second, lately.
+    pub rows_per_second: u64,
     /// Attempts at this work in this process, the present one included.
     pub attempts: u32,
     /// Why the newest attempt ended, or why there is nothing to do; `None` once an attempt succeeded.
     pub last_error: Option<String>,
-    /// Who holds what the present attempt needs, and is waited for.
-    pub blockers: Vec<Blocker>,
     /// Why the work waits; empty while nothing throttles it.
     pub stop_reasons: Vec<Stop>,
-    /// Since when it has been at this activity and version, by this machine's clock.
-    pub since: SystemTime,
 }
 
 /// What a node does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Activity {
     /// Nothing is owed.
+    #[default]
     Idle,
     /// Looks whether the step could be executed.
     Preflight,
@@ -49,8 +44,8 @@ pub enum Activity {
     AwaitingReplication,
     /// Tells the cluster what the database holds.
     Reporting,
-    /// Waits for somebody to fix its schema.
-    Quarantined,
+    /// Observes its database while a step soaks on the canary.
+    Soaking,
     /// Cannot reach its database.
     Unreachable,
     /// The ledger contradicts the log: nothing is executed.
@@ -69,7 +64,7 @@ impl Activity {
             Self::CatchingUp => "catching_up",
             Self::AwaitingReplication => "awaiting_replication",
             Self::Reporting => "reporting",
-            Self::Quarantined => "quarantined",
+            Self::Soaking => "soaking",
             Self::Unreachable => "unreachable",
             Self::Stopped => "stopped",
         }
@@ -82,20 +77,41 @@ impl Activity {
     }
 }
 
-impl Progress {
-    pub(crate) fn new(activity: Activity, version: Option<Version>) -> Self {
-        Self {
-            version,
-            activity,
-            rows_done: 0,
-            rows_total_estimate: None,
-            batches: 0,
-            helpers: 0,
-            attempts: 0,
-            last_error: None,
-            blockers: Vec::new(),
-            stop_reasons: Vec::new(),
-            since: SystemTime::now(),
+/// Rows a second, over the last few seconds.
+#[derive(Default)]
+pub(crate) struct Rate {
+    since: Option<(Instant, u64)>,
+    per_second: u64,
+}
+
+impl Rate {
+    /// Long enough that one slow batch does not look like a standstill.
+    const WINDOW: Duration = Duration::from_secs(3);
+
+    pub(crate) fn observe(&mut self, rows: u64, now: Instant) -> u64 {
+        let (since, rows_then) = *self.since.get_or_insert((now, rows));
+        let passed = now.duration_since(since);
+        let per_second = u128::from(rows.saturating_sub(rows_then)) * 1_000 / passed.as_millis().max(1);
+        let per_second = u64::try_from(per_second).unwrap_or(u64::MAX);
+        if passed >= Self::WINDOW {
+            *self = Self { since: Some((now, rows)), per_second };
+        } else if self.per_second == 0 && passed >= Duration::from_millis(200) {
+            return per_second;
         }
+        self.per_second
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rate_is_over_the_window() {
+        let (start, mut rate) = (Instant::now(), Rate::default());
+        assert_eq!(rate.observe(0, start), 0);
+        assert_eq!(rate.observe(1_000, start + Duration::from_secs(1)), 1_000);
+        assert_eq!(rate.observe(6_000, start + Duration::from_secs(3)), 2_000);
+        assert_eq!(rate.observe(6_000, start + Duration::from_secs(4)), 2_000);
     }
 }

@@ -1,6 +1,6 @@
-//! The loop that does what is owed.
+//! The loops that do what is owed: one for the node, and one for each step in flight.
 //!
-//! It is woken by the applied state, by its own work, and by a clock only where nothing else would tell: another look of a node
+//! A loop is woken by the applied state, by its own work, and by a clock only where nothing else would tell: another look of a node
 //! that is not ready, retries, replication, drift.
 
 mod attempts;
@@ -11,16 +11,23 @@ mod preflight;
 mod recovered;
 mod report;
 mod running;
+mod shared;
+mod soak;
 mod work;
 
+use crate::duty::Lane;
 use crate::monitor::{Monitor, before_any_reading};
 use crate::settings::Settings;
+use crate::surroundings::look;
 use crate::surroundings::{Neighbours, ProgressSink, Reporter, SchemaMemory, StateSource};
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use lockstep_core::NodeId;
 use lockstep_database::{Database, Owner};
 use running::Running;
+pub(crate) use shared::Shared;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 /// Does what one node owes, in its database, and reports.
@@ -39,7 +46,7 @@ pub struct Reconciler {
     pub neighbours: Arc<dyn Neighbours>,
     /// Where progress and health are shown.
     pub sink: Arc<dyn ProgressSink>,
-    /// Where the newest schema that fitted is kept.
+    /// Where the definitions of the expected objects are kept.
     pub memory: Arc<dyn SchemaMemory>,
     /// How long it waits for what.
     pub settings: Settings,
@@ -60,25 +67,33 @@ impl Reconciler {
     ///
     /// The returned future may be dropped at any time, as if the process had crashed.
     pub async fn run(self, shutdown: CancellationToken) -> Ended {
-        let (doing, done) = watch::channel(None);
-        let (stops, stopped) = watch::channel(before_any_reading(&self.settings));
-        let (room, has_room) = watch::channel(1);
-        let monitor = Monitor {
-            node: self.node,
-            database: Arc::clone(&self.database),
-            source: Arc::clone(&self.source),
-            reporter: Arc::clone(&self.reporter),
-            neighbours: Arc::clone(&self.neighbours),
-            sink: Arc::clone(&self.sink),
-            settings: self.settings.clone(),
-            doing: done,
-            stops,
-            room,
-        };
-        let running = Running::new(self, shutdown, doing, stopped, has_room);
+        let shared = Arc::new(Shared::new(before_any_reading(&self.settings), self.memory.recall()));
+        let parts = Arc::new(self);
+        let monitor = Monitor { parts: Arc::clone(&parts), shared: Arc::clone(&shared) };
         tokio::select! {
-            ended = running.run() => ended,
+            () = run_lanes(&parts, &shared, &shutdown) => {}
             never = monitor.run() => match never {},
         }
+        if shutdown.is_cancelled() { Ended::Shutdown } else { Ended::Removed }
     }
+}
+
+/// Starts a lane for each step that comes into flight, until the node's own lane has ended and the others have followed.
+async fn run_lanes(parts: &Arc<Reconciler>, shared: &Arc<Shared>, shutdown: &CancellationToken) {
+    let start = |lane| Running::new(Arc::clone(parts), Arc::clone(shared), lane, shutdown.clone()).run();
+    let (mut applied, mut started) = (parts.source.applied(), BTreeSet::new());
+    let mut lanes = FuturesUnordered::from_iter([start(Lane::Node)]);
+    parts.sink.progress(Vec::new());
+    loop {
+        applied.mark_unchanged();
+        let in_flight: BTreeSet<_> =
+            look(parts.source.as_ref(), |state| state.flights().map(|flight| flight.version).collect());
+        lanes.extend(in_flight.difference(&started).map(|version| start(Lane::Step(*version))));
+        started = in_flight;
+        tokio::select! {
+            ended = lanes.next() => if ended == Some(Lane::Node) { break },
+            Ok(()) = applied.changed() => {}
+        }
+    }
+    while lanes.next().await.is_some() {}
 }

@@ -27,6 +27,8 @@ pub struct Settings {
     pub replication_interval: Duration,
     /// What is no part of the schema that nodes must have in common.
     pub ignored: Ignored,
+    /// Patterns of objects that are adopted without an operator once all nodes have them alike.
+    pub adopted: Vec<String>,
     /// How often an idle node compares its schema with what it must be.
     pub drift_interval: Duration,
     /// An obstacle whose wording alone changed (an age, a count) is reported again after so long.
@@ -71,6 +73,7 @@ impl Default for Settings {
             ready_recheck_interval: seconds(30),
             replication_interval: Duration::from_millis(250),
             ignored: Ignored::default(),
+            adopted: Vec::new(),
             drift_interval: seconds(60),
             wording_interval: seconds(30),
             report_repeat_interval: seconds(5),

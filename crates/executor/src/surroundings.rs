@@ -1,7 +1,9 @@
 //! What the reconciler needs from the agent around it. The agent wires the consensus in, tests an in-process state.
 
 use crate::progress::Progress;
-use lockstep_core::{Command, LogIndex, Refusal, Schema, State};
+use lockstep_core::node::Fingerprint;
+use lockstep_core::schema::Definition;
+use lockstep_core::{Command, LogIndex, Refusal, State};
 use lockstep_database::Health;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,23 +51,26 @@ pub enum ReportError {
     Unavailable(String),
 }
 
-/// Keeps the newest schemas that were as they must be beyond the agent's life, so that after a restart, too, it can be told in what
-/// another one differs. Only for naming differences: nothing is decided by it.
+/// Definitions of objects, by their hash.
+pub type Definitions = BTreeMap<Fingerprint, Definition>;
+
+/// Keeps the definitions of the expected objects beyond the agent's life, so that it can say how an object differs after a restart,
+/// too. Only for naming differences: nothing is decided by it.
 pub trait SchemaMemory: Send + Sync + 'static {
     /// What was kept last, if it can be read.
-    fn recall(&self) -> Vec<Schema>;
+    fn recall(&self) -> Definitions;
 
-    /// Keeps them, newest first, in place of those before. May fail silently: then differences go unnamed after the next restart.
-    fn keep(&self, schemas: &[Schema]);
+    /// Keeps them in place of those before. May fail silently: then differences go unnamed after the next restart.
+    fn keep(&self, definitions: &Definitions);
 }
 
 /// Keeps nothing.
 impl SchemaMemory for () {
-    fn recall(&self) -> Vec<Schema> {
-        Vec::new()
+    fn recall(&self) -> Definitions {
+        Definitions::new()
     }
 
-    fn keep(&self, _schemas: &[Schema]) {}
+    fn keep(&self, _definitions: &Definitions) {}
 }
 
 /// What others tell of themselves, past the log.
@@ -93,8 +98,8 @@ pub struct Replica {
 
 /// Takes soft state: what nobody decides by, and everybody wants to see.
 pub trait ProgressSink: Send + Sync + 'static {
-    /// What the node does now. Called when that changes and after each batch.
-    fn progress(&self, progress: &Progress);
+    /// Everything that the node does now; empty when it is idle. Called when that changes and after each batch.
+    fn progress(&self, progress: Vec<Progress>);
 
     /// How the database does. Called every second or so while there is work, less often otherwise.
     fn health(&self, health: &Health);

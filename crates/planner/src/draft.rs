@@ -170,6 +170,7 @@ impl Draft {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            is_heavy: false,
             prediction: None,
         };
         Self {

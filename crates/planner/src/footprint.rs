@@ -30,6 +30,7 @@ pub(crate) fn of(
     claims.read_triggers();
     claims.read_carried();
     claims.widen_to_families();
+    claims.add_dependents();
     let mut footprint = Footprint::of(claims.writes, claims.reads);
     if let Some(observed) = &before.observed {
         footprint.note_seen(observed, &before.schema);
@@ -111,6 +112,7 @@ impl Claims<'_> {
         });
         words.words.extend(keys.map(|key| key.to_lowercase()));
         let tables = self.mentioned_tables(&mut words);
+        self.add_helpers(&words, tables.keys());
         // A copy holds the columns that the table had when it was planned.
         let copies = makes_table && verb == "alter";
         let subject = self.subject(&statement.sql, &tables);
@@ -269,6 +271,31 @@ impl Claims<'_> {
             known.triggers.keys().map(move |trigger| Object::part("trigger", table, trigger))
         });
         views.map(|view| Object::whole("view", view)).chain(triggers).collect()
+    }
+
+    /// Copies of tables and the like, which exist for some steps only. They are made beside the tables that they serve.
+    fn add_helpers<'t>(&mut self, words: &Words, tables: impl Iterator<Item = &'t String>) {
+        let prefixes: BTreeSet<&str> =
+            tables.map(|table| table.rfind('.').map_or("", |dot| &table[..=dot])).collect();
+        for helper in words.words.iter().filter(|word| name::is_helper(word)) {
+            self.reads.extend(prefixes.iter().map(|prefix| Object::side_effect(&format!("{prefix}{helper}"))));
+        }
+    }
+
+    /// Objects whose definition names something that the change alters: the engine rewrites a view or a foreign key by itself.
+    fn add_dependents(&mut self) {
+        let definitions = self.before.schema.definitions();
+        let is_altered = |object: &&Object| {
+            definitions.contains_key(object) && (object.table.is_none() || object.kind == "column")
+        };
+        let altered: Vec<&Object> = self.writes.iter().filter(is_altered).collect();
+        for (object, definition) in definitions.iter().filter(|_| !altered.is_empty()) {
+            let mut words = Words::default();
+            words.add(definition);
+            if altered.iter().any(|altered| words.has(bare(altered.owner())) && words.has(bare(&altered.name))) {
+                self.reads.insert(Object::side_effect(object.owner()));
+            }
+        }
     }
 
     /// Tables that inherit share their columns, and partitions their indexes.

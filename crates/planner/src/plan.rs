@@ -178,6 +178,7 @@ pub(crate) fn plan_script(
             .why("The database is as the statements want it.");
         steps.extend(placed(line, vec![step]));
     }
+    steps.iter_mut().for_each(|placed| placed.draft.step.is_heavy = is_heavy(&placed.draft));
     let notes = steps.iter().map(note).collect();
     let mut change = Spec {
         name: name.to_owned(),
@@ -190,12 +191,20 @@ pub(crate) fn plan_script(
         limits: Default::default(),
         footprint,
         is_urgent: false,
+        canary: None,
     };
     number_equal_names(&mut change);
     match change.problem() {
         Some(problem) => Err(Error::Change { file: file.to_owned(), problem }),
         None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
     }
+}
+
+/// True for a step that goes through all rows of a table, unless the table is known to be small.
+fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
+    const SMALL_ROWS_MAX: u64 = 50_000;
+    let reads_all = impact.scans || impact.rewrites || matches!(step.forward, Action::Backfill(_));
+    reads_all && impact.rows_estimate.is_none_or(|rows| rows > SMALL_ROWS_MAX)
 }
 
 /// Reads a file.

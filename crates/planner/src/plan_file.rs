@@ -169,6 +169,7 @@ pub fn parse(file: &str, stem: &str, text: &str) -> Result<Spec, Error> {
         limits,
         footprint: plan.touches.as_deref().map(|names| crate::footprint::of_names(plan.engine, names)),
         is_urgent: false,
+        canary: None,
     };
     match spec.problem() {
         Some(problem) => Err(Error::Plan { file: file.to_owned(), problem }),
@@ -214,6 +215,7 @@ fn step(table: StepTable) -> Result<Step, String> {
     if revert.is_some() && table.irreversible {
         return Err("it has a revert, so it is not `irreversible`: drop one of the two".to_owned());
     }
+    let is_heavy = matches!(forward, Action::Backfill(_));
     Ok(Step {
         name: table.name,
         phase: table.phase,
@@ -226,6 +228,7 @@ fn step(table: StepTable) -> Result<Step, String> {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy,
         prediction: None,
     })
 }

@@ -2,7 +2,7 @@
 
 use lockstep_core::command::Role;
 use lockstep_core::holdout::{Gate, Holdout, Subject};
-use lockstep_core::{ChangeId, NodeId, Refusal, SessionId, Timestamp, Version};
+use lockstep_core::{ChangeId, NodeId, Refusal, SessionId, Timestamp};
 use lockstep_proto::limits::{HEADER_LIST_BYTES_MAX, STATUS_VIOLATIONS_MAX};
 use lockstep_proto::problem::{Kind, Outcome, Problem};
 use lockstep_proto::{convert, status};
@@ -39,7 +39,10 @@ fn refusals_keep_reason_names_and_class() {
             ("needed", "operator"),
         ),
         (
-            Refusal::ClientIncompatible { client: "shop/a".into(), version: Version(7), reason: reason() },
+            Refusal::ClientIncompatible {
+                client: "shop/a".into(),
+                problem: lockstep_core::session::Incompatibility::Needs { change: "0001".into() },
+            },
             Kind::NotNow,
             "CLIENT_INCOMPATIBLE",
             ("version", "7"),

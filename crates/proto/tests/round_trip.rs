@@ -3,9 +3,7 @@
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::holdout::{self, Holdout, Subject};
-use lockstep_core::in_flight::{
-    Execution, Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage,
-};
+use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
 use lockstep_core::limits::{Breach, Kind, Limits, Stop};
 use lockstep_core::node::{self, Addresses, Fingerprint, Node};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Size, Table};
@@ -82,6 +80,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         needs_approval: true,
         is_scaffolding: true,
         restores_at_once: true,
+        is_heavy: true,
         prediction: Some(prediction()),
         approval_reason: "trigger audit fires".to_owned(),
     }
@@ -109,11 +108,7 @@ fn revert_reasons() -> Vec<RevertReason> {
         RevertReason::Cancelled { by: "operator".into(), reason: "too slow".into() },
         RevertReason::Accepted { by: "operator".into(), reason: "a typo".into() },
         RevertReason::Failed { node: "shard-1".into(), message: "disk full".into() },
-        RevertReason::Diverged {
-            node: "shard-1".into(),
-            fingerprint: Fingerprint("a".into()),
-            expected: Fingerprint("b".into()),
-        },
+        RevertReason::Diverged { node: "shard-1".into(), objects: vec!["users".into()] },
         RevertReason::Breached {
             node: "shard-1".into(),
             breach: Breach { reading: Kind::ProbeP99, of: "volume /data".into(), value: 512, limit: 200 },
@@ -138,16 +133,15 @@ fn step_statuses() -> Vec<StepStatus> {
 }
 
 fn stages() -> Vec<Stage> {
-    let execution = Execution { fingerprint: Fingerprint("f".into()), measurement: measurement() };
     let failure = Failure { message: "lock timeout".into(), at: Timestamp(5) };
     let obstacle = Obstacle { kind: "lag".into(), message: "12 s behind".into(), remedy: "wait".into() };
     let not_ready = Preparation::NotReady { obstacles: vec![obstacle], since: Timestamp(3) };
-    let ready = Preparation::Ready { fingerprint: Fingerprint("f".into()) };
+    let ready = Preparation::Ready;
     let mut stages = vec![
         Stage::Preparing { reports: [(NodeId(1), ready), (NodeId(2), not_ready)].into() },
         Stage::Executing {
             confirm: LogIndex(11),
-            executed: [(NodeId(1), execution)].into(),
+            executed: [(NodeId(1), measurement())].into(),
             failures: [(NodeId(2), failure.clone())].into(),
         },
         Stage::Settling { confirm: LogIndex(11), owing: [SessionId(4), SessionId(5)].into() },
@@ -164,7 +158,16 @@ fn stages() -> Vec<Stage> {
 
 fn in_flight(stage: Stage) -> InFlight {
     let (change, version, base) = (ChangeId(3), Version(7), Version(6));
-    InFlight { change, step: 2, version, base, since: Timestamp(60), stage, hurried_at: LogIndex(9) }
+    InFlight {
+        change,
+        step: 2,
+        version,
+        base,
+        since: Timestamp(60),
+        stage,
+        announced_at: LogIndex(8),
+        hurried_at: LogIndex(9),
+    }
 }
 
 fn gate() -> view::Gate {
@@ -265,6 +268,8 @@ fn change(status: Status, stage: Stage) -> view::Change {
             limits: limits(),
             footprint: footprint(),
             is_urgent: true,
+            canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
+            heavy_steps_max: 2,
             submitted_by: "deploy-bot".into(),
             submitted_at: Timestamp(1),
             steps: step_statuses().into_iter().map(record).collect(),
@@ -277,6 +282,7 @@ fn change(status: Status, stage: Stage) -> view::Change {
         node_names: [(NodeId(1), "shard-1".to_owned())].into(),
         session_titles: [(SessionId(4), "shop/a".to_owned())].into(),
         retry_problem: Some("built upon".to_owned()),
+        dependents: vec!["later".into()],
         rollback_problem: Some("built upon".to_owned()),
         revision: LogIndex(99),
     }
@@ -290,7 +296,8 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         addresses: Addresses { peer: "a:1".into(), client: "a:2".into() },
         database_id: "d".into(),
         status,
-        version: Version(7),
+        position: position(),
+        drift: (health != view::Health::Healthy).then(drift),
         fingerprint: Fingerprint("f".into()),
         joined_at: Timestamp(1),
     };
@@ -302,7 +309,7 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         health_message: "database does not answer".into(),
         last_seen_age_ms: Some(3),
         matched_index: Some(LogIndex(98)),
-        progress: Some(progress()),
+        progress: vec![progress()],
         replication_lag_ms: Some(9),
     }
 }
@@ -327,6 +334,7 @@ fn specs_and_steps() {
             limits,
             footprint: footprint(),
             is_urgent: true,
+            canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
         };
         check::<_, v1::ChangeSpec>(Spec { limits: Limits::default(), ..spec.clone() });
         check::<_, v1::ChangeSpec>(spec);
@@ -384,19 +392,21 @@ fn versions_with_every_outcome() {
     }
 }
 
-fn quarantined(since: Timestamp, drift: Option<Drift>) -> node::Status {
-    node::Status::Quarantined { reason: "drift".into(), since, drift }
+fn position() -> lockstep_core::Position {
+    lockstep_core::Position { version: Version(6), beyond: [Version(8)].into() }
 }
 
 fn drift() -> Drift {
     let difference = |found: Option<&str>, expected: Option<&str>| Difference {
+        owner: "users".to_owned(),
         object: "column users.fax".to_owned(),
         found: found.map(str::to_owned),
         expected: expected.map(str::to_owned),
     };
     let differences =
         vec![difference(Some("text"), None), difference(None, Some("text")), difference(Some("a"), Some("b"))];
-    Drift { version: Version(3), fingerprint: Fingerprint("f".to_owned()), differences, left_out: 2 }
+    let objects = [("users".into(), Some(Fingerprint("f".into()))), ("gone".into(), None)].into();
+    Drift { objects, adoptable: ["users".into()].into(), since: Timestamp(3), differences, left_out: 2 }
 }
 
 #[test]
@@ -409,8 +419,7 @@ fn cluster_status_with_members_of_every_kind() {
             Some(view::RaftRole::Learner),
             view::Health::Degraded,
         ),
-        member(quarantined(since, Some(drift())), None, view::Health::Unreachable),
-        member(quarantined(since, None), None, view::Health::Unreachable),
+        member(node::Status::Quarantined { reason: "restored".into(), since }, None, view::Health::Unreachable),
         member(node::Status::Active, None, view::Health::Unknown),
     ];
     check::<_, v1::ClusterStatus>(view::ClusterStatus {
@@ -421,13 +430,13 @@ fn cluster_status_with_members_of_every_kind() {
         this_node: NodeId(1),
         this_program_version: "0.1.0".into(),
         members,
-        settled_version: Version(6),
+        settled: position(),
         announced_version: Version(7),
         history_digest: "d".into(),
         revision: LogIndex(99),
         version_spread: 1,
         sessions: 4,
-        gate: Some(gate()),
+        gates: vec![gate()],
         warnings: vec![view::Warning { kind: "clock".into(), message: "2 s off".into(), remedy: "chrony".into() }],
     });
     check::<_, v1::AuditRecord>(audit::Record {
@@ -444,8 +453,8 @@ fn cluster_status_with_members_of_every_kind() {
 fn sessions_and_announcements() {
     let eviction = Eviction { reason: "stuck".into(), by: "operator".into(), at: Timestamp(3) };
     let compatibility = Compatibility {
-        version_min: Version(3),
-        version_max: Some(Version(0)),
+        needs: ["a".into()].into(),
+        knows_up_to: Some("b".into()),
         understands: ["0042".to_owned()].into(),
     };
     check::<_, v1::Session>(view::Session {
@@ -466,7 +475,7 @@ fn sessions_and_announcements() {
         owed_version: Some(Version(0)),
         silent_since: Some(Timestamp(7)),
     });
-    check::<_, v1::Compatibility>(Compatibility { version_max: None, ..compatibility });
+    check::<_, v1::Compatibility>(Compatibility { knows_up_to: None, ..compatibility });
     check::<_, v1::Announcement>(view::Announcement {
         revision: LogIndex(9),
         version: Version(7),
@@ -536,6 +545,7 @@ fn what_cannot_be_is_refused_by_field() {
             limits: Limits::default(),
             footprint: None,
             is_urgent: false,
+            canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
         })
     };
     refuse::<Spec, _>(v1::ChangeSpec { engine: 0, ..spec() }, "engine");

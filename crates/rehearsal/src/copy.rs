@@ -93,6 +93,7 @@ impl Copy {
             fence: Fence(self.version),
             kind: Kind::Forward,
             targets: Vec::new(),
+            scope: Default::default(),
             patience: Patience::default(),
         };
         let (progress, _) = watch::channel(Progress::default());

@@ -43,6 +43,11 @@ pub(crate) fn test(rest: &[String]) -> Result<()> {
     cargo(&["test", "--workspace"], &features_and_rest)
 }
 
+pub(crate) fn model() -> Result<()> {
+    let tests = ["test", "--release", "--package", "lockstep-executor", "--test", "executor", "model::"];
+    run(command("cargo", &tests, &["--", "--include-ignored", "--nocapture"]).env("LOCKSTEP_SEEDS", "10000"))
+}
+
 pub(crate) fn soak(minutes: u64, seed: u64, engine: &str) -> Result<()> {
     servers::set_up()?;
     cargo(&["build", "--package", "lockstep-cli"], &TEST_FEATURES)?;

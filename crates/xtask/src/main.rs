@@ -1,4 +1,4 @@
-//! Developer chores: `cargo xtask verify|fix|quick|test|deploy|compatibility|soak|bench|rule|release`.
+//! Developer chores: `cargo xtask verify|fix|quick|test|deploy|compatibility|model|soak|bench|rule|release`.
 
 mod chore;
 mod compatibility;
@@ -39,6 +39,8 @@ enum Chore {
         /// Which, e.g. `13 18`, or `mysql`; without, all of PostgreSQL that Lockstep knows
         releases: Vec<String>,
     },
+    /// Checks the invariants in every history of a bounded cluster, and in 10,000 random ones with more faults
+    Model,
     /// Runs random changes, clients and faults on real processes, and checks all the time that nothing is lost
     Soak {
         /// How long
@@ -90,6 +92,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Test { rest } => chore::test(&rest),
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),
+        Chore::Model => chore::model(),
         Chore::Soak { minutes, seed, engine } => chore::soak(minutes, seed, &engine),
         Chore::Bench { name, rest } => chore::bench(&name, &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),

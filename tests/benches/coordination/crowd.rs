@@ -82,7 +82,7 @@ impl Crowd {
                     let Ok(_permit) = calls.acquire().await else { return };
                     // A refusal means that the cluster has moved on, and the watch will say so.
                     let _ = insist(&service, |mut service| async move {
-                        service.acknowledge(session, announced.version).await
+                        service.acknowledge(session, announced.revision).await
                     })
                     .await;
                 }

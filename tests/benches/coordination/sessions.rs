@@ -83,9 +83,9 @@ impl Service {
         Ok(())
     }
 
-    pub(crate) async fn acknowledge(&mut self, session_id: u64, version: u64) -> Result<()> {
-        let request_id = format!("acknowledge-{session_id}-{version}");
-        let request = self.request(v1::AcknowledgeRequest { request_id, session_id, version });
+    pub(crate) async fn acknowledge(&mut self, session_id: u64, revision: u64) -> Result<()> {
+        let request_id = format!("acknowledge-{session_id}-{revision}");
+        let request = self.request(v1::AcknowledgeRequest { request_id, session_id, revision });
         self.client.acknowledge(request).await?;
         Ok(())
     }

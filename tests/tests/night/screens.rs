@@ -82,7 +82,7 @@ pub(crate) async fn wait_and_look_closer(
     more: &[&[&str]],
 ) {
     let is_so = |status: &view::ClusterStatus| {
-        status.gate.as_ref().is_some_and(|gate| {
+        status.gates.iter().any(|gate| {
             let found = &gate.gate.holdouts;
             gate.gate.change_name == change
                 && found.len() == holdouts.len()

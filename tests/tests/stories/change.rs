@@ -43,7 +43,7 @@ pub(crate) async fn three_nodes_cancel_in_backfill_restores(engine: Engine) {
     client.rollback(ALL_PHASES, "and all of it", false).await.expect("an operator may roll back");
     cluster
         .wait_status("the schema is what it was", |status| {
-            status.gate.is_none() && status.members.iter().all(|member| member.node.fingerprint == before)
+            status.gates.is_empty() && status.members.iter().all(|member| member.node.fingerprint == before)
         })
         .await;
     traffic.finish();
@@ -62,7 +62,7 @@ pub(crate) async fn three_nodes_settled_change_rolls_back(engine: Engine) {
 
     client.rollback(ALL_PHASES, "the new release is wrong", false).await.expect("an operator may roll back");
     cluster.wait_for(ALL_PHASES, Status::RolledBack).await;
-    let after = cluster.wait_status("nothing is left to do", |status| status.gate.is_none()).await;
+    let after = cluster.wait_status("nothing is left to do", |status| status.gates.is_empty()).await;
     assert!(after.members.iter().all(|member| member.node.fingerprint == before), "the schema is what it was");
     traffic.finish();
     cluster.finish().await;

@@ -2,10 +2,10 @@
 
 use lockstep_client::session::{Acknowledge, SessionOptions};
 use lockstep_client::{Kind, LeaseOver, Session};
+use lockstep_core::Engine;
 use lockstep_core::change::{Spec, Status, StepStatus};
 use lockstep_core::limits::{Kind as Reading, Limits};
 use lockstep_core::session::Compatibility;
-use lockstep_core::{Engine, Version};
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::add_column;
 use lockstep_tests::traffic::{Release, SHORT_TTL};
@@ -132,16 +132,18 @@ pub(crate) async fn incompatible_client_is_refused(engine: Engine) {
     let traffic = cluster.traffic("new", Release::New);
     cluster.submit(add_column("0001_phone", engine, "phone")).await;
     cluster.wait_for("0001_phone", Status::Settled).await;
-    let open = async |version_min, version_max| {
-        let compatibility = Compatibility { version_min, version_max, ..Compatibility::default() };
+    let open = async |needed: &str| {
+        let compatibility = Compatibility { needs: [needed.to_owned()].into(), ..Compatibility::default() };
         let client = cluster.client_at(&node(2)).await;
         Session::open(&client, SessionOptions::new("shop", "other", compatibility)).await
     };
-    let too_old = open(Version(0), Some(Version(0))).await.expect_err("version 1 is in use");
-    assert_eq!((too_old.kind(), too_old.to_string().contains("version 1")), (Kind::NotNow, true), "{too_old}");
-    let too_new = open(Version(2), None).await.expect_err("version 1 is in use");
-    assert!(too_new.to_string().contains("it needs version 2"), "{too_new}");
-    open(Version(1), None).await.expect("it fits").close().await.expect("an orderly end");
+    let too_new = open("0002_fax").await.expect_err("there is no such change yet");
+    assert_eq!(
+        (too_new.kind(), too_new.to_string().contains("it needs change 0002_fax")),
+        (Kind::NotNow, true),
+        "{too_new}"
+    );
+    open("0001_phone").await.expect("it fits").close().await.expect("an orderly end");
     traffic.finish();
     cluster.finish().await;
 }

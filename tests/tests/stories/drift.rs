@@ -4,7 +4,7 @@ use lockstep_client::Kind;
 use lockstep_client::view::{ClusterStatus, Warning};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
-use lockstep_core::node::{self, Fingerprint};
+use lockstep_core::objects::Delta;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::add_column;
 
@@ -31,14 +31,15 @@ pub(crate) async fn drift_is_named_and_accepted_once_every_node_has_it(engine: E
     let client = cluster.client().await;
     let refused = client.accept_node(&node(2), "a hotfix").await.expect_err("the other one differs");
     assert_eq!(refused.kind(), Kind::NotNow, "{refused}");
-    assert!(refused.to_string().contains(&format!("{} has schema", node(1))), "{refused}");
+    assert!(refused.to_string().contains(&format!("is not the same on {}", node(1))), "{refused}");
 
     cluster.shards.connect(&node(1)).await.batch(BY_HAND).await.expect("anybody may");
+    client.retry("0002_fax").await.expect("the agents look at once");
     cluster
         .wait_status("both are known to have the same", |status| {
             let found = [found(status, &node(1)), found(status, &node(2))];
             let is_named = |name: &str| {
-                let is_it = |warning: &Warning| warning.kind == "quarantined" && warning.message.contains(name);
+                let is_it = |warning: &Warning| warning.kind == "drift" && warning.message.contains(name);
                 status.warnings.iter().any(is_it)
             };
             found[0].is_some() && found[0] == found[1] && is_named(&node(1)) && is_named(&node(2))
@@ -49,11 +50,8 @@ pub(crate) async fn drift_is_named_and_accepted_once_every_node_has_it(engine: E
     cluster.finish().await;
 }
 
-/// The schema that a quarantined node was found with.
-fn found(status: &ClusterStatus, name: &str) -> Option<Fingerprint> {
+/// The objects of a node that differ.
+fn found(status: &ClusterStatus, name: &str) -> Option<Delta> {
     let member = status.members.iter().find(|member| member.node.name == name)?;
-    match &member.node.status {
-        node::Status::Quarantined { drift: Some(drift), .. } => Some(drift.fingerprint.clone()),
-        _ => None,
-    }
+    Some(member.node.drift.as_ref()?.objects.clone())
 }

@@ -3,11 +3,11 @@
 use lockstep_client::session::{Acknowledge, SessionOptions};
 use lockstep_client::view::ClusterStatus;
 use lockstep_client::{Client, Session};
+use lockstep_core::Engine;
 use lockstep_core::change::{Spec, Status};
 use lockstep_core::node::Node;
 use lockstep_core::session::Compatibility;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
-use lockstep_core::{Engine, Version};
 use lockstep_database::plain::Connection;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases, change, statements, step};
@@ -17,17 +17,21 @@ use std::time::Duration;
 /// A client keeps the step in the stage while the leader is killed; in Executing the work itself takes long enough.
 pub(crate) async fn leader_killed_in_each_stage_resumes(engine: Engine) {
     let mut cluster = Cluster::start_with(engine, 3, 20_000, Default::default()).await;
-    let traffic = cluster.traffic("new", Release::New);
     let client = cluster.client().await;
 
-    let narrow = Compatibility { version_max: Some(Version(0)), ..Compatibility::default() };
-    let narrow = open(&client, "narrow", narrow, Acknowledge::Automatic).await;
-    cluster.submit(add_column("0001_phone", engine, "phone")).await;
+    let narrow = open(&client, "narrow", Compatibility::default(), Acknowledge::Automatic).await;
+    let mut demanding = add_column("0001_phone", engine, "phone");
+    demanding.steps[0].requires = lockstep_core::step::ClientRequirement::Understands;
+    cluster.submit(demanding).await;
     cluster.wait_stage("0001_phone", "add phone", "preparing").await;
     kill_leader(&mut cluster).await;
     cluster.wait_stage("0001_phone", "add phone", "preparing").await;
     narrow.close().await.expect("an orderly end");
     cluster.wait_for("0001_phone", Status::Settled).await;
+    // The application does not understand it either.
+    client.rollback("0001_phone", "it has served its purpose", false).await.expect("nothing is built on it");
+    cluster.wait_for("0001_phone", Status::RolledBack).await;
+    let traffic = cluster.traffic("new", Release::New);
 
     let never = Acknowledge::callback(|_| std::future::pending());
     let stubborn = open(&client, "stubborn", Compatibility::default(), never).await;
@@ -176,7 +180,7 @@ pub(crate) async fn agents_killed_at_each_point_have_the_effect_once(engine: Eng
         cluster.wait_end(&name).await;
         cluster.start_agent(&name, &[]);
         let counts = |status: &ClusterStatus| {
-            let is_there = |node: &Node| node.is_active() && node.version == status.settled_version;
+            let is_there = |node: &Node| node.is_active() && node.position.version == status.settled.version;
             status.members.iter().any(|member| member.node.name == name && is_there(&member.node))
         };
         cluster.wait_status("the late node counts", counts).await;
@@ -202,7 +206,7 @@ pub(crate) async fn agents_killed_at_each_point_have_the_effect_once(engine: Eng
         cluster.wait_for(point, Status::Reverted).await;
         assert_eq!(number(&shard, &format!("SELECT count(*) FROM traces WHERE step = '{point}'")).await, Some(0));
         assert_eq!(number(&shard, "SELECT count(*) FROM users WHERE id = -1").await, Some(0));
-        let after = cluster.wait_status("nothing is left to do", |status| status.gate.is_none()).await;
+        let after = cluster.wait_status("nothing is left to do", |status| status.gates.is_empty()).await;
         for member in after.members {
             assert_eq!(member.node.fingerprint, before, "{} after {point}", member.node.name);
         }

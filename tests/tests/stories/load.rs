@@ -48,7 +48,7 @@ pub(crate) async fn one_shard_under_strain_reverts_the_step_on_all() {
     cluster.client().await.rollback(ALL_PHASES, "and all of it", false).await.expect("an operator may roll back");
     cluster
         .wait_status("the schemas are what they were", |status| {
-            status.gate.is_none() && status.members.iter().all(|member| member.node.fingerprint == before)
+            status.gates.is_empty() && status.members.iter().all(|member| member.node.fingerprint == before)
         })
         .await;
     traffic.finish();
@@ -65,17 +65,17 @@ pub(crate) async fn one_shard_under_strain_stops_its_backfill_until_it_is_over()
         .wait_status("shard-2 says why its work waits", |status| {
             let of_node = status.members.iter().filter(|member| member.node.name == node(2));
             let stops =
-                of_node.filter_map(|member| member.progress.as_ref()).flat_map(|progress| &progress.stop_reasons);
+                of_node.filter_map(|member| member.progress.first()).flat_map(|progress| &progress.stop_reasons);
             // A busy machine is slow by itself, for a while.
             stops.map(ToString::to_string).any(|stop| stop.starts_with("probe_p99 is 3"))
         })
         .await;
-    let gate = status.gate.expect("the step waits");
+    let gate = status.gates.first().expect("the step waits");
     let said =
         gate.gate.holdouts.iter().find(|holdout| holdout.name == node(2)).map(|holdout| holdout.reason.clone());
     assert!(said.as_ref().is_some_and(|reason| reason.contains("waits: probe_p99 is 3")), "{said:?}");
     assert!(said.as_ref().is_some_and(|reason| reason.contains("(limit 100 ms)")), "{said:?}");
-    let is_blocked = |status: &ClusterStatus| status.gate.as_ref().is_some_and(|gate| gate.is_blocked);
+    let is_blocked = |status: &ClusterStatus| status.gates.iter().any(|gate| gate.is_blocked);
     cluster.wait_status("that is shown as blocked", is_blocked).await;
     let (exit, why) = cluster.program(&["cluster", "why"]).await;
     assert_eq!(exit, Some(4), "{why}");

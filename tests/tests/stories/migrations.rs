@@ -4,11 +4,13 @@ use lockstep_client::session::SessionOptions;
 use lockstep_client::{Kind, Session, view};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
+use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::session::Compatibility;
 use lockstep_database::plain::Value;
 use lockstep_tests::agent::{ADMIN_TOKEN, program};
 use lockstep_tests::cluster::{Cluster, node};
-use lockstep_tests::plan::add_column;
+use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases};
+use lockstep_tests::traffic::Release;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
@@ -88,7 +90,7 @@ pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     client.cancel(CHANGE, "changed our mind").await.expect("an operator may cancel");
     let ended = cluster.wait_change(CHANGE, "it ends", |view| view.status.is_final()).await;
     assert!(!ended.change.is_in_effect(), "{ended:#?}");
-    let after = cluster.wait_status("nothing is left to do", |status| status.gate.is_none()).await;
+    let after = cluster.wait_status("nothing is left to do", |status| status.gates.is_empty()).await;
     assert!(after.members.iter().all(|member| member.node.fingerprint == before), "the schema is what it was");
 
     // What others did meanwhile is no reason not to try again, unless the whole table is copied: the plan does not know the new column.
@@ -140,6 +142,54 @@ pub(crate) async fn others_change_a_table_while_its_old_column_is_kept(engine: E
     }
     cluster.client().await.rollback("0002_phone", "not needed", false).await.expect("nobody depends on it");
     cluster.wait_for("0002_phone", Status::RolledBack).await;
+    cluster.finish().await;
+}
+
+/// While a backfill is half way, other tables are changed and rolled back, an agent is killed, and a node joins.
+pub(crate) async fn others_settle_while_a_table_is_filled(engine: Engine) {
+    let mut cluster = Cluster::start_with(engine, 2, 2_000, Default::default()).await;
+    let (traffic, client) = (cluster.traffic("new", Release::New), cluster.client().await);
+    let mut slow = all_phases(engine, 4);
+    let names = ["users", "public.users", "public.users_keep_equal"].map(|name| Object::whole("object", name));
+    slow.footprint = Some(Footprint::of(names.into(), [].into()));
+    cluster.submit(slow).await;
+    cluster.wait_stage(ALL_PHASES, "fill email", "executing").await;
+    client.hold(ALL_PHASES, "operator", "however fast this machine is").await.expect("an operator may");
+
+    let folder = tempfile::tempdir().expect("there is room for temporary files");
+    let file = |name: &str, sql: &str| std::fs::write(folder.path().join(name), sql).expect("the folder is ours");
+    file("0002_orders.sql", "CREATE TABLE orders (id integer PRIMARY KEY);");
+    file("0003_total.sql", "ALTER TABLE orders ADD COLUMN total integer;");
+    file("0004_index.sql", "CREATE INDEX by_total ON orders (total);");
+    let path = folder.path().to_str().expect("a plain path");
+    let (exit, told) = cluster
+        .program(&["change", "apply", path, "--yes", "--no-rehearsal", "--canary", "--canary-soak", "1ms"])
+        .await;
+    assert_eq!(exit, Some(0), "{told}");
+    cluster.kill(&node(2));
+    cluster.start_agent(&node(2), &[]);
+    cluster.join(&node(3)).await;
+    let is_past_it =
+        |member: &view::Member| member.node.is_active() && member.node.position.to_string() == "1, 3-5";
+    cluster
+        .wait_status("all hold what has passed the backfill", |status| {
+            status.members.len() == 3 && status.members.iter().all(is_past_it)
+        })
+        .await;
+
+    client.release(ALL_PHASES, "operator").await.expect("an operator may");
+    let (exit, told) =
+        cluster.program(&["change", "rollback", "0003_total", "--cascade", "--yes", "--reason", "unused"]).await;
+    assert_eq!(exit, Some(0), "{told}");
+    cluster.wait_for("0003_total", Status::RolledBack).await;
+    // Its own validation has seen every row.
+    cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
+    let (exit, told) = cluster.program(&["change", "apply", path, "--yes"]).await;
+    assert!(exit == Some(7) && told.contains("--skip 0003_total"), "{told}");
+    let (exit, told) =
+        cluster.program(&["change", "apply", path, "--yes", "--skip", "0003_total", "--skip", "0004_index"]).await;
+    assert_eq!(exit, Some(0), "{told}");
+    traffic.finish();
     cluster.finish().await;
 }
 

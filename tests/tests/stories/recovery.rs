@@ -62,7 +62,7 @@ pub(crate) async fn an_older_backup_goes_on(engine: Engine) {
     cluster.wait_status("all nodes are active", |status| count_active(status) == 3).await;
     settle(&cluster, engine, "0003_pager", "pager").await;
     let status = cluster.wait_status("a status", |_| true).await;
-    assert_eq!(status.settled_version, Version(2), "the version after the backup's is given again");
+    assert_eq!(status.settled.version, Version(2), "the version after the backup's is given again");
     cluster.finish().await;
 }
 
@@ -124,11 +124,11 @@ async fn restore(cluster: &mut Cluster, first: &str, file: &str) {
     for name in &others {
         cluster.replace(name).await;
     }
-    let is_quarantined = |status: &ClusterStatus| {
-        let differs = |node: &node::Node| matches!(&node.status, node::Status::Quarantined { drift: Some(_), .. });
+    let has_drift = |status: &ClusterStatus| {
+        let differs = |node: &node::Node| node.is_active() && node.drift.is_some();
         status.members.iter().all(|member| differs(&member.node) && member.node.id.0 > 1_000_000)
     };
-    cluster.wait_status("all nodes name what the cluster does not know", is_quarantined).await;
+    cluster.wait_status("all nodes name what the cluster does not know", has_drift).await;
 }
 
 async fn settle(cluster: &Cluster, engine: Engine, change: &str, column: &str) {

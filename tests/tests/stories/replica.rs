@@ -27,7 +27,8 @@ pub(crate) async fn a_replica_reports_what_has_reached_it(engine: Engine) {
     })
     .await;
     let status = cluster.wait_status("the others have reported", |_| true).await;
-    let version_of = |name: &str| status.members.iter().find(|m| m.node.name == name).map(|m| m.node.version);
+    let version_of =
+        |name: &str| status.members.iter().find(|m| m.node.name == name).map(|m| m.node.position.version);
     assert_eq!(version_of(REPLICA), Some(Version(1)), "it has reported what is not there");
     assert_eq!(version_of(&node(1)), Some(Version(2)));
     cluster.shards.replay(REPLICA, true).await;

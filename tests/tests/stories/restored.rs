@@ -39,7 +39,7 @@ pub(crate) async fn an_empty_database_catches_up_before_it_counts(engine: Engine
             node.name == replaced
                 && node.id != named(&before, &replaced).id
                 && node.is_active()
-                && node.version == Version(2)
+                && node.position.version == Version(2)
         })
     };
     cluster.wait_status("the new node counts", is_back).await;

@@ -2,6 +2,9 @@
 
 use super::value::Limit;
 use super::{Config, Error, Locks, Thresholds, Throttle};
+use crate::view::progress::milliseconds;
+use lockstep_core::canary::Canary;
+use lockstep_core::change::Defaults;
 use lockstep_core::drift::Ignored;
 use lockstep_core::limits::Limits;
 use lockstep_core::node::Addresses;
@@ -24,6 +27,21 @@ impl Config {
     /// What the databases need not have in common.
     pub(crate) fn ignored(&self) -> Ignored {
         Ignored { patterns: self.drift.ignore.clone() }
+    }
+
+    /// What goes into the log with every change that this agent receives.
+    pub(crate) fn change_defaults(&self) -> Defaults {
+        let change = &self.change;
+        let canary = |soak| Canary {
+            node: change.canary_node.clone(),
+            soak_ms: milliseconds(soak),
+            pauses: change.canary_pauses,
+        };
+        Defaults {
+            retention_ms: milliseconds(change.retention),
+            canary: change.canary_soak.map(canary),
+            heavy_steps_max: change.heavy_steps_max,
+        }
     }
 
     /// The default limits of every change.

@@ -101,6 +101,14 @@ settings! {
     struct Change in "change." {
         /// How long a change keeps the old column or table after all clients have left it.
         retention: Duration = "24h",
+        /// How many backfills, index builds and validations of large tables run at once. Short steps do not wait for them.
+        heavy_steps_max: u32 = "1" where check::at_least_1,
+        /// Run each step on one node first, and compare that node with the others for this long, e.g. `1m`. Default: no canary.
+        canary_soak: Option<Duration>,
+        /// Which node that is. Default: the first primary by name.
+        canary_node: Option<String>,
+        /// Pause the change if the canary does worse than the others, instead of reverting the step.
+        canary_pauses: bool = "false",
     }
 }
 
@@ -110,6 +118,8 @@ settings! {
         /// Tables and other objects to ignore, e.g. `public.events_p*`, and indexes and triggers of a table, e.g. `public.users.try_*`. If the databases
         /// have some of these when you change this, run `lockstep node accept` afterwards.
         ignore: Vec<String> = "",
+        /// Tables and other objects that are adopted without `lockstep node accept` once they were changed on all nodes alike, e.g. `public.reports_*`.
+        adopt: Vec<String> = "",
     }
 }
 

@@ -6,7 +6,7 @@ use super::{Cluster, Granted, Leases, NotRenewed, Renewal};
 use async_trait::async_trait;
 use lockstep_consensus::{Committed, Error, Events, Leadership, Proof};
 use lockstep_core::command::{Actor, Command, Reply, Role, Stamped};
-use lockstep_core::node::{Addresses, Candidate, Fingerprint};
+use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::session::Compatibility;
 use lockstep_core::{Engine, LogIndex, NodeId, Refusal, SessionId, State, Timestamp, Version};
 use lockstep_proto::view::Announcement;
@@ -182,7 +182,9 @@ fn candidate() -> Candidate {
         database_id: "d".to_owned(),
         version: Version::BASELINE,
         version_hash: String::new(),
-        fingerprint: Fingerprint("f".to_owned()),
+        gaps: [].into(),
+        claimed: Vec::new(),
+        objects: Default::default(),
         command_format: 1,
     }
 }
@@ -374,7 +376,7 @@ async fn a_renewal_waits_for_the_expiry_that_is_under_way() {
 async fn a_void_expiry_grants_another_ttl() {
     let (world, leases, session) = leader_with_an_expiry_under_way().await;
     // The client acknowledges while the expiry is on its way: the counter moves.
-    world.apply(Role::Client, Command::Acknowledge { session, version: Version::BASELINE }).result.unwrap();
+    world.apply(Role::Client, Command::Acknowledge { session, revision: LogIndex(0) }).result.unwrap();
     world.may_expire.send_replace(true);
     let granted = leases.renew(renewal_of(session)).await.unwrap();
     assert!(granted.remaining > TTL && world.is_live(session));

@@ -6,9 +6,10 @@ use crate::{Config, Error};
 use lockstep_consensus::Consensus;
 use lockstep_core::command::FORMAT;
 use lockstep_core::node::{Addresses, Candidate, Role};
-use lockstep_core::{NodeId, Schema};
-use lockstep_database::{Database, Owner};
+use lockstep_core::{NodeId, Schema, Version};
+use lockstep_database::{Database, Owner, ledger};
 use lockstep_storage::{Identity, Store};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -113,6 +114,9 @@ async fn candidate(
     };
     incarnation.take_over(&owner, &ledger).await?;
     let schema = config.ignored().strip(database.schema().await?);
+    let rows = database.ledger_rows(Version::BASELINE, u32::MAX).await?;
+    let versions = |state| rows.iter().filter(move |row| row.state == state).map(|row| row.version);
+    let executed: BTreeSet<Version> = versions(ledger::State::Executed).collect();
     let candidate = Candidate {
         name: config.name.clone(),
         engine: config.database.engine,
@@ -121,7 +125,9 @@ async fn candidate(
         database_id: ledger.database_id,
         version: ledger.head,
         version_hash: ledger.head_hash,
-        fingerprint: schema.fingerprint(),
+        gaps: (1..ledger.head.0).map(Version).filter(|version| !executed.contains(version)).collect(),
+        claimed: versions(ledger::State::Claimed).collect(),
+        objects: schema.hashed(),
         command_format: FORMAT,
     };
     Ok((candidate, schema))

@@ -2,7 +2,7 @@
 
 use crate::Error;
 use lockstep_consensus::JoinToken;
-use lockstep_core::{Drift, Refusal, Schema, Version};
+use lockstep_core::{Drift, Refusal, Schema};
 use lockstep_proto::v1::cluster_service_client::ClusterServiceClient;
 use lockstep_proto::view::Catalog;
 use lockstep_proto::{metadata, v1};
@@ -21,7 +21,7 @@ pub(super) async fn explained(error: lockstep_consensus::Error, schema: &Schema,
     };
     let answer = tokio::time::timeout(TIMEOUT, schema_at(address, token)).await;
     let Ok(Some(catalog)) = answer else { return error.into() };
-    let drift = Drift::of(Version::BASELINE, schema, Some(&catalog.schema));
+    let drift = Drift::of(schema, &catalog.schema);
     let (refusal, node) = (error.to_string(), catalog.node_name);
     Error::SchemaDiffers { refusal, node, differences: drift.differences, left_out: drift.left_out }
 }

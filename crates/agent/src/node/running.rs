@@ -272,7 +272,7 @@ impl Parts {
             node_name: identity.name.clone(),
             database: Arc::clone(&database),
             shadow: config.shadow.dsn.clone(),
-            retention_ms: u64::try_from(config.change.retention.as_millis()).unwrap_or(u64::MAX),
+            defaults: config.change_defaults(),
         };
         let context = Context::new(own, consensus.clone(), leases.clone(), Arc::clone(&hub), stop.clone());
         // Proposing and then waiting until it is applied here may each take the request time-out.
@@ -336,6 +336,7 @@ fn executor_settings(config: &Config) -> lockstep_executor::Settings {
         patience: config.locks.patience(),
         load: config.limits(),
         ignored: config.ignored(),
+        adopted: config.drift.adopt.clone(),
         breach_sustained: config.thresholds.sustained,
         probe: sql.map(|sql| Probing { probe: Probe { sql, time_limit }, interval }),
         data_dir: Some(config.data_dir.clone()),

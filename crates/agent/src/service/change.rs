@@ -53,7 +53,7 @@ impl ChangeService for Changes {
         let caller = Caller::of(&request)?;
         let v1::SubmitChangeRequest { request_id, spec } = request.into_inner();
         let spec: Spec = convert::required("spec", spec).map_err(|error| status::invalid(&error))?;
-        let command = Command::SubmitChange { spec, retention_default_ms: self.context.own.retention_ms };
+        let command = Command::SubmitChange { spec, defaults: self.context.own.defaults.clone() };
         let committed = self.context.propose(request_id, caller, command).await?;
         match committed.result {
             Ok(Reply::Submitted { change }) => {

@@ -46,15 +46,15 @@ impl ClusterService for Clusters {
         Ok(Response::new(Watch::stream(&self.context, after, look_at, show)?))
     }
 
-    async fn get_gate(
+    async fn get_gates(
         &self,
-        _request: Request<v1::GetGateRequest>,
-    ) -> Result<Response<v1::GetGateResponse>, Status> {
+        _request: Request<v1::GetGatesRequest>,
+    ) -> Result<Response<v1::GetGatesResponse>, Status> {
         let _permit = self.context.admit_call()?;
         self.context.read().await?;
-        let (gate, revision) =
-            self.context.look(|state, around| (view::gate::gate(state, around), state.applied().0));
-        Ok(Response::new(v1::GetGateResponse { gate: gate.map(Into::into), revision }))
+        let (gates, revision) =
+            self.context.look(|state, around| (view::gate::gates(state, around), state.applied().0));
+        Ok(Response::new(v1::GetGatesResponse { gates: gates.into_iter().map(Into::into).collect(), revision }))
     }
 
     async fn list_nodes(
@@ -170,10 +170,10 @@ fn look_at(context: &Context) -> Result<Option<Look<ClusterStatus>>, Status> {
     let revision = std::mem::take(&mut view.revision);
     for member in &mut view.members {
         member.last_seen_age_ms = member.last_seen_age_ms.map(|age_ms| age_ms / 10_000 * 10_000);
-        if let Some(progress) = &mut member.progress {
+        for progress in &mut member.progress {
             progress.age_ms = 0;
         }
     }
-    let parts = PARTS_OF_A_STATUS + view.gate.as_ref().map_or(0, |gate| gate.gate.holdouts.len());
+    let parts = PARTS_OF_A_STATUS + view.gates.iter().map(|gate| gate.gate.holdouts.len()).sum::<usize>();
     Ok(Some(Look { revision, is_final: false, parts, view }))
 }

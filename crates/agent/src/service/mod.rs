@@ -42,8 +42,8 @@ pub(crate) struct Own {
     pub(crate) database: Arc<dyn Database>,
     /// Data source name of a server for rehearsals.
     pub(crate) shadow: Option<Secret>,
-    /// How long a change that does not say keeps the old form, in milliseconds.
-    pub(crate) retention_ms: u64,
+    /// For the changes that this agent receives.
+    pub(crate) defaults: lockstep_core::change::Defaults,
 }
 
 /// What all services work with.

@@ -41,7 +41,7 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.ChangeService/GetVersion", VIEWER),
     ("/lockstep.v1.ClusterService/GetStatus", VIEWER),
     ("/lockstep.v1.ClusterService/WatchStatus", VIEWER),
-    ("/lockstep.v1.ClusterService/GetGate", VIEWER),
+    ("/lockstep.v1.ClusterService/GetGates", VIEWER),
     ("/lockstep.v1.ClusterService/ListNodes", VIEWER),
     ("/lockstep.v1.ClusterService/GetNode", VIEWER),
     ("/lockstep.v1.ClusterService/RemoveNode", ADMIN),

@@ -7,8 +7,8 @@ use super::{Context, failure, pages, unexpected};
 use crate::leases::{NotRenewed, Renewal};
 use crate::view;
 use lockstep_consensus::Error;
-use lockstep_core::session::Compatibility;
-use lockstep_core::{Command, LogIndex, Refusal, Reply, SessionId, Version};
+use lockstep_core::session::{Compatibility, Eviction};
+use lockstep_core::{Command, LogIndex, Refusal, Reply, SessionId};
 use lockstep_proto::v1::session_service_server::SessionService;
 use lockstep_proto::view::Announcement;
 use lockstep_proto::{convert, status, v1};
@@ -117,8 +117,8 @@ impl SessionService for Sessions {
     ) -> Result<Response<v1::AcknowledgeResponse>, Status> {
         let _permit = self.context.admit_renewal()?;
         let caller = Caller::of(&request)?;
-        let v1::AcknowledgeRequest { request_id, session_id, version } = request.into_inner();
-        let command = Command::Acknowledge { session: SessionId(session_id), version: Version(version) };
+        let v1::AcknowledgeRequest { request_id, session_id, revision } = request.into_inner();
+        let command = Command::Acknowledge { session: SessionId(session_id), revision: LogIndex(revision) };
         let revision = self.order(request_id, caller, command).await?;
         Ok(Response::new(v1::AcknowledgeResponse { revision }))
     }
@@ -156,7 +156,7 @@ impl SessionService for Sessions {
             context: Arc::clone(&self.context),
             session,
             after: LogIndex(after_revision),
-            last: None,
+            eviction: None,
             is_over: false,
         };
         Ok(Response::new(Box::pin(futures_util::stream::unfold(watch, |mut watch| async move {
@@ -215,7 +215,7 @@ struct SessionWatch {
     interest: Interest,
     session: SessionId,
     after: LogIndex,
-    last: Option<Announcement>,
+    eviction: Option<Eviction>,
     is_over: bool,
 }
 
@@ -238,7 +238,7 @@ impl SessionWatch {
             if self.is_news(&announcement) {
                 announcement.revision = announcement.revision.max(self.after);
                 self.after = announcement.revision;
-                self.last = Some(announcement.clone());
+                self.eviction.clone_from(&announcement.eviction);
                 return Ok(announcement);
             }
             self.interest.news().await;
@@ -247,13 +247,6 @@ impl SessionWatch {
 
     /// An eviction is told at the beginning of every watch: it has no revision of its own.
     fn is_news(&self, announcement: &Announcement) -> bool {
-        match &self.last {
-            None => announcement.revision > self.after || announcement.eviction.is_some(),
-            Some(last) => {
-                let is_other = (last.version, &last.phases, &last.eviction)
-                    != (announcement.version, &announcement.phases, &announcement.eviction);
-                is_other || (announcement.must_acknowledge && !last.must_acknowledge)
-            }
-        }
+        announcement.revision > self.after || announcement.eviction != self.eviction
     }
 }

@@ -7,11 +7,11 @@ use lockstep_proto::view::Announcement;
 pub(crate) fn announcement(state: &State, id: SessionId) -> Option<Announcement> {
     let session = state.sessions().get(&id)?;
     let version = state.announced();
-    let phase = |name: &String| Some((name.clone(), state.phase_at(name, version)?));
+    let phase = |name: &String| Some((name.clone(), state.announced_phase(name)?));
     Some(Announcement {
         revision: revision(state, id),
         version,
-        phases: session.compatibility.understands.iter().filter_map(phase).collect(),
+        phases: session.compatibility.names().filter_map(phase).collect(),
         must_acknowledge: state.owes_acknowledgement(id),
         eviction: session.eviction.clone(),
     })

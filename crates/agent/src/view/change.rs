@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 /// A change by name; `None` when there is none.
 pub(crate) fn change(state: &State, name: &str, around: &Surroundings) -> Option<view::Change> {
     let change = state.change_named(name)?;
-    let in_flight = state.in_flight().filter(|flight| flight.change == change.id).cloned();
+    let in_flight = state.flight_of(change.id).cloned();
     let status = status(state, change);
     let has_failed = matches!(status, Status::Reverted | Status::Cancelled);
     let problem = |refusal: Option<Refusal>| refusal.map(|refusal| refusal.to_string());
@@ -20,6 +20,7 @@ pub(crate) fn change(state: &State, name: &str, around: &Surroundings) -> Option
         status,
         retry_problem: has_failed.then(|| problem(state.retry_problem(change))).flatten(),
         rollback_problem: has_failed.then(|| problem(state.rollback_problem(change))).flatten(),
+        dependents: state.dependents(change),
         gate: gate_of(state, change.id, around),
         progress: in_flight.as_ref().map(|flight| progress_of(state, flight, around)).unwrap_or_default(),
         node_names: node_names(state),
@@ -41,13 +42,18 @@ pub(crate) fn summary(state: &State, change: &Change) -> view::ChangeSummary {
 }
 
 fn is_reverting(state: &State, change: ChangeId) -> bool {
-    let flight = state.in_flight().filter(|flight| flight.change == change);
-    flight.is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }))
+    state.flight_of(change).is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }))
 }
 
 fn progress_of(state: &State, flight: &InFlight, around: &Surroundings) -> Vec<view::Progress> {
-    let of_node = |(id, heard): (&NodeId, _)| progress(*id, &state.nodes().get(id)?.name, heard);
-    around.heard.iter().filter_map(of_node).filter(|progress| progress.version == flight.version).collect()
+    let of_node = |(id, heard): (&NodeId, _)| Some(progress(*id, &state.nodes().get(id)?.name, heard));
+    around
+        .heard
+        .iter()
+        .filter_map(of_node)
+        .flatten()
+        .filter(|progress| progress.version == flight.version)
+        .collect()
 }
 
 fn node_names(state: &State) -> BTreeMap<NodeId, String> {

@@ -1,7 +1,7 @@
 //! The cluster as this agent sees it.
 
 use super::Surroundings;
-use super::gate::gate;
+use super::gate::gates;
 use super::member::member;
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
@@ -24,17 +24,18 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
         warnings: warnings(around, &members)
             .into_iter()
             .chain(quarantined(state))
-            .chain(came_to_nothing(state))
+            .chain(drifted(state))
+            .chain(reverted(state))
             .chain(left_behind(state))
             .collect(),
         members,
-        settled_version: state.version(),
+        settled: state.settled(),
         announced_version: state.announced(),
         history_digest: state.history_digest().to_owned(),
         revision: state.applied(),
         version_spread: state.spread() as u64,
         sessions: state.sessions().len() as u64,
-        gate: gate(state, around),
+        gates: gates(state, around),
     })
 }
 
@@ -57,8 +58,17 @@ pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
 }
 
 /// The kinds of warnings.
-pub(crate) const WARNINGS: [&str; 8] =
-    ["consensus", "clock", "unreachable", "version_skew", "plaintext", "quarantined", "reverted", "left_behind"];
+pub(crate) const WARNINGS: [&str; 9] = [
+    "consensus",
+    "clock",
+    "unreachable",
+    "version_skew",
+    "plaintext",
+    "quarantined",
+    "drift",
+    "reverted",
+    "left_behind",
+];
 
 fn warnings(around: &Surroundings, members: &[Member]) -> Vec<Warning> {
     let stopped = around.status.as_ref().and_then(|status| status.stopped.as_ref());
@@ -82,19 +92,31 @@ fn warnings(around: &Surroundings, members: &[Member]) -> Vec<Warning> {
     warnings
 }
 
-/// The newest version was undone without anybody having asked for that: nothing waits, and yet somebody must look.
-fn came_to_nothing(state: &State) -> Option<Warning> {
-    let entry = state.version_log().last()?;
-    let StepStatus::Reverted { reason, .. } = &state.record_of(entry).status else { return None };
-    let change = &state.changes()[&entry.change];
-    if matches!(reason, RevertReason::Cancelled { .. }) || !change.status(false).is_final() {
-        return None;
-    }
-    let name = &change.name;
-    let step = &state.record_of(entry).step.name;
-    let message = format!("change {name} was reverted at step {step}: {reason}");
-    let remedy = format!("fix that, then: lockstep change retry {name}");
-    Some(warning("reverted", &message, &remedy))
+/// Changes that were reverted without an order since the newest one was submitted: nothing waits, and yet somebody must look.
+fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
+    let submitted_at = state.changes().values().next_back().map(|change| change.submitted_at);
+    state.changes().values().filter_map(move |change| {
+        let (step, reason) = change.steps.iter().rev().find_map(|record| match &record.status {
+            StepStatus::Reverted { reason, at, .. } if Some(*at) >= submitted_at => {
+                Some((&record.step.name, reason))
+            }
+            _ => None,
+        })?;
+        if matches!(reason, RevertReason::Cancelled { .. }) || change.status(false) != change::Status::Reverted {
+            return None;
+        }
+        let name = &change.name;
+        let message = format!("change {name} was reverted at step {step}: {reason}");
+        Some(warning("reverted", &message, &format!("fix that, then: lockstep change retry {name}")))
+    })
+}
+
+/// Nodes with objects that block the changes that use them.
+fn drifted(state: &State) -> impl Iterator<Item = Warning> + '_ {
+    let of = |node: &Node| {
+        Some(warning("drift", &format!("{} has {}", node.name, node.drift.as_ref()?), &state.repair(node)))
+    };
+    state.nodes().values().filter_map(of)
 }
 
 /// Changes that were stopped half-way: what had settled by then is still there.
@@ -120,9 +142,11 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
 /// Nodes that the next change will wait for.
 fn quarantined(state: &State) -> impl Iterator<Item = Warning> + '_ {
     state.nodes().values().filter_map(|node| match &node.status {
-        Status::Quarantined { reason, .. } => {
-            Some(warning("quarantined", &format!("{}: {reason}", node.name), &state.repair(&node.name)))
-        }
+        Status::Quarantined { reason, .. } => Some(warning(
+            "quarantined",
+            &format!("{}: {reason}", node.name),
+            &format!("lockstep node show {}", node.name),
+        )),
         _ => None,
     })
 }

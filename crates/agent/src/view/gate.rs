@@ -3,18 +3,18 @@
 
 use super::Surroundings;
 use super::member::{SILENT_AFTER, silence};
-use super::progress::progress;
+use super::progress::of_work;
 use crate::soft::Heard;
 use lockstep_core::holdout::{self, Holdout, Subject};
 use lockstep_core::limits::Stop;
-use lockstep_core::{ChangeId, NodeId, SessionId, State};
-use lockstep_executor::Activity;
+use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
+use lockstep_executor::{Activity, Progress};
 use lockstep_proto::view::Gate;
 use std::time::Duration;
 
-/// What the cluster waits for; `None` when nothing waits.
-pub(crate) fn gate(state: &State, around: &Surroundings) -> Option<Gate> {
-    Some(explain(state, state.gate()?, around))
+/// What each unfinished change waits for.
+pub(crate) fn gates(state: &State, around: &Surroundings) -> Vec<Gate> {
+    state.gates().into_iter().map(|gate| explain(state, gate, around)).collect()
 }
 
 /// What one change waits for; `None` when it is over.
@@ -25,7 +25,7 @@ pub(crate) fn gate_of(state: &State, change: ChangeId, around: &Surroundings) ->
 fn explain(state: &State, mut gate: holdout::Gate, around: &Surroundings) -> Gate {
     for holdout in &mut gate.holdouts {
         match holdout.subject {
-            Subject::Node(node) => explain_node(holdout, node, around),
+            Subject::Node(node) => explain_node(holdout, node, gate.version, around),
             Subject::Session(session) => explain_session(holdout, session, around),
             Subject::Time(change) => explain_time(holdout, change, state, around),
             Subject::Operator(_) | Subject::Change(_) | Subject::Cluster => {}
@@ -34,7 +34,7 @@ fn explain(state: &State, mut gate: holdout::Gate, around: &Surroundings) -> Gat
     Gate::at(gate, around.now)
 }
 
-fn explain_node(holdout: &mut Holdout, node: NodeId, around: &Surroundings) {
+fn explain_node(holdout: &mut Holdout, node: NodeId, version: Option<Version>, around: &Surroundings) {
     if let Some(age) = silence(node, around).filter(|age| *age > SILENT_AFTER) {
         add(&mut holdout.reason, &format!("agent not heard of for {}", super::spoken(age)));
         holdout.remedy = format!(
@@ -50,12 +50,16 @@ fn explain_node(holdout: &mut Holdout, node: NodeId, around: &Surroundings) {
         }
         return;
     }
-    if let Some(work) = &heard.told.work {
-        let remedy = work.blockers.first().map(|blocker| blocker.remedy.clone());
+    // What it does for this step, or else as a whole.
+    let own = heard.told.work.iter().find(|work| work.version == version);
+    let is_of_node = |work: &&Progress| work.version.is_none() || work.activity == Activity::CatchingUp;
+    let work = own.or_else(|| heard.told.work.iter().find(is_of_node));
+    if let Some(work) = work {
+        let remedy = work.job.blockers.first().map(|blocker| blocker.remedy.clone());
         holdout.remedy =
             remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| holdout.remedy.clone());
     }
-    for fact in work(holdout, node, heard).into_iter().chain(lag(heard)) {
+    for fact in work.map(|work| facts(holdout, node, work)).into_iter().flatten().chain(lag(heard)) {
         add(&mut holdout.reason, &fact);
     }
 }
@@ -74,15 +78,14 @@ fn remedy_of(stops: &[Stop]) -> Option<String> {
 }
 
 /// What the node does, and what went wrong last; nothing that the reason says already.
-fn work(holdout: &Holdout, node: NodeId, heard: &Heard) -> Vec<String> {
+fn facts(holdout: &Holdout, node: NodeId, work: &Progress) -> Vec<String> {
     let said = without_numbers(&holdout.reason);
     let is_new = |text: &String| !said.contains(&without_numbers(text));
     // That it has done its part and says so takes a moment only.
-    let doing =
-        progress(node, &holdout.name, heard).filter(|progress| progress.activity != Activity::Reporting.name());
+    let doing = of_work(node, &holdout.name, work, Duration::ZERO)
+        .filter(|_| !matches!(work.activity, Activity::Reporting | Activity::Soaking));
     let doing = doing.map(|progress| progress.to_string()).filter(is_new);
-    let error = heard.told.work.as_ref().and_then(|work| work.last_error.clone());
-    let failed = error.filter(is_new).map(|error| format!("last error: {error}"));
+    let failed = work.last_error.clone().filter(is_new).map(|error| format!("last error: {error}"));
     doing.into_iter().chain(failed).collect()
 }
 

@@ -25,7 +25,7 @@ pub(crate) fn member(node: &Node, around: &Surroundings) -> Member {
         health_message,
         last_seen_age_ms: silence.map(milliseconds),
         matched_index: status.and_then(|status| matched(status, node.id)),
-        progress: heard.and_then(|heard| progress(node.id, &node.name, heard)),
+        progress: heard.map(|heard| progress(node.id, &node.name, heard)).unwrap_or_default(),
         replication_lag_ms: heard.and_then(|heard| heard.told.replication_lag_ms),
         node: node.clone(),
     }
@@ -89,6 +89,9 @@ fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
     let told = &around.heard.get(&node.id)?.told;
     let database =
         told.database_problem.as_ref().map(|problem| format!("its database does not answer: {problem}"));
-    let work = told.work.as_ref().and_then(|work| work.last_error.clone());
-    database.or(work).or_else(|| told.clock_warning.clone())
+    let work = told.work.iter().find_map(|work| work.last_error.clone());
+    database
+        .or(work)
+        .or_else(|| node.drift.as_ref().map(ToString::to_string))
+        .or_else(|| told.clock_warning.clone())
 }

@@ -5,22 +5,31 @@ use lockstep_core::NodeId;
 use lockstep_proto::view::{Blocker, Progress};
 use std::time::Duration;
 
-/// What a node told of its work; `None` when it told of nothing worth showing.
-pub(crate) fn progress(node: NodeId, node_name: &str, heard: &Heard) -> Option<Progress> {
-    let work = heard.told.work.as_ref().filter(|work| !work.is_idle)?;
+/// What a node reported of its work on each version.
+pub(crate) fn progress(node: NodeId, node_name: &str, heard: &Heard) -> Vec<Progress> {
+    heard.told.work.iter().filter_map(|work| of_work(node, node_name, work, heard.age)).collect()
+}
+
+/// `None` for work that is about no version.
+pub(super) fn of_work(
+    node: NodeId,
+    node_name: &str,
+    work: &lockstep_executor::Progress,
+    age: Duration,
+) -> Option<Progress> {
     Some(Progress {
         node,
         node_name: node_name.to_owned(),
         version: work.version?,
-        activity: work.activity.clone(),
-        rows_done: work.rows_done,
-        rows_total: work.rows_total,
+        activity: work.activity.name().replace('_', " "),
+        rows_done: work.job.rows_done,
+        rows_total: work.job.rows_total_estimate,
         rows_per_second: work.rows_per_second,
-        remaining_ms: remaining_ms(work.rows_done, work.rows_total, work.rows_per_second),
-        helpers: work.helpers,
+        remaining_ms: remaining_ms(work.job.rows_done, work.job.rows_total_estimate, work.rows_per_second),
+        helpers: work.job.helpers,
         attempts: work.attempts,
-        blockers: work.blockers.iter().map(blocker).collect(),
-        age_ms: milliseconds(heard.age),
+        blockers: work.job.blockers.iter().map(blocker).collect(),
+        age_ms: milliseconds(age),
         stop_reasons: work.stop_reasons.clone(),
     })
 }

@@ -1,13 +1,14 @@
 //! What an operator reads, from a state and from what agents tell of themselves.
 
 use super::Surroundings;
-use crate::soft::{Heard, Told, Work};
+use crate::soft::{Heard, Told};
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role, Stamped};
 use lockstep_core::in_flight::{Execution, Preparation};
 use lockstep_core::limits::{Kind, Stop};
-use lockstep_core::node::{Addresses, Candidate, Fingerprint};
+use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::{Command, Engine, LogIndex, NodeId, State, Timestamp, Version};
+use lockstep_executor::{Activity, Progress};
 use lockstep_proto::view::Health;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,7 +26,9 @@ fn executing() -> State {
         database_id: "d".to_owned(),
         version: Version::BASELINE,
         version_hash: String::new(),
-        fingerprint: Fingerprint("f".to_owned()),
+        gaps: [].into(),
+        claimed: Vec::new(),
+        objects: Default::default(),
         command_format: 1,
     };
     let step = serde_json::json!({
@@ -38,10 +41,10 @@ fn executing() -> State {
     });
     let spec = serde_json::json!({"name": "0001", "engine": "sqlite", "steps": [step, later]});
     let spec: Spec = serde_json::from_value(spec).unwrap();
-    let ready = Preparation::Ready { fingerprint: Fingerprint("f".to_owned()) };
+    let ready = Preparation::Ready;
     let commands = [
         Command::Bootstrap { cluster_id: "c".to_owned(), node: NODE, candidate, admin_token_hash: "a".to_owned() },
-        Command::SubmitChange { spec, retention_default_ms: 0 },
+        Command::SubmitChange { spec, defaults: Default::default() },
         Command::ReportPreparation { node: NODE, version: Version(1), preparation: ready },
     ];
     commands.into_iter().for_each(|command| apply(&mut state, command));
@@ -58,7 +61,7 @@ fn apply(state: &mut State, command: Command) {
 #[test]
 fn what_a_cancelled_change_left_behind_is_a_warning() {
     let mut state = executing();
-    let execution = Execution { fingerprint: Fingerprint("g".to_owned()), measurement: Default::default() };
+    let execution = Execution { changed: [].into(), measurement: Default::default() };
     apply(&mut state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
     apply(&mut state, Command::CancelChange { change: "0001".to_owned(), reason: "enough".to_owned() });
     let status = super::cluster::status(&state, &around(0, Told::default())).unwrap();
@@ -77,16 +80,20 @@ fn around(age_s: u64, told: Told) -> Surroundings {
     }
 }
 
-fn working(work: Work) -> Told {
+fn working(work: Progress) -> Told {
     Told {
-        work: Some(Work { version: Some(Version(1)), activity: "executing".to_owned(), ..work }),
+        work: vec![
+            // What it does for another step is not shown.
+            Progress { version: Some(Version(9)), activity: Activity::Reverting, ..Progress::default() },
+            Progress { version: Some(Version(1)), activity: Activity::Executing, ..work },
+        ],
         ..Told::default()
     }
 }
 
 #[track_caller]
 fn check_reason(age_s: u64, told: Told, wanted: &str) {
-    let gate = super::gate::gate(&executing(), &around(age_s, told)).unwrap();
+    let gate = super::gate::gates(&executing(), &around(age_s, told)).remove(0);
     let reasons: Vec<&str> = gate.gate.holdouts.iter().map(|holdout| holdout.reason.as_str()).collect();
     assert_eq!(reasons, [wanted]);
 }
@@ -95,23 +102,27 @@ fn check_reason(age_s: u64, told: Told, wanted: &str) {
 fn the_gate_says_what_each_node_is_doing_about_it() {
     check_reason(1, Told::default(), "has not executed yet");
     check_reason(42, Told::default(), "has not executed yet: agent not heard of for 42 s");
-    check_reason(400, working(Work::default()), "has not executed yet: agent not heard of for 6 min");
+    check_reason(400, working(Progress::default()), "has not executed yet: agent not heard of for 6 min");
     let down = Told { database_problem: Some("connection refused".to_owned()), ..Told::default() };
     check_reason(1, down, "has not executed yet: its database does not answer: connection refused");
-    let work = Work {
-        rows_done: 400,
-        rows_total: Some(1_000),
+    let work = Progress {
+        job: lockstep_database::Progress {
+            rows_done: 400,
+            rows_total_estimate: Some(1_000),
+            helpers: 2,
+            ..Default::default()
+        },
         rows_per_second: 100,
-        helpers: 2,
         attempts: 1,
-        ..Work::default()
+        ..Progress::default()
     };
     check_reason(
         1,
         working(work),
         "has not executed yet: executing, 40% (400 of 1000 rows), 100 rows/s, 3 sessions, 6s left",
     );
-    let work = Work { attempts: 3, last_error: Some("lock timeout on users".to_owned()), ..Work::default() };
+    let work =
+        Progress { attempts: 3, last_error: Some("lock timeout on users".to_owned()), ..Progress::default() };
     check_reason(
         1,
         working(work),
@@ -131,8 +142,12 @@ fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
         remedy: "SELECT pg_terminate_backend(7)".to_owned(),
         ..Default::default()
     };
-    let told = working(Work { attempts: 1, blockers: vec![blocker], ..Work::default() });
-    let gate = super::gate::gate(&executing(), &around(1, told)).unwrap();
+    let told = working(Progress {
+        attempts: 1,
+        job: lockstep_database::Progress { blockers: vec![blocker], ..Default::default() },
+        ..Progress::default()
+    });
+    let gate = super::gate::gates(&executing(), &around(1, told)).remove(0);
     let holdout = &gate.gate.holdouts[0];
     assert_eq!(
         (holdout.reason.as_str(), holdout.remedy.as_str()),
@@ -152,9 +167,9 @@ fn a_reading_over_its_limit_is_named_with_value_limit_and_what_to_do_also_when_b
         stop(Kind::ReplicationLag, "standby b", Some(6_000_000), 5_000_000),
         stop(Kind::SessionsRunning, "", Some(500), 100),
     ];
-    let told = working(Work { attempts: 1, stop_reasons, ..Work::default() });
+    let told = working(Progress { attempts: 1, stop_reasons, ..Progress::default() });
     let late = Surroundings { now: Timestamp(1_000 + Spec::BLOCK_DEADLINE_DEFAULT_MS), ..around(1, told) };
-    let gate = super::gate::gate(&executing(), &late).unwrap();
+    let gate = super::gate::gates(&executing(), &late).remove(0);
     assert!(gate.is_blocked);
     let holdout = &gate.gate.holdouts[0];
     assert_eq!(
@@ -172,13 +187,13 @@ fn a_reading_over_its_limit_is_named_with_value_limit_and_what_to_do_also_when_b
 
 #[test]
 fn what_is_said_already_is_not_said_again_with_another_age() {
-    let told = working(Work { last_error: Some("has not executed yet".to_owned()), ..Work::default() });
+    let told = working(Progress { last_error: Some("has not executed yet".to_owned()), ..Progress::default() });
     check_reason(1, told, "has not executed yet: executing");
 }
 
 #[test]
 fn the_remedy_for_a_silent_agent_begins_with_the_agent() {
-    let gate = super::gate::gate(&executing(), &around(42, Told::default())).unwrap();
+    let gate = super::gate::gates(&executing(), &around(42, Told::default())).remove(0);
     let remedy = &gate.gate.holdouts[0].remedy;
     assert!(remedy.starts_with("start its agent or fix its network; "), "{remedy}");
 }

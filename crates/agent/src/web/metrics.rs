@@ -39,7 +39,7 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
     gauge(registry, "has_leader", "Whether this agent knows a leader", u64::from(status.leader.is_some()));
     let applied = ConstCounter::new(status.revision.0);
     registry.register("log_entries_applied", "Entries of the Raft log that this agent has applied", applied);
-    gauge(registry, "settled_version", "Newest version that all nodes and clients have", status.settled_version.0);
+    gauge(registry, "settled_version", "Version up to which all steps have ended", status.settled.version.0);
     gauge(registry, "sessions", "Open sessions of application clients", status.sessions);
 
     let nodes = labelled(registry, "nodes", "Database nodes, by state");
@@ -56,13 +56,10 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
         let with_it = status.members.iter().filter(|member| member.health == health);
         set(&agents, "health", health.name(), count(with_it));
     }
-    let blocked = labelled(
-        registry,
-        "blocked_seconds",
-        "How long the next step has waited for its oldest blocker of a kind",
-    );
+    let blocked =
+        labelled(registry, "blocked_seconds", "How long any step has waited for its oldest blocker of a kind");
     for by in WAITS_FOR {
-        let waited = status.gate.iter().flat_map(|gate| {
+        let waited = status.gates.iter().flat_map(|gate| {
             let of_kind = gate.gate.holdouts.iter().filter(move |holdout| kind(&holdout.subject) == by);
             of_kind.map(|holdout| gate.now.since_ms(holdout.since))
         });
@@ -76,7 +73,7 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
 
 fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surroundings) {
     let Some(own) = status.members.iter().find(|member| member.node.id == status.this_node) else { return };
-    gauge(registry, "node_version", "Newest version that this node's database holds", own.node.version.0);
+    gauge(registry, "node_version", "Newest version that this node's database holds", own.node.position.version.0);
     let Some(told) = around.heard.get(&status.this_node).map(|heard| &heard.told) else { return };
     let is_up = told.database_problem.is_none();
     gauge(registry, "database_up", "Whether this node's database answers", u64::from(is_up));
@@ -89,7 +86,7 @@ fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surrounding
             lag,
         );
     }
-    let rows = told.work.as_ref().map_or(0, |work| work.rows_done);
+    let rows = told.work.iter().map(|work| work.job.rows_done).max().unwrap_or(0);
     let rows = ConstCounter::new(rows);
     registry.register("backfill_rows", "Rows written by the step at hand; each step counts from 0", rows);
     let throttled = labelled(registry, "throttled", "Whether work on this node pauses because of a reading");

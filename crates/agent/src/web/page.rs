@@ -62,12 +62,13 @@ pub(super) fn overview(state: &State, around: &Surroundings) -> Markup {
     let newest = state.changes().values().rev().take(CHANGES_SHOWN_MAX);
     let changes: Vec<ChangeSummary> =
         newest.filter_map(|change| printable(view::change::summary(state, change)).ok()).collect();
-    let title = if status.gate.as_ref().is_some_and(|gate| gate.is_blocked) { "BLOCKED" } else { "cluster" };
+    let title = if status.gates.iter().any(|gate| gate.is_blocked) { "BLOCKED" } else { "cluster" };
     layout(
         title,
         &html! {
             (headline(&status))
-            (waiting(status.gate.as_ref()))
+            (waiting(status.gates.first()))
+            @for gate in status.gates.iter().take(CHANGES_SHOWN_MAX).skip(1) { (waiting(Some(gate))) }
             (warnings(&status))
             h2 { "Nodes" }
             (members(&status.members))
@@ -82,10 +83,10 @@ pub(super) fn overview(state: &State, around: &Surroundings) -> Markup {
 
 fn headline(status: &ClusterStatus) -> Markup {
     let name = |id| status.members.iter().find(|member| member.node.id == id).map(|member| &member.node.name);
-    let is_told_another = status.announced_version != status.settled_version;
+    let is_told_another = !status.settled.holds(status.announced_version);
     html! {
         header {
-            h1 { "Version " (status.settled_version) " settled" @if is_told_another { small { ", clients use " (status.announced_version) } } }
+            h1 { "Version " (status.settled) " settled" @if is_told_another { small { ", clients use " (status.announced_version) } } }
             p.faint {
                 (status.engine) " · " "nodes: " (status.members.len()) " · client sessions: " (status.sessions) " · "
                 @match status.leader.and_then(name) {
@@ -156,13 +157,13 @@ fn members(members: &[Member]) -> Markup {
                     tr {
                         td { strong { (member.node.name) } @if member.is_leader { span.faint { " leader" } } }
                         td class=(state_class) { (state) }
-                        td { (member.node.version) }
+                        td { (member.node.position) }
                         td class=(health_class(member.health)) {
                             (member.health.name())
                             @if !member.health_message.is_empty() { ": " (member.health_message) }
                         }
                         td {
-                            @if let Some(progress) = &member.progress { (progress) }
+                            @for progress in &member.progress { div { (progress) } }
                             @if let Some(lag) = member.replication_lag_ms { p.faint { (duration(lag)) " behind its primary" } }
                         }
                     }

@@ -69,12 +69,16 @@ async fn three_agents_join_and_settle_a_change_that_a_session_acknowledges() {
     let second = announcements.message().await.unwrap().unwrap().announcement.unwrap();
     assert_eq!((second.version, second.must_acknowledge), (1, true));
     assert!(second.revision > first.revision);
-    let gate = cluster(&agents[0]).await.get_gate(v1::GetGateRequest::default()).await.unwrap().into_inner();
-    let holdouts: Vec<String> = gate.gate.unwrap().holdouts.into_iter().map(|holdout| holdout.name).collect();
+    let gate = cluster(&agents[0]).await.get_gates(v1::GetGatesRequest::default()).await.unwrap().into_inner();
+    let holdouts: Vec<String> =
+        gate.gates.into_iter().flat_map(|gate| gate.holdouts).map(|holdout| holdout.name).collect();
     assert_eq!(holdouts, ["shop/open-1"]);
 
-    let acknowledge =
-        v1::AcknowledgeRequest { request_id: "ack-1".to_owned(), session_id: session.session_id, version: 1 };
+    let acknowledge = v1::AcknowledgeRequest {
+        request_id: "ack-1".to_owned(),
+        session_id: session.session_id,
+        revision: second.revision,
+    };
     sessions(&agents[0]).await.acknowledge(acknowledge).await.unwrap();
     let mut last = None;
     while let Some(moved) = moves.message().await.unwrap() {
@@ -273,7 +277,7 @@ async fn the_old_form_is_kept_as_long_as_the_agent_is_told_and_no_longer() {
     let request = v1::SubmitChangeRequest { request_id: "submit".to_owned(), spec: Some(spec) };
     changes(&agent).await.submit_change(request).await.unwrap();
     let waiting = until_status(&agent, |status| {
-        status.gate.as_ref().is_some_and(|gate| {
+        status.gates.iter().any(|gate| {
             gate.holdouts.iter().any(|holdout| {
                 matches!(holdout.subject, Some(v1::holdout::Subject::TimeChangeId(_)))
                     && holdout.reason.starts_with("the old form is kept for 2 s after clients left it: ")
@@ -284,7 +288,7 @@ async fn the_old_form_is_kept_as_long_as_the_agent_is_told_and_no_longer() {
     assert_eq!(waiting.settled_version, 2);
     // Nobody says or does anything: the leader notices by itself that the time has come.
     let done = until_status(&agent, |status| status.settled_version == 3).await;
-    assert!(done.gate.is_none());
+    assert!(done.gates.is_empty());
     agent.shutdown().await;
 }
 

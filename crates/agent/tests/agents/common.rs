@@ -164,6 +164,7 @@ pub(crate) fn table_change(name: &str) -> v1::ChangeSpec {
         limits: None,
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 

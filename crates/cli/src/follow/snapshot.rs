@@ -125,11 +125,11 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
     let done = |text: &str| NodeLine { name: name.to_owned(), text: text.to_owned(), share: Some((1, 1)) };
     let finished = match &flight.stage {
         Stage::Preparing { reports } => {
-            matches!(reports.get(&id), Some(Preparation::Ready { .. })).then(|| done("ready"))
+            matches!(reports.get(&id), Some(Preparation::Ready)).then(|| done("ready"))
         }
-        Stage::Executing { executed, .. } => executed
-            .get(&id)
-            .map(|execution| done(&format!("executed in {}", time::duration(execution.measurement.duration_ms)))),
+        Stage::Executing { executed, .. } => {
+            executed.get(&id).map(|cost| done(&format!("executed in {}", time::duration(cost.duration_ms))))
+        }
         Stage::Settling { .. } => Some(done("holds the version")),
         Stage::Reverting { reverted, .. } => reverted.contains(&id).then(|| done("reverted")),
     };

@@ -4,8 +4,7 @@ use super::snapshot::{Snapshot, ending};
 use super::{Target, Verdict};
 use crate::view::sample::{self, change_view, reverted_view};
 use lockstep_core::change::{Status, StepStatus};
-use lockstep_core::in_flight::{Execution, Measurement, Stage};
-use lockstep_core::node::Fingerprint;
+use lockstep_core::in_flight::{Measurement, Stage};
 use lockstep_core::{LogIndex, NodeId, Version};
 use lockstep_proto::view::Change;
 use std::collections::BTreeMap;
@@ -24,10 +23,9 @@ fn check(view: &Change, expected: &[&str]) {
 fn executing() -> Change {
     let mut view = change_view();
     let measurement = Measurement { duration_ms: 1_500, ..Measurement::default() };
-    let execution = Execution { fingerprint: Fingerprint("4be1".to_owned()), measurement };
     view.in_flight.as_mut().unwrap().stage = Stage::Executing {
         confirm: LogIndex(1_230),
-        executed: BTreeMap::from([(NodeId(1), execution)]),
+        executed: BTreeMap::from([(NodeId(1), measurement)]),
         failures: BTreeMap::new(),
     };
     view.progress = vec![sample::progress()];

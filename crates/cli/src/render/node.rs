@@ -2,8 +2,7 @@
 
 use super::look::{Look, Tone};
 use super::{facts, status, time};
-use lockstep_core::Timestamp;
-use lockstep_core::node;
+use lockstep_core::{Drift, Timestamp, node};
 use lockstep_proto::view::Member;
 
 /// Everything that is known of one member.
@@ -18,7 +17,7 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
         ("node", look.paint(Tone::Strong, &node.name)),
         ("id", node.id.to_string()),
         ("state", state(&node.status, look, now)),
-        ("version", node.version.to_string()),
+        ("version", node.position.to_string()),
         ("schema", node.fingerprint.0.clone()),
         ("database", format!("{role}; database id {}", node.database_id)),
         ("raft", status::raft(member).to_owned()),
@@ -27,8 +26,8 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
         ("clients reach it at", node.addresses.client.clone()),
         ("joined", format!("{} ago ({})", time::age(node.joined_at, now), time::point(node.joined_at))),
     ];
-    lines.extend(differences(&node.status).into_iter().map(|line| ("differs", line)));
-    if let node::Status::Quarantined { .. } = node.status {
+    if let Some(drift) = &node.drift {
+        lines.extend(differences(drift).into_iter().map(|line| ("differs", line)));
         lines.push(("what to do", format!("lockstep node repair {}", node.name)));
     }
     lines.extend(status::lag(member).map(|lag| ("replication", lag)));
@@ -38,14 +37,13 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
     if let Some(index) = member.matched_index {
         lines.push(("log known up to", index.to_string()));
     }
-    if let Some(report) = &member.progress {
+    for report in &member.progress {
         lines.push(("at work", report.to_string()));
     }
     facts(&lines, look)
 }
 
-fn differences(status: &node::Status) -> Vec<String> {
-    let node::Status::Quarantined { drift: Some(drift), .. } = status else { return Vec::new() };
+fn differences(drift: &Drift) -> Vec<String> {
     let more = (drift.left_out > 0).then(|| format!("and {} more", drift.left_out));
     drift.differences.iter().map(ToString::to_string).chain(more).collect()
 }

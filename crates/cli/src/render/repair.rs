@@ -6,24 +6,23 @@ use lockstep_core::{Difference, Drift};
 /// What to do, object by object.
 pub(crate) fn repair(node: &Node) -> String {
     let name = &node.name;
-    let Status::Quarantined { reason, drift, .. } = &node.status else {
-        return format!("{name} is not quarantined: there is nothing to repair");
+    let drift = match (&node.drift, &node.status) {
+        (Some(drift), _) => drift,
+        (None, Status::Quarantined { reason, .. }) => return format!("{name} is quarantined: {reason}"),
+        (None, _) => return format!("{name} has no drift: there is nothing to repair"),
     };
-    let Some(drift) = drift else {
-        return format!("{name} is quarantined: {reason}");
-    };
-    let mut lines = vec![format!("{name} is quarantined; in its database:")];
+    let mut lines = vec![format!("{name} has drift; in its database:")];
     lines.extend(drift.differences.iter().map(|difference| format!("  {}", undo(difference))));
-    lines.extend(unnamed(drift, reason));
+    lines.extend(unnamed(drift));
     lines.push(format!(
-        "its agent looks again every second, and takes the node back once the schema fits. If the change is to stay: make it on \
+        "its agent looks again every few seconds. If the change is to stay: make it on \
          every node, then: lockstep node accept {name} --reason ..."
     ));
     lines.join("\n")
 }
 
 fn undo(difference: &Difference) -> String {
-    let Difference { object, found, expected } = difference;
+    let Difference { object, found, expected, .. } = difference;
     let holds_data = object.starts_with("table ") || object.starts_with("column ");
     match (found, expected) {
         (Some(_), None) if holds_data => format!("drop {object} (what it holds is lost: look first)"),
@@ -39,12 +38,12 @@ fn undo(difference: &Difference) -> String {
     }
 }
 
-fn unnamed(drift: &Drift, reason: &str) -> Option<String> {
-    match (drift.differences.is_empty(), drift.left_out) {
-        (true, _) => Some(format!(
-            "  {reason}; its agent does not know the schema of that version by object: compare with another node's"
-        )),
-        (false, 0) => None,
-        (false, more) => Some(format!("  and {more} more; they show once these are fixed")),
+fn unnamed(drift: &Drift) -> Option<String> {
+    if drift.left_out > 0 {
+        return Some(format!("  and {} more; they show once these are fixed", drift.left_out));
     }
+    let is_unnamed = |name: &&String| drift.differences.iter().all(|difference| difference.owner != **name);
+    let names = lockstep_core::objects::listed(drift.objects.keys().filter(is_unnamed));
+    (!names.is_empty())
+        .then(|| format!("  compare {names} with another node: this agent has not seen the expected definition"))
 }

@@ -11,8 +11,7 @@ pub(crate) fn sessions(sessions: &[Session], look: Look, now: Timestamp) -> Stri
     if sessions.is_empty() {
         return "no live sessions".to_owned();
     }
-    let mut table =
-        look.table(&["SESSION", "CLIENT", "USES VERSION", "OWES", "CAN RUN AT", "LEASE LEFT", "OPENED"]);
+    let mut table = look.table(&["SESSION", "CLIENT", "USES VERSION", "OWES", "NEEDS", "LEASE LEFT", "OPENED"]);
     for view in sessions {
         let session = &view.session;
         let (tone, owed) = owed(view);
@@ -22,7 +21,7 @@ pub(crate) fn sessions(sessions: &[Session], look: Look, now: Timestamp) -> Stri
             cell(Tone::Plain, session.title()),
             cell(Tone::Plain, session.acknowledged),
             cell(tone, owed),
-            cell(Tone::Plain, range(&session.compatibility)),
+            cell(Tone::Plain, needs(&session.compatibility)),
             cell(lease_tone, lease),
             cell(Tone::Plain, format!("{} ago", time::age(session.opened_at, now))),
         ]);
@@ -45,13 +44,14 @@ pub(crate) fn session(view: &Session, look: Look, now: Timestamp) -> String {
         ("client", session.title()),
         ("uses version", session.acknowledged.to_string()),
         ("owes", look.paint(tone, &owed)),
-        ("can run at", range(&session.compatibility)),
+        ("needs", needs(&session.compatibility)),
         ("lease", format!("{} after a renewal, {remaining}", time::duration(session.ttl_ms))),
         ("opened", format!("{} ago ({})", time::age(session.opened_at, now), time::point(session.opened_at))),
     ];
     if !understands.is_empty() {
         lines.push(("understands", understands.iter().cloned().collect::<Vec<_>>().join(", ")));
     }
+    lines.extend(session.compatibility.knows_up_to.clone().map(|name| ("knows up to", name)));
     if session.carries_on {
         lines.push(("when cut off", "carries on, and the cluster waits for it".to_owned()));
     }
@@ -78,9 +78,9 @@ fn owed(view: &Session) -> (Tone, String) {
     }
 }
 
-fn range(compatibility: &Compatibility) -> String {
-    match compatibility.version_max {
-        Some(version_max) => format!("{} to {version_max}", compatibility.version_min),
-        None => format!("{} and newer", compatibility.version_min),
+fn needs(compatibility: &Compatibility) -> String {
+    match compatibility.needs.is_empty() {
+        true => "-".to_owned(),
+        false => lockstep_core::objects::listed(compatibility.needs.iter().rev()),
     }
 }

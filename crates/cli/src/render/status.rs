@@ -4,8 +4,8 @@ use super::look::{Look, Tone, cell, finish};
 use super::{answered, gate, time};
 use crate::view::{Status, schema_groups};
 use comfy_table::Cell;
-use lockstep_core::node;
-use lockstep_proto::view::{ClusterStatus, Health, Member, Warning, who};
+use lockstep_core::{Timestamp, node};
+use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, Warning, who};
 
 /// Characters of a node's health in a table of nodes; more would push the rest off the screen.
 const HEALTH_CHARS_MAX: usize = 50;
@@ -21,7 +21,10 @@ pub(crate) fn status(view: &Status, look: Look) -> String {
     parts.push(String::new());
     parts.push(agreement(cluster, look));
     parts.push(format!("sessions: {}; versions in use differ by {}", cluster.sessions, spread(cluster, look)));
-    parts.push(in_flight(view, look));
+    parts.extend(view.gates().iter().map(|gate| waiting(gate, look, view.asked_at)));
+    if cluster.gates.is_empty() && cluster.warnings.iter().all(|warning| warning.kind != "left_behind") {
+        parts.push(look.paint(Tone::Good, "nothing is waiting"));
+    }
     let warnings: Vec<&Warning> = view.findings.iter().chain(&cluster.warnings).collect();
     if !warnings.is_empty() {
         parts.push(String::new());
@@ -31,7 +34,7 @@ pub(crate) fn status(view: &Status, look: Look) -> String {
 }
 
 fn headline(cluster: &ClusterStatus, look: Look) -> String {
-    let told = if cluster.announced_version == cluster.settled_version {
+    let told = if cluster.settled.holds(cluster.announced_version) {
         String::new()
     } else {
         format!(", clients are told to use version {}", cluster.announced_version)
@@ -40,7 +43,7 @@ fn headline(cluster: &ClusterStatus, look: Look) -> String {
         "cluster {} ({}): version {} settled{told}",
         look.paint(Tone::Strong, &cluster.cluster_id),
         cluster.engine,
-        cluster.settled_version
+        cluster.settled
     )
 }
 
@@ -64,13 +67,12 @@ fn row(member: &Member, (health_tone, health): (Tone, String)) -> Vec<Cell> {
     let node = &member.node;
     let (state_tone, state) = state(&node.status);
     let seen = member.last_seen_age_ms.map_or("-".to_owned(), |ms| format!("{} ago", time::duration(ms)));
-    let doing: Vec<String> =
-        member.progress.as_ref().map(ToString::to_string).into_iter().chain(lag(member)).collect();
+    let doing: Vec<String> = member.progress.iter().map(ToString::to_string).chain(lag(member)).collect();
     let doing = if doing.is_empty() { "-".to_owned() } else { doing.join(", ") };
     vec![
         cell(Tone::Strong, &node.name),
         cell(state_tone, state),
-        cell(Tone::Plain, node.version),
+        cell(Tone::Plain, &node.position),
         cell(Tone::Faint, &node.fingerprint),
         cell(Tone::Plain, raft(member)),
         cell(health_tone, health),
@@ -156,16 +158,13 @@ fn spread(cluster: &ClusterStatus, look: Look) -> String {
     look.paint(tone, &cluster.version_spread.to_string())
 }
 
-fn in_flight(view: &Status, look: Look) -> String {
-    let Some(waiting) = view.gate().map(|gate| gate.by_clock(view.asked_at)) else {
-        return look.paint(Tone::Good, "nothing is waiting");
-    };
+fn waiting(waiting: &Gate, look: Look, now: Timestamp) -> String {
     let count = waiting.gate.holdouts.len();
     let names: Vec<String> = waiting.gate.holdouts.iter().take(3).map(who).collect();
     let more = if count > names.len() { format!(" and {} more", count - names.len()) } else { String::new() };
     format!(
         "{}\n  waits for {}{more} (lockstep cluster why)",
-        gate::headline(&waiting, look, view.asked_at),
+        gate::headline(waiting, look, now),
         names.join(", ")
     )
 }

@@ -57,7 +57,7 @@ fn ages_and_deadlines_are_told_by_the_clusters_time() {
     let ahead = |time: &mut lockstep_core::Timestamp| time.0 += 3 * 86_400_000;
     let mut status = sample::waiting();
     let expected = why(&status, Look::PLAIN);
-    let waiting = status.status.gate.as_mut().unwrap();
+    let waiting = status.status.gates.first_mut().unwrap();
     ahead(&mut waiting.now);
     ahead(&mut waiting.gate.since);
     ahead(&mut waiting.gate.blocked_at);
@@ -140,7 +140,7 @@ fn why_without_a_quorum() {
 #[test]
 fn why_stays_on_one_screen() {
     let mut status = sample::waiting();
-    let gate = status.status.gate.as_mut().unwrap();
+    let gate = status.status.gates.first_mut().unwrap();
     let session = gate.gate.holdouts[1].clone();
     gate.gate.holdouts.extend((100..300).map(|id| lockstep_core::holdout::Holdout {
         subject: lockstep_core::holdout::Subject::Session(SessionId(id)),
@@ -196,8 +196,9 @@ fn status_on_a_terminal_is_coloured() {
     assert!(text.contains("\u{1b}["), "{text}");
 }
 
-fn quarantined() -> core_node::Status {
+fn drift() -> Option<Drift> {
     let difference = |object: &str, found: Option<&str>, expected: Option<&str>| Difference {
+        owner: "users".to_owned(),
         object: object.to_owned(),
         found: found.map(str::to_owned),
         expected: expected.map(str::to_owned),
@@ -208,27 +209,25 @@ fn quarantined() -> core_node::Status {
         difference("index by_mail of users", None, Some("CREATE INDEX by_mail ON users (mail)")),
         difference("trigger audit of users", Some("CREATE TRIGGER audit ..."), None),
     ];
-    let (reason, fingerprint) = ("its schema is another one".to_owned(), core_node::Fingerprint("f9".to_owned()));
-    let drift = Some(Drift { version: Version(7), fingerprint, differences, left_out: 2 });
-    core_node::Status::Quarantined { reason, since: ago(90), drift }
+    Some(Drift { differences, left_out: 2, since: ago(90), ..Drift::default() })
 }
 
 #[test]
 fn a_node_is_repaired_object_by_object() {
     let mut node = sample::members(7).remove(1).node;
-    assert_eq!(super::repair(&node), "shard-b is not quarantined: there is nothing to repair");
-    node.status = quarantined();
+    assert_eq!(super::repair(&node), "shard-b has no drift: there is nothing to repair");
+    node.drift = drift();
     insta::assert_snapshot!("repair", super::repair(&node));
-    node.status =
-        core_node::Status::Quarantined { reason: "it was restored".to_owned(), since: ago(9), drift: None };
+    node.status = core_node::Status::Quarantined { reason: "it was restored".to_owned(), since: ago(9) };
+    node.drift = None;
     assert_eq!(super::repair(&node), "shard-b is quarantined: it was restored");
 }
 
 #[test]
 fn a_node() {
     let mut member = sample::members(7).remove(1);
-    member.progress = Some(sample::progress());
-    member.node.status = quarantined();
+    member.progress = vec![sample::progress()];
+    member.node.drift = drift();
     insta::assert_snapshot!("node", node(&member, Look::PLAIN, NOW));
 }
 
@@ -240,8 +239,8 @@ fn session_view() -> view::Session {
             app: "shop".to_owned(),
             instance: "web-1".to_owned(),
             compatibility: Compatibility {
-                version_min: Version(6),
-                version_max: None,
+                needs: ["0006_orders".to_owned()].into(),
+                knows_up_to: Some("0005".to_owned()),
                 understands: BTreeSet::from(["0042_users_email".to_owned()]),
             },
             acknowledged: Version(6),
@@ -261,7 +260,7 @@ fn session_view() -> view::Session {
 fn a_list_of_sessions() {
     let mut old = session_view();
     old.session.id = SessionId(18);
-    old.session.compatibility.version_max = Some(Version(7));
+    old.session.compatibility.needs.clear();
     old.session.eviction = Some(Eviction { reason: "stuck".to_owned(), by: "kim".to_owned(), at: ago(3) });
     insta::assert_snapshot!("sessions", sessions(&[session_view(), old.clone()], Look::PLAIN, NOW));
     insta::assert_snapshot!("session", session(&old, Look::PLAIN, NOW));

@@ -4,7 +4,7 @@ use super::gate;
 use super::look::{Look, Tone};
 use super::status::warning_line;
 use super::{answered, at_work};
-use crate::view::Status;
+use crate::view::{Status, Why};
 use lockstep_core::holdout::Subject;
 use lockstep_proto::view::{Progress, Warning};
 
@@ -12,18 +12,27 @@ use lockstep_proto::view::{Progress, Warning};
 pub(crate) fn why(status: &Status, look: Look) -> String {
     let now = status.asked_at;
     let mut parts: Vec<String> = answered::banner(status, look).into_iter().collect();
-    match status.gate().map(|gate| gate.by_clock(now)) {
-        None => {
-            parts.push(look.paint(Tone::Good, "nothing is waiting: no step is in flight and none is queued"));
-            parts.extend(unsettled(status).map(|warning| format!("\n{}", warning_line(warning, look))));
+    let (gates, mut attention) = (status.gates(), Why::of(status).attention);
+    match (gates.is_empty(), attention.is_empty()) {
+        (true, true) => {
+            parts.push(look.paint(Tone::Good, "nothing is waiting: no step is in flight and none is queued"))
         }
-        Some(waiting) => {
-            parts.push(gate::headline(&waiting, look, now));
-            parts.push(look.paint(Tone::Faint, &gate::deadline(&waiting, now)));
-            parts.push(String::new());
-            parts.push(gate::holdouts(&waiting.gate.holdouts, look, now));
+        (true, false) => parts.push(look.paint(Tone::Care, "no step is in flight, but this needs an operator:")),
+        (false, _) => {
+            let section = |waiting| {
+                let deadline = look.paint(Tone::Faint, &gate::deadline(waiting, now));
+                format!(
+                    "{}\n{deadline}\n\n{}",
+                    gate::headline(waiting, look, now),
+                    gate::holdouts(&waiting.gate.holdouts, look, now)
+                )
+            };
+            parts.push(gates.iter().map(section).collect::<Vec<_>>().join("\n\n"));
+            // Nodes are named above if a change waits for them.
+            attention.retain(|warning| ["reverted", "left_behind"].contains(&warning.kind.as_str()));
         }
     }
+    parts.extend(attention.iter().map(|warning| format!("\n{}", warning_line(warning, look))));
     let working = working(status);
     if !working.is_empty() {
         parts.push(String::new());
@@ -36,15 +45,6 @@ pub(crate) fn why(status: &Status, look: Look) -> String {
     parts.join("\n")
 }
 
-/// Reverted changes and quarantined nodes: nothing waits for them yet, but somebody must act.
-fn unsettled(status: &Status) -> impl Iterator<Item = &Warning> {
-    status
-        .status
-        .warnings
-        .iter()
-        .filter(|warning| ["quarantined", "reverted", "left_behind"].contains(&warning.kind.as_str()))
-}
-
 /// Agents that have lost the others.
 fn cut_off(status: &Status) -> impl Iterator<Item = &Warning> {
     status.findings.iter().filter(|warning| warning.kind == "cut_off")
@@ -52,10 +52,9 @@ fn cut_off(status: &Status) -> impl Iterator<Item = &Warning> {
 
 /// Long work of nodes that are no holdouts: the reasons of holdouts tell already what they do.
 fn working(status: &Status) -> Vec<&Progress> {
-    let holdouts = status.gate().map(|gate| gate.gate.holdouts.as_slice()).unwrap_or_default();
-    let is_named =
-        |report: &&Progress| holdouts.iter().any(|holdout| holdout.subject == Subject::Node(report.node));
-    let reports = status.status.members.iter().filter_map(|member| member.progress.as_ref());
+    let holdouts = || status.status.gates.iter().flat_map(|gate| &gate.gate.holdouts);
+    let is_named = |report: &&Progress| holdouts().any(|holdout| holdout.subject == Subject::Node(report.node));
+    let reports = status.status.members.iter().flat_map(|member| &member.progress);
     let is_long = |report: &&Progress| report.rows_done > 0 || report.rows_total.is_some();
     reports.filter(is_long).filter(|report| !is_named(report)).collect()
 }

@@ -1,12 +1,13 @@
 //! What only the comparison of several agents' answers shows, or of several nodes' reports.
 
 use super::observation::{Freshness, freshness, this_name, voters_heard};
+use lockstep_core::Position;
 use lockstep_proto::view::{ClusterStatus, Warning};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What does not fit together. `all` are the answers, `best` the most trustworthy of them.
 pub(super) fn compare(best: &ClusterStatus, all: &[&ClusterStatus]) -> Vec<Warning> {
-    [foreign(best, all), split(best, all), cut_off(best, all), programs(all), schemas(best), unheard(best)]
+    [foreign(best, all), split(best, all), cut_off(best, all), programs(all), unheard(best)]
         .into_iter()
         .flatten()
         .collect()
@@ -70,23 +71,12 @@ fn programs(all: &[&ClusterStatus]) -> Option<Warning> {
     })
 }
 
-/// Active nodes at one version with different schemas.
-fn schemas(best: &ClusterStatus) -> Option<Warning> {
-    let (version, odd) = schema_groups(best).into_iter().find(|(_, groups)| groups.len() > 1)?;
-    let groups: Vec<String> =
-        odd.into_iter().map(|(schema, names)| format!("{schema} on {}", names.join(", "))).collect();
-    Some(warning(
-        "drift",
-        format!("at version {version} nodes have different schemas: {}", groups.join("; ")),
-        "compare the databases and revert what was changed by hand",
-    ))
-}
-
 /// Names of active nodes by version and fingerprint.
-pub(crate) fn schema_groups(status: &ClusterStatus) -> BTreeMap<u64, BTreeMap<String, Vec<String>>> {
-    let mut groups = BTreeMap::<u64, BTreeMap<String, Vec<String>>>::new();
+pub(crate) fn schema_groups(status: &ClusterStatus) -> BTreeMap<Position, BTreeMap<String, Vec<String>>> {
+    let mut groups = BTreeMap::<Position, BTreeMap<String, Vec<String>>>::new();
     for node in status.members.iter().map(|member| &member.node).filter(|node| node.is_active()) {
-        let names = groups.entry(node.version.0).or_default().entry(node.fingerprint.to_string()).or_default();
+        let names =
+            groups.entry(node.position.clone()).or_default().entry(node.fingerprint.to_string()).or_default();
         names.push(node.name.clone());
     }
     groups

@@ -142,9 +142,11 @@ impl Status {
         self.agents.iter().any(|agent| agent.error.is_some() && bare(&agent.endpoint) == address)
     }
 
-    /// What the next move waits for, as of this status.
-    pub(crate) fn gate(&self) -> Option<&Gate> {
-        self.status.gate.as_ref()
+    /// What each unfinished change waits for, by this machine's clock. The blocked ones come first.
+    pub(crate) fn gates(&self) -> Vec<Gate> {
+        let mut gates: Vec<Gate> = self.status.gates.iter().map(|gate| gate.by_clock(self.asked_at)).collect();
+        gates.sort_by_key(|gate| !gate.is_blocked);
+        gates
     }
 }
 

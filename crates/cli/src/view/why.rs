@@ -20,10 +20,10 @@ pub(crate) struct Why {
     pub(crate) quorum_problem: Option<String>,
     /// Log index up to which it had applied.
     pub(crate) revision: LogIndex,
-    /// `null` when nothing waits.
-    pub(crate) gate: Option<Gate>,
-    /// The change that came to nothing, if the newest one did: it waits for nothing, but for somebody who looks.
-    pub(crate) reverted: Option<Warning>,
+    /// One for each unfinished change.
+    pub(crate) gates: Vec<Gate>,
+    /// What no change waits for, but somebody must look at: reverted changes, leftovers, drift, quarantined nodes.
+    pub(crate) attention: Vec<Warning>,
     /// Long work that goes on.
     pub(crate) progress: Vec<Progress>,
     /// Agents that did not answer.
@@ -37,6 +37,10 @@ pub(crate) struct Silent {
     pub(crate) endpoint: String,
     /// What happened instead.
     pub(crate) error: String,
+}
+
+fn needs_attention(warning: &Warning) -> bool {
+    ["quarantined", "drift", "reverted", "left_behind"].contains(&warning.kind.as_str())
 }
 
 impl Why {
@@ -53,9 +57,9 @@ impl Why {
             freshness: status.freshness,
             quorum_problem: status.quorum_problem.clone(),
             revision: status.status.revision,
-            gate: status.gate().cloned(),
-            reverted: status.status.warnings.iter().find(|warning| warning.kind == "reverted").cloned(),
-            progress: status.status.members.iter().filter_map(|member| member.progress.clone()).collect(),
+            gates: status.status.gates.clone(),
+            attention: status.status.warnings.iter().filter(|warning| needs_attention(warning)).cloned().collect(),
+            progress: status.status.members.iter().flat_map(|member| member.progress.clone()).collect(),
             silent: silent.collect(),
         }
     }

@@ -33,16 +33,16 @@ impl Client {
         })
     }
 
-    /// What the next move of the cluster waits for; `None` when nothing waits.
+    /// What each unfinished change waits for.
     ///
     /// # Errors
     ///
     /// [`crate::Kind::Unreachable`] when no agent answers.
-    pub async fn why(&self) -> Result<Option<view::Gate>, Error> {
+    pub async fn why(&self) -> Result<Vec<view::Gate>, Error> {
         const OPERATION: &str = "get gate";
         let call = self.reading(OPERATION);
-        let answer = self.call(call, v1::GetGateRequest {}, send!(cluster, get_gate)).await?.message;
-        printable(OPERATION, convert::optional("gate", answer.gate))
+        let answer = self.call(call, v1::GetGatesRequest {}, send!(cluster, get_gates)).await?.message;
+        printable(OPERATION, convert::list("gates", answer.gates))
     }
 
     /// A page of members, by name.
@@ -82,7 +82,7 @@ impl Client {
         Ok(LogIndex(self.call(call, message, send!(cluster, remove_node)).await?.message.revision))
     }
 
-    /// Takes the schema of a quarantined member, which all members have alike, for what the settled version gives. Returns the log
+    /// Adopts the objects of a member that were changed by hand on all members alike. Returns the log
     /// index at which that took effect.
     ///
     /// # Errors

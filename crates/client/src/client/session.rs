@@ -5,7 +5,7 @@ use crate::call::{Answer, Call};
 use crate::session::SessionOptions;
 use crate::watch::Watch;
 use crate::{Error, view};
-use lockstep_core::{LogIndex, SessionId, Version};
+use lockstep_core::{LogIndex, SessionId};
 use lockstep_proto::v1;
 
 impl Client {
@@ -73,10 +73,10 @@ impl Client {
         self.call(call, v1::RenewRequest { session_id: session.0, failures }, send!(sessions, renew)).await
     }
 
-    pub(crate) async fn acknowledge(&self, session: SessionId, version: Version) -> Result<(), Error> {
+    pub(crate) async fn acknowledge(&self, session: SessionId, revision: LogIndex) -> Result<(), Error> {
         let request_id = self.next_request_id();
         let call = self.writing("acknowledge version", &request_id);
-        let message = v1::AcknowledgeRequest { request_id, session_id: session.0, version: version.0 };
+        let message = v1::AcknowledgeRequest { request_id, session_id: session.0, revision: revision.0 };
         self.call(call, message, send!(sessions, acknowledge)).await.map(drop)
     }
 

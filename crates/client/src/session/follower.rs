@@ -1,4 +1,4 @@
-//! Follows announcements: adopts each version as the application allows, and acknowledges it once nothing uses another.
+//! Follows announcements: adopts each as the application allows, and acknowledges it once nothing follows an older one.
 
 use super::is_gone;
 use super::options::SessionOptions;
@@ -21,11 +21,13 @@ impl Follower {
     /// Until the session is over. `first` is what was announced when it opened; `announced` says how new the
     /// leader's announcement is.
     pub(super) async fn run(self, first: view::Announcement, announced: watch::Receiver<LogIndex>) {
+        let acknowledged = (!first.must_acknowledge).then_some(first.revision);
         let (sender, receiver) = watch::channel(first);
         tokio::select! {
             () = self.shared.until(State::is_over) => {}
             () = self.listen(sender, announced) => {}
             () = self.adopt_all(receiver) => {}
+            () = self.acknowledge_all(acknowledged) => {}
         }
     }
 
@@ -57,40 +59,26 @@ impl Follower {
         {
             tracing::warn!(session = %self.shared.id, by = eviction.by, reason = eviction.reason, "session is being evicted");
         }
-        sender.send_replace(announcement);
+        // An eviction comes with what its agent knows, which may be old.
+        if announcement.revision > sender.borrow().revision {
+            sender.send_replace(announcement);
+        }
     }
 
     /// Adopts one announcement after the other; leaves out those that were replaced before their turn came.
     async fn adopt_all(&self, mut announcements: watch::Receiver<view::Announcement>) {
-        loop {
+        while announcements.changed().await.is_ok() {
             let announcement = announcements.borrow_and_update().clone();
-            if self.prepare(&announcement, &mut announcements).await {
-                tokio::select! {
-                    () = self.settle(&announcement) => {}
-                    changed = announcements.changed() => if changed.is_err() { return } else { continue },
-                }
-            }
-            if announcements.changed().await.is_err() {
-                return;
-            }
+            self.adopt(&announcement, &mut announcements).await;
         }
     }
 
-    /// Makes new units of work use the announced version. False when they do not: this release cannot run there, or something
-    /// newer was announced while the callback failed.
-    async fn prepare(
+    /// Makes new units of work follow the announcement, unless there is a newer one while the callback fails.
+    async fn adopt(
         &self,
         announcement: &view::Announcement,
         announcements: &mut watch::Receiver<view::Announcement>,
-    ) -> bool {
-        if announcement.version == self.shared.read(|state| state.terms.version) {
-            return true;
-        }
-        if let Some(problem) = self.options.incompatibility(announcement.version) {
-            tracing::error!(session = %self.shared.id, problem, "cannot adopt the announced version; the cluster waits");
-            self.shared.set_problem(problem);
-            return false;
-        }
+    ) {
         let mut pauses = backoff();
         // The callback is never cut short: only between two calls may a newer announcement take over.
         while let Err(error) = self.options.acknowledge.run(announcement.clone()).await {
@@ -101,32 +89,33 @@ impl Follower {
                 () = tokio::time::sleep(pause) => {}
                 _ = announcements.changed() => {
                     announcements.mark_changed();
-                    return false;
+                    return;
                 }
             }
         }
         self.shared.adopt(announcement);
-        true
     }
 
-    /// Acknowledges, once no unit of work on another version is under way.
-    async fn settle(&self, announcement: &view::Announcement) {
-        if !announcement.must_acknowledge {
-            return;
-        }
-        self.shared.until_only_uses(announcement.version).await;
-        while let Err(error) = self.client.acknowledge(self.shared.id, announcement.version).await {
-            tracing::debug!(session = %self.shared.id, %error, "acknowledgement failed");
-            if is_gone(&error) || error.problem().reason == "STALE_ACKNOWLEDGEMENT" {
-                // The next renewal, or the watch, says more.
-                return;
+    /// Acknowledges the oldest announcement in use each time that it is a newer one. Newer announcements do not interrupt this: with
+    /// many changes and long units of work, there may always be one.
+    async fn acknowledge_all(&self, mut acknowledged: Option<LogIndex>) {
+        loop {
+            self.shared.until(|state| Some(state.oldest_in_use().0) > acknowledged).await;
+            let (revision, version) = self.shared.read(State::oldest_in_use);
+            match self.client.acknowledge(self.shared.id, revision).await {
+                Ok(()) => {
+                    acknowledged = Some(revision);
+                    self.shared.acknowledged(version);
+                }
+                Err(error) => {
+                    tracing::debug!(session = %self.shared.id, %error, "acknowledgement failed");
+                    if !error.retryable() && !is_gone(&error) {
+                        self.client.endpoints().rotate();
+                    }
+                    tokio::time::sleep(limits::RETRY_PAUSE_MAX).await;
+                }
             }
-            if !error.retryable() {
-                self.client.endpoints().rotate();
-            }
-            tokio::time::sleep(limits::RETRY_PAUSE_MAX).await;
         }
-        self.shared.acknowledged(announcement.version);
     }
 }
 

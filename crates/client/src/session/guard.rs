@@ -22,13 +22,13 @@ impl Guard {
         Ok(Self { shared: Arc::clone(shared), terms })
     }
 
-    /// The version that this unit of work uses.
+    /// The newest version that this unit of work uses, for logs. Older ones of other changes may be in flight: decide by [`Guard::phase`].
     #[must_use]
     pub fn version(&self) -> Version {
         self.terms.version
     }
 
-    /// The phase that a change has at [`Guard::version`]; `None` if it has not begun, or the session does not understand it.
+    /// The phase that a change has for this unit of work; `None` if it has not begun, or the session does not understand it.
     #[must_use]
     pub fn phase(&self, change: &str) -> Option<Phase> {
         self.terms.phases.get(change).copied()
@@ -52,6 +52,6 @@ impl Guard {
 
 impl Drop for Guard {
     fn drop(&mut self) {
-        self.shared.finish(self.terms.version);
+        self.shared.finish(&self.terms);
     }
 }

@@ -2,8 +2,8 @@
 //!
 //! * It is renewed in the background every third of its time to live. The deadline counts from when the newest answered renewal
 //!   was *sent*, less ten percent for clocks that drift apart: the cluster always lets go later than the client.
-//! * Announced versions are adopted in order: the callback, then new guards use the version, then those on another version are
-//!   waited for, then it is acknowledged. A version that this release cannot run is never acknowledged.
+//! * Announcements are adopted in order: first the callback, then new guards follow it. It is acknowledged once no guard follows an
+//!   older one, also if there are newer ones by then.
 //! * An application that must not stop with its agents carries on without a lease, and the cluster waits for it: [`WhenCutOff`].
 //! * A session that is over stays over; [`Session::reopen`] makes another one. Nothing is reopened silently, because between the
 //!   two the cluster may have moved on, and units of work under way do not know.
@@ -24,7 +24,7 @@ pub use lease::LeaseOver;
 pub use options::{Acknowledge, CallbackError, SessionOptions, WhenCutOff};
 
 use crate::client::{Client, read_exactly};
-use crate::{Error, Kind, view};
+use crate::{Error, view};
 use follower::Follower;
 use keeper::Keeper;
 use lockstep_core::{SessionId, Version};
@@ -72,8 +72,8 @@ impl Session {
     ///
     /// # Errors
     ///
-    /// [`Kind::NotNow`] with reason `CLIENT_INCOMPATIBLE` when this release cannot run at the versions in use (retry after the
-    /// cluster has moved, or with another release); [`Kind::Invalid`] when the options are not valid; otherwise see
+    /// [`crate::Kind::NotNow`] with reason `CLIENT_INCOMPATIBLE` when this release cannot run at the versions in use (retry after the
+    /// cluster has moved, or with another release); [`crate::Kind::Invalid`] when the options are not valid; otherwise see
     /// [`Error::retryable`].
     pub async fn open(client: &Client, options: SessionOptions) -> Result<Self, Error> {
         const OPERATION: &str = "open session";
@@ -81,9 +81,6 @@ impl Session {
         let answer = client.open_session(&options).await?;
         let announcement: view::Announcement =
             read_exactly(OPERATION, "announcement", answer.message.announcement)?;
-        if let Some(problem) = options.incompatibility(announcement.version) {
-            return Err(Error::local(OPERATION, Kind::NotNow, problem));
-        }
         let ttl = Duration::from_millis(answer.message.ttl_ms);
         // From the first attempt: that one may have opened the session, and repeats under its request id do not renew it.
         let sent = answer.first_sent;

@@ -3,7 +3,6 @@
 use crate::{Error, view};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
-use lockstep_core::Version;
 use lockstep_core::session::{Compatibility, TTL_MAX_MS, TTL_MIN_MS};
 use std::sync::Arc;
 use std::time::Duration;
@@ -93,17 +92,6 @@ impl SessionOptions {
             ));
         }
         Ok(())
-    }
-
-    /// Why this release cannot run at `version`, as far as it can tell by itself.
-    pub(super) fn incompatibility(&self, version: Version) -> Option<String> {
-        let Compatibility { version_min, version_max, .. } = &self.compatibility;
-        if version < *version_min {
-            return Some(format!("version {version} is announced, and this release needs {version_min} or newer"));
-        }
-        version_max.filter(|version_max| version > *version_max).map(|version_max| {
-            format!("version {version} is announced, and this release runs up to {version_max} only")
-        })
     }
 }
 

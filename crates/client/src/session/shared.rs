@@ -4,16 +4,17 @@ use super::lease::LeaseOver;
 use crate::view::Announcement;
 use lockstep_core::session::Eviction;
 use lockstep_core::step::Phase;
-use lockstep_core::{SessionId, Version};
+use lockstep_core::{LogIndex, SessionId, Version};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// A version with the phases that changes have there.
+/// What one announcement says.
 #[derive(Debug)]
 pub(super) struct Terms {
+    pub(super) revision: LogIndex,
     pub(super) version: Version,
     pub(super) phases: BTreeMap<String, Phase>,
 }
@@ -37,8 +38,8 @@ pub(super) struct State {
     /// True: the cluster waits for this session, whether it has a lease or not.
     carries_on: bool,
     pub(super) terms: Arc<Terms>,
-    /// How many guards are out, by the version that they use.
-    pub(super) guards: BTreeMap<Version, usize>,
+    /// How many guards are out, by the announcement that they follow.
+    pub(super) guards: BTreeMap<(LogIndex, Version), usize>,
     pub(super) acknowledged: Version,
     /// Why the announced version is not adopted yet; for operators of the application.
     pub(super) problem: Option<String>,
@@ -54,7 +55,15 @@ pub(super) struct Shared {
 
 impl Terms {
     pub(super) fn of(announcement: &Announcement) -> Arc<Self> {
-        Arc::new(Self { version: announcement.version, phases: announcement.phases.clone() })
+        Arc::new(Self {
+            revision: announcement.revision,
+            version: announcement.version,
+            phases: announcement.phases.clone(),
+        })
+    }
+
+    fn key(&self) -> (LogIndex, Version) {
+        (self.revision, self.version)
     }
 }
 
@@ -96,8 +105,9 @@ impl State {
         matches!(self.standing, Standing::Live | Standing::Leaving(LeaseOver::Closed))
     }
 
-    fn only_uses(&self, version: Version) -> bool {
-        self.guards.keys().all(|used| *used == version)
+    /// The oldest announcement that a unit of work follows, or would follow.
+    pub(super) fn oldest_in_use(&self) -> (LogIndex, Version) {
+        self.guards.keys().next().copied().unwrap_or(self.terms.key())
     }
 }
 
@@ -126,11 +136,6 @@ impl Shared {
         let _ = self.state.subscribe().wait_for(condition).await;
     }
 
-    /// Waits until no unit of work on another version than `version` is under way.
-    pub(super) async fn until_only_uses(&self, version: Version) {
-        self.until(|state| state.only_uses(version)).await;
-    }
-
     /// Waits until no unit of work is under way.
     pub(super) async fn until_idle(&self) {
         self.until(|state| state.guards.is_empty()).await;
@@ -145,7 +150,7 @@ impl Shared {
                 None => Ok(Arc::clone(&state.terms)),
             };
             match &begun {
-                Ok(terms) => *state.guards.entry(terms.version).or_default() += 1,
+                Ok(terms) => *state.guards.entry(terms.key()).or_default() += 1,
                 // A lease that was once taken for over stays so, whatever a late answer says.
                 Err(LeaseOver::Expired) => return state.end(LeaseOver::Expired),
                 Err(_) => {}
@@ -157,15 +162,15 @@ impl Shared {
     }
 
     /// A unit of work is done.
-    pub(super) fn finish(&self, version: Version) {
+    pub(super) fn finish(&self, terms: &Terms) {
         self.state.send_if_modified(|state| {
-            let Some(count) = state.guards.get_mut(&version) else {
+            let Some(count) = state.guards.get_mut(&terms.key()) else {
                 unreachable!("a guard is counted until it is dropped");
             };
             *count -= 1;
             let was_last = *count == 0;
             if was_last {
-                state.guards.remove(&version);
+                state.guards.remove(&terms.key());
             }
             was_last
         });
@@ -256,7 +261,7 @@ mod tests {
         pause_process(1).await;
         assert_eq!(shared.read(|state| state.interruption(Instant::now())), Some(LeaseOver::Expired));
         assert_eq!(shared.begin().unwrap_err(), LeaseOver::Expired);
-        shared.finish(terms.version);
+        shared.finish(&terms);
     }
 
     #[tokio::test(start_paused = true)]

@@ -100,7 +100,7 @@ impl SessionService for Fake {
 
     async fn acknowledge(&self, request: Request<v1::AcknowledgeRequest>) -> Answer<v1::AcknowledgeResponse> {
         let message = request.get_ref();
-        self.enter("acknowledge", &request, &message.request_id, message.version).await?;
+        self.enter("acknowledge", &request, &message.request_id, message.revision).await?;
         Ok(Response::new(v1::AcknowledgeResponse { revision: 9 }))
     }
 

@@ -1,7 +1,6 @@
 use super::harness::{CLUSTER, Cluster, admin, call, config, header};
 use crate::{Config, Error, Proposal};
-use lockstep_core::node::Fingerprint;
-use lockstep_core::{Command, NodeId, Version};
+use lockstep_core::{Command, NodeId};
 use lockstep_proto::v1::{
     FindMembersRequest, ForwardProposalsRequest, GetAuthorityRequest, PushSoftStateRequest,
     RenewCertificateRequest,
@@ -90,9 +89,8 @@ async fn an_agent_reports_for_itself_alone() {
     cluster.active().await;
     let (leader, follower) = (&cluster.agents[cluster.leader().await], &cluster.agents[cluster.follower().await]);
     let forward = async |node: Option<NodeId>| {
-        let (node, version) = (node.expect("a member"), Version::BASELINE);
-        let fingerprint = Fingerprint("f".to_owned());
-        let report = Proposal::of_agent(&follower.name, Command::ReportCaughtUp { node, version, fingerprint });
+        let node = node.expect("a member");
+        let report = Proposal::of_agent(&follower.name, Command::ReportDrift { node, drift: Default::default() });
         let proposals = vec![serde_json::to_vec(&report).expect("encoded").into()];
         let request = ForwardProposalsRequest { header: header(leader.id().expect("a member").0), proposals };
         let answer = follower.calls(&leader.address).forward_proposals(request).await.expect("answered");

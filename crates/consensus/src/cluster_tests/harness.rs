@@ -4,7 +4,7 @@ use crate::clock::{Clock, SystemClock};
 use crate::{Committed, Config, Consensus, Error, JoinToken, Proof, Proposal, Status};
 use futures_util::future::BoxFuture;
 use lockstep_core::command::{Actor, FORMAT, Role};
-use lockstep_core::node::{Addresses, Candidate, Fingerprint};
+use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::session::Compatibility;
 use lockstep_core::token;
 use lockstep_core::{Command, Engine, LogIndex, NodeId, RequestId, State, Timestamp, Version};
@@ -156,8 +156,8 @@ impl Cluster {
         for agent in &self.agents {
             let command = Command::ReportCaughtUp {
                 node: agent.id().expect("a member"),
-                version: Version::BASELINE,
-                fingerprint: agent.candidate().fingerprint,
+                position: Default::default(),
+                drift: Default::default(),
             };
             agent
                 .propose(Proposal::of_agent(&agent.name, command))
@@ -365,7 +365,9 @@ impl Agent {
             database_id: format!("database of {}", self.name),
             version: Version::BASELINE,
             version_hash: String::new(),
-            fingerprint: Fingerprint("0123456789abcdef".to_owned()),
+            gaps: [].into(),
+            claimed: Vec::new(),
+            objects: Default::default(),
             command_format: FORMAT,
         }
     }

@@ -1,12 +1,13 @@
-//! A node reports that a reading was beyond its threshold.
+//! Readings that stop a step: one beyond its threshold, or a canary that does worse than the other nodes.
 
 use super::Reply;
 use super::report::{require_reporter, stale};
+use crate::canary::Observation;
 use crate::change::Hold;
 use crate::event::Event;
 use crate::gate;
 use crate::ids::{ChangeId, NodeId, Version};
-use crate::in_flight::{RevertReason, Stage};
+use crate::in_flight::{InFlight, RevertReason, Stage};
 use crate::limits::Breach;
 use crate::node::Node;
 use crate::refusal::Refusal;
@@ -14,6 +15,9 @@ use crate::state::{Context, State};
 
 /// Under this name a step that cannot be undone is held instead.
 const HOLD: &str = "threshold";
+
+/// Under this name a change is held whose canary did worse than the other nodes.
+const CANARY_HOLD: &str = "canary";
 
 /// Undoes the step in flight; one without a revert is held where it stands, for an operator to decide.
 pub(super) fn report(
@@ -24,7 +28,7 @@ pub(super) fn report(
     breach: &Breach,
 ) -> Result<Reply, Refusal> {
     let (node, flight) = require_reporter(state, context, id, version)?;
-    let change = flight.change;
+    let (change, is_reversible) = (flight.change, state.is_reversible(flight));
     match flight.stage {
         Stage::Preparing { .. } => return Err(stale(node, version, "the step is not confirmed")),
         Stage::Reverting { .. } => return Err(stale(node, version, "the step is being reverted already")),
@@ -35,24 +39,58 @@ pub(super) fn report(
     }
     context.events.push(Event::NodeReported { node: id, version });
     let reason = RevertReason::Breached { node, breach: breach.clone() };
-    if gate::is_reversible(state) {
-        gate::start_reverting(state, context, reason);
+    if is_reversible {
+        gate::start_reverting(state, context, version, reason);
     } else {
-        hold(state, context, change, &reason);
+        hold(state, context, change, HOLD, format!("{reason}; its step in flight has no revert"));
     }
     Ok(Reply::Done)
 }
 
-/// Placed once: what is held already tells of the first breach.
-fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, reason: &RevertReason) {
+pub(super) fn observe(
+    state: &mut State,
+    context: &mut Context<'_>,
+    id: NodeId,
+    version: Version,
+    observation: &Observation,
+) -> Result<Reply, Refusal> {
+    let (node, _) = require_reporter(state, context, id, version)?;
+    let has_executed = |canary: &NodeId| state.nodes.get(canary).is_some_and(|node| node.position.holds(version));
+    let Some(trial) = state.trials.get_mut(&version).filter(|trial| has_executed(&trial.node)) else {
+        return Err(stale(node, version, "the step is not soaking"));
+    };
+    trial.observations.insert(id, observation.clone());
+    context.events.push(Event::NodeReported { node: id, version });
+    Ok(Reply::Done)
+}
+
+/// Ends a trial: the other nodes execute the step, or it is reverted, or the change is paused.
+pub(crate) fn judge_canary(state: &mut State, context: &mut Context<'_>, flight: &InFlight) {
+    let Some(trial) = state.trials.remove(&flight.version) else { return };
+    let Some(node) = state.nodes.get(&trial.node) else {
+        // The canary was removed or replaced, and has proved nothing.
+        return gate::start_trial(state, flight);
+    };
+    context.events.push(Event::ChangeUpdated { change: flight.change });
+    let Some(breach) = trial.breach() else { return };
+    let reason = RevertReason::Breached { node: node.name.clone(), breach };
+    let pauses = state.changes[&flight.change].canary.as_ref().is_some_and(|canary| canary.pauses);
+    if pauses || !state.is_reversible(flight) {
+        hold(state, context, flight.change, CANARY_HOLD, reason.to_string());
+    } else {
+        gate::start_reverting(state, context, flight.version, reason);
+    }
+}
+
+/// Placed once: an existing hold tells of the first breach.
+fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, name: &str, reason: String) {
     let change = state.change_mut(id);
-    if change.holds.contains_key(HOLD) {
+    if change.holds.contains_key(name) {
         return;
     }
-    let reason = format!("{reason}; its step in flight has no revert");
-    let action = format!("hold change {} ({HOLD})", change.name);
+    let action = format!("hold change {} ({name})", change.name);
     let by = context.actor.name.clone();
-    change.holds.insert(HOLD.to_owned(), Hold { reason: reason.clone(), by, at: context.at });
+    change.holds.insert(name.to_owned(), Hold { reason: reason.clone(), by, at: context.at });
     context.record(state, action, &reason, Vec::new());
     context.events.push(Event::ChangeUpdated { change: id });
 }

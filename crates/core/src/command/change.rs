@@ -4,7 +4,7 @@
 //! what contradicts the state. docs/operating.md has the answer for every state; its tables are a test.
 
 use super::Reply;
-use crate::change::{Approval, Change, Spec, Status, StepRecord, StepStatus};
+use crate::change::{Approval, Change, Defaults, Spec, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::gate;
 use crate::ids::{ChangeId, Timestamp};
@@ -16,7 +16,7 @@ pub(super) fn submit(
     state: &mut State,
     context: &mut Context<'_>,
     spec: &Spec,
-    retention_default_ms: u64,
+    defaults: &Defaults,
 ) -> Result<Reply, Refusal> {
     context.require_operator(&format!("submit change {}", spec.name))?;
     let engine = state.require_cluster()?.engine;
@@ -29,13 +29,20 @@ pub(super) fn submit(
     if let Some(known) = state.change_named(&spec.name) {
         return Err(name_taken(known, spec));
     }
+    let canary = spec.canary.as_ref().and_then(|canary| canary.node.as_ref());
+    if let Some(node) = canary.filter(|name| !state.node_named(name).is_some_and(|node| node.is_primary())) {
+        let problem = format!("its canary {node} is not a primary node; `lockstep node list` shows all");
+        return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
+    }
     let id = ChangeId(context.index.0);
     let mut change = Change {
         id,
         name: spec.name.clone(),
         description: spec.description.clone(),
         block_deadline_ms: spec.block_deadline_ms,
-        retention_ms: spec.retention_ms.unwrap_or(retention_default_ms),
+        retention_ms: spec.retention_ms.unwrap_or(defaults.retention_ms),
+        canary: spec.canary.clone().or_else(|| defaults.canary.clone()),
+        heavy_steps_max: defaults.heavy_steps_max,
         source: spec.source.clone(),
         limits: spec.limits.clone(),
         footprint: spec.footprint.clone(),
@@ -93,7 +100,7 @@ pub(super) fn require_second_person(
     Ok(Reply::Done)
 }
 
-/// `now` is why the step is to run before the old form has been kept for as long as the change says.
+/// `now` is why the step is to run before the old form has been kept for as long as the change says, or before its canary has soaked.
 pub(super) fn approve(
     state: &mut State,
     context: &mut Context<'_>,
@@ -109,6 +116,21 @@ pub(super) fn approve(
     let id = state.change_id(name)?;
     if state.requires_second_person && state.changes[&id].submitted_by == context.actor.name {
         return Err(Refusal::SecondPersonNeeded { actor: context.actor.name.clone(), change: name.to_owned() });
+    }
+    let is_meant = |flight: &&InFlight| step == Some(&state.step_of(flight).name);
+    let soaking = state.flight_of(id).filter(is_meant).filter(|flight| state.trial(flight.version).is_some());
+    if let (Some(flight), Some(reason)) = (soaking, now) {
+        let (version, overridden) =
+            (flight.version, state.flight_holdouts(flight).map(|holdout| holdout.name).collect());
+        state.trials.remove(&version);
+        context.record(
+            state,
+            format!("skip the canary of version {version} of change {name}"),
+            reason,
+            overridden,
+        );
+        context.events.push(Event::ChangeUpdated { change: id });
+        return Ok(Reply::Done);
     }
     let change = &state.changes[&id];
     // A step that is tried again keeps its name: the newest try counts.
@@ -202,10 +224,10 @@ pub(super) fn stop(
     id: ChangeId,
     reason: &str,
 ) -> Result<bool, Refusal> {
-    let stage = state.flight_of(id).map(|flight| &flight.stage);
-    let is_in_flight = stage.is_some_and(|stage| !matches!(stage, Stage::Reverting { .. }));
-    let is_confirmed = is_in_flight && !matches!(stage, Some(Stage::Preparing { .. }));
-    if is_confirmed && !gate::is_reversible(state) {
+    let flight = state.flight_of(id).filter(|flight| !matches!(flight.stage, Stage::Reverting { .. }));
+    let version = flight.map(|flight| flight.version);
+    let is_confirmed = flight.is_some_and(|flight| flight.stage.is_confirmed());
+    if is_confirmed && flight.is_some_and(|flight| !state.is_reversible(flight)) {
         let name = state.change_mut(id).name.clone();
         let how = format!(
             "its step in flight has no revert: once it has settled, lockstep change pause {name} --reason ... stops the rest; \
@@ -221,16 +243,16 @@ pub(super) fn stop(
         );
         return Err(wrong_state("cancel change", name, &how));
     }
-    let mut stopped = is_in_flight;
+    let mut stopped = version.is_some();
     for record in &mut state.change_mut(id).steps {
         if record.has_not_started() {
             record.status = StepStatus::Cancelled;
             stopped = true;
         }
     }
-    if is_in_flight {
+    if let Some(version) = version {
         let by = context.actor.name.clone();
-        gate::start_reverting(state, context, RevertReason::Cancelled { by, reason: reason.to_owned() });
+        gate::start_reverting(state, context, version, RevertReason::Cancelled { by, reason: reason.to_owned() });
     }
     Ok(stopped)
 }
@@ -241,10 +263,6 @@ pub(super) fn wrong_state(action: &str, subject: &str, state: &str) -> Refusal {
 
 /// How a change that does not move forward came to that, in words for an answer.
 impl State {
-    pub(super) fn flight_of(&self, id: ChangeId) -> Option<&InFlight> {
-        self.in_flight.as_ref().filter(|flight| flight.change == id)
-    }
-
     /// `None` unless it is being reverted, or was reverted, accepted as it is or cancelled.
     pub(super) fn how_it_failed(&self, change: &Change) -> Option<String> {
         if let Some(how) = self.how_it_was_accepted(change) {

@@ -45,7 +45,7 @@ impl State {
         self.changes.values_mut().for_each(|change| of_change(change, set_back));
         self.log.iter_mut().for_each(|entry| of_entry(entry, set_back));
         self.nodes.values_mut().for_each(|node| of_node(node, set_back));
-        self.in_flight.iter_mut().for_each(|flight| of_flight(flight, set_back));
+        self.flights.values_mut().for_each(|flight| of_flight(flight, set_back));
         self.requests.values_mut().for_each(|record| set_back(&mut record.at));
         for token in self.tokens.values_mut() {
             set_back(&mut token.created_at);
@@ -86,6 +86,7 @@ fn of_entry(entry: &mut Entry, set_back: &mut impl FnMut(&mut Timestamp)) {
 
 fn of_node(node: &mut Node, set_back: &mut impl FnMut(&mut Timestamp)) {
     set_back(&mut node.joined_at);
+    node.drift.iter_mut().for_each(|drift| set_back(&mut drift.since));
     match &mut node.status {
         node::Status::CatchingUp { since, .. } | node::Status::Quarantined { since, .. } => set_back(since),
         node::Status::Active => {}

@@ -3,7 +3,9 @@
 use super::Reply;
 use crate::event::Event;
 use crate::ids::{NodeId, Timestamp, Version};
-use crate::node::{Candidate, Fingerprint, NAME_RULE, Node, Role, Status};
+use crate::node::{Candidate, NAME_RULE, Node, Role, Status};
+use crate::objects::listed;
+use crate::position::Position;
 use crate::refusal::Refusal;
 use crate::state::{Cluster, Context, State};
 
@@ -35,10 +37,10 @@ pub(super) fn bootstrap(
     state.cluster = Some(Cluster {
         id: cluster_id.to_owned(),
         engine: candidate.engine,
-        baseline: candidate.fingerprint.clone(),
         command_format: candidate.command_format,
         created_at: context.at,
     });
+    state.objects = candidate.objects.clone();
     add(state, context, node, candidate, Status::Active);
     super::token::add_first(state, context, admin_token_hash);
     context.record(state, format!("bootstrap cluster {cluster_id}"), "", Vec::new());
@@ -78,8 +80,7 @@ pub(super) fn join(
     let cluster_id = require_fit(state, candidate)?;
     let replaced = require_free_name(state, candidate, replace)?;
     require_own_database(state, candidate, replaced)?;
-    let candidate = &as_recovered(state, candidate);
-    require_known_ledger(state, candidate)?;
+    require_known_ledger(state, candidate, replaced.is_some())?;
     let holds_gates = replaced.and_then(|id| state.nodes.get(&id)).is_some_and(Node::counts);
     if let Some(replaced) = replaced {
         super::node::forget(state, context, replaced);
@@ -99,8 +100,9 @@ fn add(state: &mut State, context: &mut Context<'_>, id: NodeId, candidate: &Can
         addresses: candidate.addresses.clone(),
         database_id: candidate.database_id.clone(),
         status,
-        version: candidate.version,
-        fingerprint: candidate.fingerprint.clone(),
+        position: position_of(state, candidate).unwrap_or_default(),
+        fingerprint: candidate.objects.fingerprint(),
+        drift: None,
         joined_at: context.at,
     };
     state.nodes.insert(id, node);
@@ -148,12 +150,16 @@ fn require_fit(state: &State, candidate: &Candidate) -> Result<String, Refusal> 
             expected: cluster.engine,
         });
     }
-    if candidate.command_format < cluster.command_format {
+    if candidate.command_format != cluster.command_format {
         let reason = format!(
             "its program applies command format {} and the cluster writes {}",
             candidate.command_format, cluster.command_format
         );
-        return Err(refuse(candidate, &reason, "install the release that the other agents run"));
+        return Err(refuse(
+            candidate,
+            &reason,
+            "install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md",
+        ));
     }
     Ok(cluster.id.clone())
 }
@@ -197,45 +203,40 @@ fn require_own_database(state: &State, candidate: &Candidate, replaced: Option<N
     }
 }
 
-/// A database may hold versions that a recovered cluster does not know: its agent takes them out of the ledger once it has joined.
-fn as_recovered(state: &State, candidate: &Candidate) -> Candidate {
-    let entry = state.entry(candidate.version);
-    let is_known =
-        candidate.version == Version::BASELINE || entry.is_some_and(|e| e.hash == candidate.version_hash);
-    if is_known || state.recovered_at.is_none() {
-        return candidate.clone();
+/// `None` when the version log does not have the newest version of its ledger.
+fn position_of(state: &State, candidate: &Candidate) -> Option<Position> {
+    if candidate.version == Version::BASELINE {
+        return Some(Position::default());
     }
-    let fingerprint = state.expected_fingerprint(Version::BASELINE).unwrap_or(&candidate.fingerprint).clone();
-    Candidate { version: Version::BASELINE, version_hash: String::new(), fingerprint, ..candidate.clone() }
-}
-
-fn require_known_ledger(state: &State, candidate: &Candidate) -> Result<(), Refusal> {
-    if candidate.version != Version::BASELINE {
-        match state.entry(candidate.version) {
-            None => return Err(foreign_ledger(candidate)),
-            Some(entry) if entry.hash != candidate.version_hash => return Err(foreign_ledger(candidate)),
-            Some(_) => {}
-        }
-    }
-    match state.expected_fingerprint(candidate.version) {
-        Some(expected) if *expected != candidate.fingerprint => Err(Refusal::JoinRefused {
-            node: candidate.name.clone(),
-            reason: format!(
-                "at version {} the cluster's schema is {expected} and this database has {}",
-                candidate.version, candidate.fingerprint
-            ),
-            remedy: "make its schema equal to that of the other nodes at that version, then start the agent again"
-                .to_owned(),
-            compare_with: fitting(state, expected),
+    let head = state.entry(candidate.version).filter(|entry| entry.hash == candidate.version_hash)?;
+    Some(
+        state.position(head.base, |entry| {
+            entry.version <= head.version && !candidate.gaps.contains(&entry.version)
         }),
-        _ => Ok(()),
-    }
+    )
 }
 
-/// Where to see what the schema should be.
-fn fitting(state: &State, expected: &Fingerprint) -> Option<String> {
-    let node = state.nodes.values().find(|node| node.is_active() && node.fingerprint == *expected)?;
-    Some(node.addresses.client.clone())
+fn require_known_ledger(state: &State, candidate: &Candidate, replaces: bool) -> Result<(), Refusal> {
+    let Some(position) = position_of(state, candidate) else {
+        // A database may hold versions that a recovered cluster does not know: its agent takes them out of the ledger once it has joined.
+        return if state.recovered_at.is_none() { Err(foreign_ledger(candidate)) } else { Ok(()) };
+    };
+    let differing = state.unexplained(&candidate.objects, &position, &candidate.claimed);
+    // A database that was a member before may have drift, as it could then.
+    if differing.is_empty() || replaces {
+        return Ok(());
+    }
+    let fits = |node: &&Node| node.is_active() && node.drift.is_none() && node.position == position;
+    Err(Refusal::JoinRefused {
+        node: candidate.name.clone(),
+        reason: format!(
+            "at version {position} its schema differs from the cluster's in {}",
+            listed(differing.keys())
+        ),
+        remedy: "make its schema equal to that of the other nodes at that version, then start the agent again"
+            .to_owned(),
+        compare_with: state.nodes.values().find(fits).map(|node| node.addresses.client.clone()),
+    })
 }
 
 fn foreign_ledger(candidate: &Candidate) -> Refusal {

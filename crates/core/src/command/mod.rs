@@ -1,11 +1,11 @@
 //! Commands: everything that can change the replicated state, one file a family.
 
-mod accept;
 mod accept_step;
 mod breach;
 mod change;
 mod clock;
 mod cluster;
+mod drift;
 mod hold;
 mod node;
 mod recover;
@@ -16,15 +16,20 @@ mod rollback;
 mod session;
 mod token;
 
-pub(crate) use accept_step::{accept_schemas, note_repaired};
+pub(crate) use breach::judge_canary;
+pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub(crate) use recover::note_proved;
+pub(crate) use retention::in_words;
 
-use crate::change::{Spec, is_zero};
+use crate::canary::Observation;
+use crate::change::{Defaults, Spec};
 use crate::drift::Drift;
-use crate::ids::{ChangeId, NodeId, RequestId, SessionId, Timestamp, Version};
+use crate::ids::{ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{Execution, Preparation};
 use crate::limits::Breach;
-use crate::node::{Addresses, Candidate, Fingerprint};
+use crate::node::{Addresses, Candidate};
+use crate::objects::Delta;
+use crate::position::Position;
 use crate::refusal::Refusal;
 pub use crate::role::Role;
 use crate::session::Compatibility;
@@ -34,8 +39,8 @@ pub use clock::CLOCKS_DISAGREE_MS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-/// The newest command format that this program can apply. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 2;
+/// The command format of this program. Grows when a command is added or changes its meaning.
+pub const FORMAT: u32 = 3;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -146,7 +151,7 @@ pub enum Command {
         /// Hash of the administrator's token on that node's machine; see [`crate::token::hash`].
         admin_token_hash: String,
     },
-    /// An operator takes a schema that was changed by hand, on every node alike, for what the settled version gives.
+    /// An operator adopts the objects that were changed by hand on every node alike.
     AcceptNode {
         /// Name of one of the nodes.
         node: String,
@@ -159,24 +164,37 @@ pub enum Command {
         /// Why.
         reason: String,
     },
-    /// A node that was catching up, or quarantined, holds this version and schema.
+    /// A node that was catching up, or quarantined, holds what active nodes hold.
     ReportCaughtUp {
         /// Which.
         node: NodeId,
-        /// Newest executed version in its ledger.
-        version: Version,
-        /// Of its schema.
-        fingerprint: Fingerprint,
+        /// The executed versions in its ledger.
+        position: Position,
+        /// Its objects that differ from the expected schema.
+        drift: Drift,
     },
-    /// A node's schema is not what its version should give.
+    /// Which objects of a node differ from the expected schema; replaces the report before.
     ReportDrift {
+        /// Which.
+        node: NodeId,
+        /// Without objects when none differs any more.
+        drift: Drift,
+    },
+    /// A node's ledger lacks versions that it had reported, or contradicts the log.
+    ReportLedgerMismatch {
         /// Which.
         node: NodeId,
         /// What differs.
         reason: String,
-        /// What its schema is, when it is that which does not fit.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        drift: Option<Drift>,
+    },
+    /// What a node observed while a step soaked on its canary.
+    ReportObservation {
+        /// Which.
+        node: NodeId,
+        /// Of the step in flight.
+        version: Version,
+        /// Its readings.
+        observation: Observation,
     },
     /// A node's answer to preflight.
     ReportPreparation {
@@ -211,8 +229,8 @@ pub enum Command {
         node: NodeId,
         /// Of the step in flight.
         version: Version,
-        /// Of its schema now.
-        fingerprint: Fingerprint,
+        /// The objects of the step that are not what they were before it.
+        changed: Delta,
     },
     /// A node could not revert; it goes on trying.
     ReportRevertFailed {
@@ -236,10 +254,9 @@ pub enum Command {
     SubmitChange {
         /// What.
         spec: Spec,
-        /// How long the old form is kept if the spec does not say: from the agent that takes the change in, since what the log says must not
-        /// depend on how the agents that read it are configured.
-        #[serde(default, skip_serializing_if = "is_zero")]
-        retention_default_ms: u64,
+        /// For what the spec does not set.
+        #[serde(default)]
+        defaults: Defaults,
     },
     /// An operator consents to a step of a change.
     ApproveStep {
@@ -314,12 +331,12 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         carries_on: bool,
     },
-    /// A client uses the announced version from now on.
+    /// A client follows an announcement, and all before it.
     Acknowledge {
         /// Which.
         session: SessionId,
-        /// The announced version.
-        version: Version,
+        /// The number of the announcement; see [`State::announced_at`].
+        revision: LogIndex,
     },
     /// A client is done.
     CloseSession {
@@ -425,6 +442,8 @@ impl Command {
             self,
             Self::ReportCaughtUp { .. }
                 | Self::ReportDrift { .. }
+                | Self::ReportLedgerMismatch { .. }
+                | Self::ReportObservation { .. }
                 | Self::ReportPreparation { .. }
                 | Self::ReportExecuted { .. }
                 | Self::ReportExecuteFailed { .. }
@@ -459,13 +478,15 @@ impl Command {
             Self::RecoverCluster { node, reason, admin_token_hash } => {
                 recover::recover(state, context, node, reason, admin_token_hash)
             }
-            Self::ReportCaughtUp { node, version, fingerprint } => {
-                node::report_caught_up(state, context, *node, *version, fingerprint)
+            Self::ReportCaughtUp { node, position, drift } => {
+                node::report_caught_up(state, context, *node, position, drift)
             }
-            Self::ReportDrift { node, reason, drift } => {
-                node::report_drift(state, context, *node, reason, drift.as_ref())
+            Self::ReportDrift { node, drift } => drift::report(state, context, *node, drift),
+            Self::ReportLedgerMismatch { node, reason } => node::quarantine(state, context, *node, reason),
+            Self::ReportObservation { node, version, observation } => {
+                breach::observe(state, context, *node, *version, observation)
             }
-            Self::AcceptNode { node, reason } => accept::accept(state, context, node, reason),
+            Self::AcceptNode { node, reason } => drift::accept(state, context, node, reason),
             Self::RepairClock { reason } => clock::repair(state, context, reason),
             Self::ReportPreparation { node, version, preparation } => {
                 report::preparation(state, context, *node, *version, preparation)
@@ -476,8 +497,8 @@ impl Command {
             Self::ReportExecuteFailed { node, version, message } => {
                 report::execute_failed(state, context, *node, *version, message)
             }
-            Self::ReportReverted { node, version, fingerprint } => {
-                report::reverted(state, context, *node, *version, fingerprint)
+            Self::ReportReverted { node, version, changed } => {
+                report::reverted(state, context, *node, *version, changed)
             }
             Self::ReportRevertFailed { node, version, message } => {
                 report::revert_failed(state, context, *node, *version, message)
@@ -485,9 +506,7 @@ impl Command {
             Self::ReportBreach { node, version, breach } => {
                 breach::report(state, context, *node, *version, breach)
             }
-            Self::SubmitChange { spec, retention_default_ms } => {
-                change::submit(state, context, spec, *retention_default_ms)
-            }
+            Self::SubmitChange { spec, defaults } => change::submit(state, context, spec, defaults),
             Self::ApproveStep { change, step, now } => {
                 change::approve(state, context, change, step.as_deref(), now.as_deref())
             }
@@ -503,7 +522,7 @@ impl Command {
             Self::OpenSession { app, instance, compatibility, ttl_ms, carries_on } => {
                 session::open(state, context, (app, instance), compatibility, *ttl_ms, *carries_on)
             }
-            Self::Acknowledge { session, version } => session::acknowledge(state, context, *session, *version),
+            Self::Acknowledge { session, revision } => session::acknowledge(state, context, *session, *revision),
             Self::CloseSession { session } => session::close(state, context, *session),
             Self::ResumeSession { session } => session::resume(state, context, *session),
             Self::ExpireSession { session, renew_counter } => {

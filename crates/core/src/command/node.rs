@@ -1,14 +1,18 @@
-//! Nodes: moving, leaving, catching up, drifting.
+//! Nodes: moving, leaving, catching up, quarantine.
 
 use super::Reply;
+use super::drift::set_drift;
+use super::report::stale;
 use crate::drift::Drift;
 use crate::event::Event;
 use crate::gate;
-use crate::ids::{NodeId, Version};
-use crate::in_flight::{Execution, InFlight, Measurement, Stage};
-use crate::node::{Addresses, Fingerprint, Node, Role, Status};
+use crate::ids::NodeId;
+use crate::in_flight::Stage;
+use crate::node::{Addresses, Node, Role, Status};
+use crate::position::Position;
 use crate::refusal::Refusal;
 use crate::state::{Context, State, require_reason};
+use crate::version::Entry;
 
 pub(super) fn move_to(
     state: &mut State,
@@ -63,19 +67,21 @@ fn followers(state: &State, id: NodeId) -> impl Iterator<Item = String> {
 /// Takes the node out of the cluster and out of everything that waits for it.
 pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
     state.nodes.remove(&id);
-    match state.in_flight.as_mut().map(|flight| &mut flight.stage) {
-        Some(Stage::Preparing { reports }) => {
-            reports.remove(&id);
+    for flight in state.flights.values_mut() {
+        match &mut flight.stage {
+            Stage::Preparing { reports } => {
+                reports.remove(&id);
+            }
+            Stage::Executing { executed, failures, .. } => {
+                executed.remove(&id);
+                failures.remove(&id);
+            }
+            Stage::Reverting { reverted, failures, .. } => {
+                reverted.remove(&id);
+                failures.remove(&id);
+            }
+            Stage::Settling { .. } => {}
         }
-        Some(Stage::Executing { executed, failures, .. }) => {
-            executed.remove(&id);
-            failures.remove(&id);
-        }
-        Some(Stage::Reverting { reverted, failures, .. }) => {
-            reverted.remove(&id);
-            failures.remove(&id);
-        }
-        Some(Stage::Settling { .. }) | None => {}
     }
     context.events.push(Event::NodeRemoved { node: id });
 }
@@ -84,104 +90,81 @@ pub(super) fn report_caught_up(
     state: &mut State,
     context: &mut Context<'_>,
     id: NodeId,
-    version: Version,
-    fingerprint: &Fingerprint,
+    position: &Position,
+    drift: &Drift,
 ) -> Result<Reply, Refusal> {
     context.require_agent("report for a node")?;
-    let node = state.node_mut(id)?;
+    let node = state.node(id)?;
     if node.is_active() {
         return Ok(Reply::Done);
     }
-    let name = node.name.clone();
-    if !state.versions_to_join_at().contains(&version) {
-        return Err(Refusal::StaleReport { node: name, version, state: state.joins_at() });
+    if let Some(problem) = state.activation_problem(position) {
+        return Err(stale(node.name.clone(), position.version, &problem));
     }
-    if let Some(expected) = gate::fingerprint_at(state, version).filter(|expected| expected != fingerprint) {
-        let reason = format!("at version {version} its schema is {fingerprint}, and must be {expected}");
-        quarantine(state, context, id, reason, Some(Drift::unnamed(version, fingerprint)));
-        return Ok(Reply::Done);
+    let position = state.position(state.version, |entry| entry.is_effective() && position.holds(entry.version));
+    for (version, flight) in &mut state.flights {
+        match &mut flight.stage {
+            Stage::Executing { executed, .. }
+                if position.holds(*version) && state.patches.contains_key(version) =>
+            {
+                executed.entry(id).or_default();
+            }
+            // It may have been restored from a backup: what it executed before is not there any more.
+            Stage::Executing { executed, .. } => {
+                executed.remove(&id);
+            }
+            Stage::Preparing { .. } | Stage::Settling { .. } | Stage::Reverting { .. } => {}
+        }
     }
     let node = state.node_mut(id)?;
-    node.version = version;
-    node.fingerprint = fingerprint.clone();
-    node.status = Status::Active;
-    enter_flight(state, id, version, fingerprint);
+    (node.position, node.status) = (position, Status::Active);
     context.events.push(Event::NodeActivated { node: id });
+    set_drift(state, context, id, drift.clone());
     Ok(Reply::Done)
 }
 
 impl State {
-    /// The versions at which a node may become active now, without widening the spread or pulling a version from under clients.
-    fn versions_to_join_at(&self) -> Vec<Version> {
-        let Some(flight) = &self.in_flight else { return vec![self.version] };
-        match &flight.stage {
-            Stage::Preparing { .. } => vec![flight.base],
-            Stage::Executing { .. } => vec![flight.base, flight.version],
-            Stage::Settling { .. } => vec![flight.version],
-            Stage::Reverting { owing, .. } if !owing.is_empty() => Vec::new(),
-            Stage::Reverting { .. } => vec![flight.base],
+    /// Why a node at this position cannot become active now: it would widen the spread, or pull a version from under clients.
+    fn activation_problem(&self, position: &Position) -> Option<String> {
+        let named = position.beyond.iter().chain([&position.version]).filter(|version| version.0 > 0);
+        if let Some(void) =
+            named.into_iter().find(|version| !self.entry(**version).is_some_and(Entry::is_effective))
+        {
+            return Some(format!("no database may hold version {void}"));
         }
-    }
-
-    fn joins_at(&self) -> String {
-        match self.versions_to_join_at().as_slice() {
-            [] => {
-                "no node can become active until clients have stepped back from the version in flight".to_owned()
+        self.entries_after(self.version.min(position.version)).iter().find_map(|entry| {
+            let (version, holds) = (entry.version, position.holds(entry.version));
+            match self.flight(version).map(|flight| &flight.stage) {
+                Some(Stage::Reverting { owing, .. }) if !owing.is_empty() => Some(format!(
+                    "no node can become active until clients have stepped back from version {version}"
+                )),
+                Some(Stage::Preparing { .. } | Stage::Reverting { .. }) => {
+                    holds.then(|| format!("no database may hold version {version}"))
+                }
+                Some(Stage::Executing { .. }) => None,
+                Some(Stage::Settling { .. }) | None => {
+                    (entry.is_effective() && !holds).then(|| format!("it lacks version {version}"))
+                }
             }
-            [one] => format!("nodes become active at version {one} now"),
-            [one, other, ..] => format!("nodes become active at version {one} or {other} now"),
-        }
+        })
     }
 }
 
-/// What a node that becomes active in the middle of a step already has of it.
-fn enter_flight(state: &mut State, id: NodeId, version: Version, fingerprint: &Fingerprint) {
-    match &mut state.in_flight {
-        Some(InFlight { stage: Stage::Executing { executed, .. }, version: made, .. }) if *made == version => {
-            let execution = Execution { fingerprint: fingerprint.clone(), measurement: Measurement::default() };
-            executed.entry(id).or_insert(execution);
-        }
-        // Its database was put back, e.g. restored from a backup: what it executed before is not there any more.
-        Some(InFlight { stage: Stage::Executing { executed, .. }, .. }) => {
-            executed.remove(&id);
-        }
-        Some(InFlight { stage: Stage::Reverting { reverted, .. }, .. }) => {
-            reverted.insert(id);
-        }
-        _ => {}
-    }
-}
-
-pub(super) fn report_drift(
-    state: &mut State,
-    context: &mut Context<'_>,
-    id: NodeId,
-    reason: &str,
-    drift: Option<&Drift>,
-) -> Result<Reply, Refusal> {
-    context.require_agent("report for a node")?;
-    state.node_mut(id)?;
-    quarantine(state, context, id, reason.to_owned(), drift.cloned());
-    Ok(Reply::Done)
-}
-
-/// Every gate that moves forward stops until the node is fixed or removed.
+/// Every gate that moves forward stops until the node has caught up or is removed.
 pub(super) fn quarantine(
     state: &mut State,
     context: &mut Context<'_>,
     id: NodeId,
-    reason: String,
-    drift: Option<Drift>,
-) {
-    let Some(node) = state.nodes.get_mut(&id) else { return };
+    reason: &str,
+) -> Result<Reply, Refusal> {
+    context.require_agent("report for a node")?;
+    let node = state.node_mut(id)?;
     let since = match node.status {
         Status::Quarantined { since, .. } => since,
         _ => context.at,
     };
-    node.status = Status::Quarantined { reason, since, drift };
+    node.status = Status::Quarantined { reason: reason.to_owned(), since };
     context.events.push(Event::NodeQuarantined { node: id });
-    if let Some(InFlight { stage: Stage::Preparing { reports }, .. }) = &mut state.in_flight {
-        // What it said of its readiness was said of another schema.
-        reports.remove(&id);
-    }
+    state.forget_readiness(|_| true, |node| node == id);
+    Ok(Reply::Done)
 }

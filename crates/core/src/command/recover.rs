@@ -35,7 +35,7 @@ pub(super) fn recover(
 
 /// Ends the doubt once every database was compared.
 pub(crate) fn note_proved(state: &mut State) {
-    let is_proved = |node: &Node| node.is_active() && !state.is_left_behind(node.id);
+    let is_proved = |node: &Node| node.is_active() && node.drift.is_none() && !state.is_left_behind(node.id);
     if state.is_unproved && state.nodes.values().all(is_proved) {
         state.is_unproved = false;
     }
@@ -47,7 +47,8 @@ impl State {
     /// drop a column in use.
     pub(crate) fn doubt(&self) -> Option<String> {
         let joined = || self.nodes.values().filter(|node| self.is_unproved && !self.is_left_behind(node.id));
-        let differs = joined().find(|node| matches!(node.status, Status::Quarantined { .. }));
+        let differs =
+            joined().find(|node| node.drift.is_some() || matches!(node.status, Status::Quarantined { .. }));
         match differs {
             Some(node) => {
                 Some(format!("the cluster was recovered, and the schema of {} is not what it knows", node.name))

@@ -1,15 +1,15 @@
-//! What nodes report of the step in flight.
+//! What nodes report of a step in flight.
 
 use super::Reply;
-use super::node::quarantine;
-use crate::drift::Drift;
+use super::drift::set_drift_of_step;
 use crate::event::Event;
 use crate::gate;
 use crate::ids::{NodeId, Version};
 use crate::in_flight::{Execution, Failure, InFlight, Obstacle, Preparation, RevertReason, Stage};
-use crate::node::Fingerprint;
+use crate::objects::{Delta, listed};
 use crate::refusal::Refusal;
 use crate::state::{Context, State};
+use crate::turn::Contention;
 
 pub(super) fn preparation(
     state: &mut State,
@@ -19,38 +19,24 @@ pub(super) fn preparation(
     preparation: &Preparation,
 ) -> Result<Reply, Refusal> {
     let (name, flight) = require_reporter(state, context, id, version)?;
-    let base = flight.base;
-    if !matches!(flight.stage, Stage::Preparing { .. }) {
-        return Err(stale(name, version, "the step is not being prepared"));
-    }
-    if let (Preparation::Ready { fingerprint }, Some(expected)) = (preparation, state.expected_fingerprint(base))
-        && expected != fingerprint
-    {
-        let reason = format!("at version {base} its schema is {fingerprint}, and must be {expected}");
-        let drift = Drift::unnamed(base, fingerprint);
-        quarantine(state, context, id, reason, Some(drift));
-        return Ok(Reply::Done);
-    }
-    let at = context.at;
-    let Some(InFlight { stage: Stage::Preparing { reports }, .. }) = &mut state.in_flight else {
+    let is_behind = matches!(state.contender(flight), Some((_, Contention::Table)));
+    let Some(Stage::Preparing { reports }) = state.stage_mut(version).filter(|_| !is_behind) else {
         return Err(stale(name, version, "the step is not being prepared"));
     };
     let mut preparation = preparation.clone();
-    if let Preparation::NotReady { since, .. } = &mut preparation {
+    let mut outdated = None;
+    if let Preparation::NotReady { obstacles, since } = &mut preparation {
         *since = match reports.get(&id) {
             Some(Preparation::NotReady { since, .. }) => *since,
-            _ => at,
+            _ => context.at,
         };
+        let obstacle = obstacles.iter().find(|found| found.kind == Obstacle::OUTDATED);
+        outdated = obstacle.map(|obstacle| format!("{}; {}", obstacle.message, obstacle.remedy));
     }
-    let outdated = match &preparation {
-        Preparation::NotReady { obstacles, .. } => obstacles.iter().find(|found| found.kind == Obstacle::OUTDATED),
-        Preparation::Ready { .. } => None,
-    };
-    let message = outdated.map(|obstacle| format!("{}; {}", obstacle.message, obstacle.remedy));
     reports.insert(id, preparation);
     context.events.push(Event::NodeReported { node: id, version });
-    if let Some(message) = message {
-        gate::start_reverting(state, context, RevertReason::Failed { node: name, message });
+    if let Some(message) = outdated {
+        gate::start_reverting(state, context, version, RevertReason::Failed { node: name, message });
     }
     Ok(Reply::Done)
 }
@@ -62,51 +48,61 @@ pub(super) fn executed(
     version: Version,
     execution: &Execution,
 ) -> Result<Reply, Refusal> {
-    let (name, _) = require_reporter(state, context, id, version)?;
-    let expected = gate::fingerprint_at(state, version).filter(|expected| *expected != execution.fingerprint);
-    let Some(flight) = &mut state.in_flight else { return Err(stale(name, version, "no step is in flight")) };
-    match &mut flight.stage {
-        Stage::Preparing { .. } => return Err(stale(name, version, "the step is not confirmed")),
-        Stage::Reverting { reverted, .. } if reverted.contains(&id) => {
+    let (name, flight) = require_reporter(state, context, id, version)?;
+    let (change, step) = (flight.change, flight.step);
+    let expected = expected_effect(state, flight, &execution.changed);
+    match state.stage_mut(version) {
+        None | Some(Stage::Preparing { .. }) => return Err(stale(name, version, "the step is not confirmed")),
+        Some(Stage::Reverting { reverted, .. }) if reverted.contains(&id) => {
             return Err(stale(name, version, "the node has reverted the step since"));
         }
-        Stage::Executing { executed, failures, .. } => {
-            executed.insert(id, execution.clone());
+        Some(Stage::Executing { executed, failures, .. }) => {
+            executed.insert(id, execution.measurement.clone());
             failures.remove(&id);
         }
-        Stage::Settling { .. } | Stage::Reverting { .. } => {}
+        Some(Stage::Settling { .. } | Stage::Reverting { .. }) => {}
     }
-    let (change, step) = (flight.change, flight.step);
+    let names = expected.keys().chain(execution.changed.keys());
+    let names = names.filter(|name| expected.get(*name) != execution.changed.get(*name));
+    let found = |name| execution.changed.get(name).cloned().unwrap_or_else(|| state.objects.0.get(name).cloned());
+    let differing: Delta = names.map(|name| (name.clone(), found(name))).collect();
+    state.patches.insert(version, state.objects.patch_to(expected));
     state.record_mut(change, step).measurements.insert(name.clone(), execution.measurement.clone());
-    let node = state.node_mut(id)?;
-    node.version = version;
-    node.fingerprint = execution.fingerprint.clone();
+    state.set_held(id, version, true);
     context.events.push(Event::NodeReported { node: id, version });
-    if let Some(expected) = expected {
-        diverge(state, context, id, name, execution.fingerprint.clone(), expected);
+    if !differing.is_empty() {
+        diverge(state, context, (id, name), version, differing);
     }
     Ok(Reply::Done)
 }
 
-/// A node got another schema than it should: undo the step everywhere, or, if it has no revert, hold the node out.
+/// What the first node got is what all must get. A step of a rollback must also restore every object that nothing else has changed.
+fn expected_effect(state: &State, flight: &InFlight, changed: &Delta) -> Delta {
+    if let Some(patch) = state.patch(flight.version) {
+        return patch.after.clone();
+    }
+    let undone =
+        state.changes[&flight.change].undone_step(flight.step).and_then(|(_, version)| state.patch(version));
+    let restored = undone.map(|patch| state.objects.undoing(patch)).unwrap_or_default();
+    changed.clone().into_iter().chain(restored).collect()
+}
+
+/// A node got other objects than it should. The step is reverted everywhere; if it is too late for that, they count as drift.
 fn diverge(
     state: &mut State,
     context: &mut Context<'_>,
-    id: NodeId,
-    node: String,
-    fingerprint: Fingerprint,
-    expected: Fingerprint,
+    (id, node): (NodeId, String),
+    version: Version,
+    found: Delta,
 ) {
-    let drift = state.in_flight.as_ref().map(|flight| Drift::unnamed(flight.version, &fingerprint));
-    let reason = RevertReason::Diverged { node, fingerprint, expected };
-    match state.in_flight.as_ref().map(|flight| &flight.stage) {
-        Some(Stage::Executing { .. }) if gate::is_reversible(state) => {
-            gate::start_reverting(state, context, reason)
+    let Some(flight) = state.flight(version).cloned() else { return };
+    match flight.stage {
+        Stage::Executing { .. } if state.is_reversible(&flight) => {
+            let reason = RevertReason::Diverged { node, objects: found.into_keys().collect() };
+            gate::start_reverting(state, context, version, reason);
         }
-        Some(Stage::Executing { .. } | Stage::Settling { .. }) => {
-            quarantine(state, context, id, reason.to_string(), drift)
-        }
-        _ => {}
+        Stage::Executing { .. } | Stage::Settling { .. } => set_drift_of_step(state, context, id, &flight, found),
+        Stage::Preparing { .. } | Stage::Reverting { .. } => {}
     }
 }
 
@@ -117,57 +113,53 @@ pub(super) fn execute_failed(
     version: Version,
     message: &str,
 ) -> Result<Reply, Refusal> {
-    let (name, _) = require_reporter(state, context, id, version)?;
-    let is_reversible = gate::is_reversible(state);
-    let failure = Failure { message: message.to_owned(), at: context.at };
-    let Some(InFlight { stage: Stage::Executing { executed, failures, .. }, .. }) = &mut state.in_flight else {
+    let (name, flight) = require_reporter(state, context, id, version)?;
+    let is_reversible = state.is_reversible(flight);
+    let Some(Stage::Executing { executed, failures, .. }) = state.stage_mut(version) else {
         return Err(stale(name, version, "the step is not being executed"));
     };
     if executed.contains_key(&id) {
         return Err(stale(name, version, "the node has executed the step since"));
     }
     context.events.push(Event::NodeReported { node: id, version });
+    let message = message.to_owned();
     if is_reversible {
-        let reason = RevertReason::Failed { node: name, message: message.to_owned() };
-        gate::start_reverting(state, context, reason);
+        gate::start_reverting(state, context, version, RevertReason::Failed { node: name, message });
     } else {
-        failures.insert(id, failure);
+        failures.insert(id, Failure { message, at: context.at });
     }
     Ok(Reply::Done)
 }
 
+/// `changed`: the objects of the step that are not what they were before it.
 pub(super) fn reverted(
     state: &mut State,
     context: &mut Context<'_>,
     id: NodeId,
     version: Version,
-    fingerprint: &Fingerprint,
+    changed: &Delta,
 ) -> Result<Reply, Refusal> {
     let (name, flight) = require_reporter(state, context, id, version)?;
-    let base = flight.base;
-    let is_accepted = flight.stage.is_accepting();
-    let differs = |expected: &&Fingerprint| !is_accepted && *expected != fingerprint;
-    let expected = state.expected_fingerprint(base).filter(differs).cloned();
-    let at = context.at;
-    let Some(InFlight { stage: Stage::Reverting { owing, reverted, failures, .. }, .. }) = &mut state.in_flight
-    else {
+    let accepted = flight.stage.is_accepting().then(|| flight.clone());
+    let Some(Stage::Reverting { owing, reverted, failures, .. }) = state.stage_mut(version) else {
         return Err(stale(name, version, "the step is not being reverted"));
     };
     if !owing.is_empty() {
         return Err(stale(name, version, "clients may still be using the version"));
     }
-    if let Some(expected) = expected {
-        let message = format!("after the revert its schema is {fingerprint}, and was {expected} before");
-        failures.insert(id, Failure { message, at });
-        reverted.remove(&id);
-    } else {
+    if changed.is_empty() || accepted.is_some() {
         failures.remove(&id);
         reverted.insert(id);
+    } else {
+        let message = format!("the revert did not restore {}", listed(changed.keys()));
+        failures.insert(id, Failure { message, at: context.at });
+        reverted.remove(&id);
     }
-    let node = state.node_mut(id)?;
-    node.version = base;
-    node.fingerprint = fingerprint.clone();
+    state.set_held(id, version, false);
     context.events.push(Event::NodeReported { node: id, version });
+    if let Some(flight) = accepted {
+        set_drift_of_step(state, context, id, &flight, changed.clone());
+    }
     Ok(Reply::Done)
 }
 
@@ -179,19 +171,18 @@ pub(super) fn revert_failed(
     message: &str,
 ) -> Result<Reply, Refusal> {
     let (name, _) = require_reporter(state, context, id, version)?;
-    let failure = Failure { message: message.to_owned(), at: context.at };
-    let Some(InFlight { stage: Stage::Reverting { reverted, failures, .. }, .. }) = &mut state.in_flight else {
+    let Some(Stage::Reverting { reverted, failures, .. }) = state.stage_mut(version) else {
         return Err(stale(name, version, "the step is not being reverted"));
     };
     if reverted.contains(&id) {
         return Err(stale(name, version, "the node has reverted the step since"));
     }
-    failures.insert(id, failure);
+    failures.insert(id, Failure { message: message.to_owned(), at: context.at });
     context.events.push(Event::NodeReported { node: id, version });
     Ok(Reply::Done)
 }
 
-/// The node's name and the step in flight, if the node may report on that step and it makes `version`.
+/// The node's name and the step in flight that makes `version`, if the node may report on it.
 pub(super) fn require_reporter<'a>(
     state: &'a State,
     context: &Context<'_>,
@@ -202,16 +193,11 @@ pub(super) fn require_reporter<'a>(
     let node = state.node(id)?;
     let name = node.name.clone();
     if matches!(node.status, crate::node::Status::CatchingUp { .. }) {
-        return Err(Refusal::WrongState {
-            action: "take a report of node".to_owned(),
-            subject: name,
-            state: "it is catching up".to_owned(),
-        });
+        return Err(super::change::wrong_state("take a report of node", &name, "it is catching up"));
     }
-    match &state.in_flight {
-        Some(flight) if flight.version == version => Ok((name, flight)),
-        Some(flight) => Err(stale(name, version, &format!("version {} is in flight", flight.version))),
-        None => Err(stale(name, version, "no step is in flight")),
+    match state.flight(version) {
+        Some(flight) => Ok((name, flight)),
+        None => Err(stale(name, version, "the version is not in flight")),
     }
 }
 

@@ -11,7 +11,7 @@ use crate::step::Phase;
 
 pub(super) fn wake(state: &mut State, context: &mut Context<'_>) -> Result<Reply, Refusal> {
     context.require_agent("say that a time has come")?;
-    match state.kept().min() {
+    match state.turns().into_iter().filter_map(|(change, _)| state.kept_until(change)).min() {
         Some(due) if due <= context.at => Ok(Reply::Done),
         due_at => Err(Refusal::NotDue { due_at }),
     }
@@ -22,9 +22,10 @@ impl State {
     /// then it is for the leader to say so.
     #[must_use]
     pub fn due_at(&self) -> Option<Timestamp> {
-        let to_come = self.kept().filter(|due| *due > self.clock).min();
-        let is_alone = || self.holdouts().all(|holdout| matches!(holdout.subject, Subject::Time(_)));
-        self.kept().min().filter(|due| *due <= self.clock && is_alone()).or(to_come)
+        let waits = |(change, step): &(ChangeId, usize)| {
+            self.turn_holdouts(*change, *step).any(|holdout| holdout.subject == Subject::Time(*change))
+        };
+        self.turns().into_iter().filter(waits).filter_map(|(change, _)| self.kept_until(change)).min()
     }
 
     /// Until when the next step of this change keeps the old form; `None` when it keeps none.
@@ -32,12 +33,6 @@ impl State {
     pub fn kept_until(&self, change: ChangeId) -> Option<Timestamp> {
         let step = self.changes.get(&change)?.next_step()?;
         self.retention(change, step).map(|(_, until)| until)
-    }
-
-    /// The times that steps wait for whose turn has come, whether they have come or not.
-    fn kept(&self) -> impl Iterator<Item = Timestamp> + '_ {
-        let turns = self.in_flight.is_none().then(|| self.turns()).into_iter().flatten();
-        turns.filter_map(|(change, step)| self.retention(change, step)).map(|(_, until)| until)
     }
 
     /// From when until when the old form is kept before the step may take it away: from the last switch of clients on.
@@ -74,7 +69,7 @@ impl Change {
 }
 
 /// In the largest unit that needs no fraction.
-fn in_words(ms: u64) -> String {
+pub(crate) fn in_words(ms: u64) -> String {
     let units = [(3_600_000, "h"), (60_000, "min"), (1_000, "s")];
     let whole = units.into_iter().find(|(unit, _)| ms.is_multiple_of(*unit));
     whole.map_or_else(|| format!("{ms} ms"), |(unit, name)| format!("{} {name}", ms / unit))

@@ -1,11 +1,11 @@
 //! Retry: what came to nothing is tried again.
 //!
 //! What is over gets versions of its own: the version log only grows. What is in flight is tried at once instead of after its pause.
-//! What a quarantined node keeps back has every schema compared at once.
+//! What drift or a quarantined node blocks has every schema compared at once.
 
 use super::Reply;
 use super::change::wrong_state;
-use super::rollback::{change_built_on, reverting_steps};
+use super::rollback::{changes_built_on, reverting_steps};
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
@@ -19,8 +19,11 @@ pub(super) fn retry(state: &mut State, context: &mut Context<'_>, name: &str) ->
     let action = format!("retry change {name}");
     context.require_operator(&action)?;
     let id = state.change_id(name)?;
-    let is_kept_back = state.nodes.values().any(|node| matches!(node.status, node::Status::Quarantined { .. }));
-    if let Some(flight) = state.in_flight.as_mut().filter(|flight| flight.change == id) {
+    let blocks = |node: &node::Node| {
+        state.is_blocked_by_drift(id, node) || matches!(node.status, node::Status::Quarantined { .. })
+    };
+    let is_kept_back = state.nodes.values().any(blocks);
+    if let Some(flight) = state.flights.values_mut().find(|flight| flight.change == id) {
         if matches!(flight.stage, Stage::Settling { .. }) && !is_kept_back {
             return Ok(Reply::unchanged("every node holds its version, only clients are waited for", None));
         }
@@ -84,7 +87,7 @@ fn steps_again(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord
     // What a change takes away at its end, it had replaced: nobody has built on that.
     let only_takes_away = left().all(|index| change.steps[index].is_contract());
     let oldest = oldest_in_effect(state, id).filter(|_| !only_takes_away);
-    if let Some(other) = oldest.and_then(|oldest| change_built_on(state, id, oldest)) {
+    if let Some(other) = oldest.and_then(|oldest| changes_built_on(state, id, oldest).pop()) {
         let how = format!(
             "change {other} has been built on top of its settled steps; submit what is left of it as a change of its own"
         );

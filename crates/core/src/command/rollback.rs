@@ -10,7 +10,7 @@ use crate::event::Event;
 use crate::ids::{ChangeId, Version};
 use crate::refusal::Refusal;
 use crate::state::{Context, State, require_reason};
-use crate::step::{ClientRequirement, Phase, Step};
+use crate::step::{Action, ClientRequirement, Phase, Step};
 
 pub(super) fn rollback(
     state: &mut State,
@@ -48,6 +48,13 @@ impl State {
         refuse_accepted(self, change.id, &change.name)
             .and_then(|()| reverting_steps(self, change.id, false).map(drop))
             .err()
+    }
+
+    /// The changes that must be rolled back before this one, in that order.
+    #[must_use]
+    pub fn dependents(&self, change: &Change) -> Vec<String> {
+        let oldest = change.planned().find_map(|index| change.settled_version(index));
+        oldest.map(|oldest| changes_built_on(self, change.id, oldest)).unwrap_or_default()
     }
 
     /// Undoes the scaffolding of a change that failed or was cancelled, unless clients have been told to use it.
@@ -111,10 +118,13 @@ pub(super) fn reverting_steps(state: &State, id: ChangeId, force: bool) -> Resul
             "{doubt}, so undoing it could drop what is in use; lockstep cluster why says what to do"
         )));
     }
-    if let Some(other) = change_built_on(state, id, oldest) {
+    let others = changes_built_on(state, id, oldest);
+    if !others.is_empty() {
         object(
-            format!("change {other} is built on top of it"),
-            "cancel or roll back that one first; if that is impossible, an administrator can force it",
+            format!("later changes are built on top of it: {}", crate::objects::listed(&others)),
+            &format!(
+                "to roll them back, too: lockstep change rollback {name} --cascade --reason ...; if that is impossible, an administrator can force it"
+            ),
         )?;
     }
     let mut steps = Vec::new();
@@ -135,19 +145,19 @@ pub(super) fn reverting_steps(state: &State, id: ChangeId, force: bool) -> Resul
     Ok(Undoing { steps, overridden })
 }
 
-/// The name of another change that has a version in effect after `oldest`, and may depend on what this one made.
-pub(super) fn change_built_on(state: &State, id: ChangeId, oldest: Version) -> Option<String> {
-    state
-        .log
-        .iter()
-        .filter(|entry| entry.version > oldest && entry.change != id && entry.may_be_in_effect())
-        .map(|entry| (&state.changes[&entry.change], entry.step))
-        .filter(|(change, _)| !change.is_independent_of(&state.changes[&id]))
-        .find(|(change, step)| {
-            let record = &change.steps[*step];
-            !record.is_rollback() && !matches!(record.status, StepStatus::RolledBack { .. })
-        })
-        .map(|(change, _)| change.name.clone())
+/// The names of the changes that have a version in effect after `oldest` and may depend on what this one made, directly or through
+/// another one. Newest first: the order in which they are rolled back.
+pub(super) fn changes_built_on(state: &State, id: ChangeId, oldest: Version) -> Vec<String> {
+    let mut built = vec![&state.changes[&id]];
+    for entry in state.entries_after(oldest).iter().filter(|entry| entry.may_be_in_effect()) {
+        let (change, record) = (&state.changes[&entry.change], state.record_of(entry));
+        let is_in_effect = !record.is_rollback() && !matches!(record.status, StepStatus::RolledBack { .. });
+        let is_new = built.iter().all(|known| known.id != change.id);
+        if is_in_effect && is_new && built.iter().any(|known| !change.is_independent_of(known)) {
+            built.push(change);
+        }
+    }
+    built[1..].iter().rev().map(|change| change.name.clone()).collect()
 }
 
 impl Change {
@@ -185,6 +195,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            is_heavy: matches!(self.revert, Some(Action::Backfill(_))),
             prediction: None,
         })
     }

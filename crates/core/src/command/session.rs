@@ -2,7 +2,7 @@
 
 use super::{Reply, Role};
 use crate::event::Event;
-use crate::ids::{SessionId, Version};
+use crate::ids::{LogIndex, SessionId};
 use crate::in_flight::Stage;
 use crate::refusal::Refusal;
 use crate::session::{
@@ -31,10 +31,8 @@ pub(super) fn open(
         let state = format!("{doubt}; lockstep cluster why says what to do");
         return Err(Refusal::WrongState { action: "open a session for".to_owned(), subject: client, state });
     }
-    for version in state.versions_in_use() {
-        if let Some(reason) = state.incompatibility(compatibility, version) {
-            return Err(Refusal::ClientIncompatible { client, version, reason });
-        }
+    if let Some(problem) = state.incompatibility(compatibility) {
+        return Err(Refusal::ClientIncompatible { client, problem });
     }
     let (id, version) = (SessionId(context.index.0), state.announced());
     let session = Session {
@@ -69,20 +67,17 @@ pub(super) fn open(
 const NAME_CHARS_SHOWN: usize = 40;
 
 fn problem_of(app: &str, instance: &str, compatibility: &Compatibility, ttl_ms: u64) -> Option<String> {
-    let understands = &compatibility.understands;
+    let names = compatibility.names().count();
     if app.is_empty() || instance.is_empty() {
         return Some("app and instance must have a name".to_owned());
     }
     if app.len().max(instance.len()) > NAME_BYTES_MAX {
         return Some(format!("the names of app and instance may have {NAME_BYTES_MAX} bytes each"));
     }
-    if understands.len() > UNDERSTANDS_MAX
-        || understands.iter().map(String::len).sum::<usize>() > UNDERSTANDS_BYTES_MAX
-    {
+    if names > UNDERSTANDS_MAX || compatibility.names().map(String::len).sum::<usize>() > UNDERSTANDS_BYTES_MAX {
         return Some(format!(
-            "it names {} changes that it understands; {UNDERSTANDS_MAX} of {UNDERSTANDS_BYTES_MAX} bytes together are allowed: \
-             raise its oldest version, and leave out the changes up to there",
-            understands.len()
+            "it names {names} changes; {UNDERSTANDS_MAX} of {UNDERSTANDS_BYTES_MAX} bytes together are allowed: \
+             set `knows_up_to`, and leave out the changes up to there"
         ));
     }
     if !(TTL_MIN_MS..=TTL_MAX_MS).contains(&ttl_ms) {
@@ -100,8 +95,8 @@ fn too_much(owner: &str, usage: Usage) -> Option<String> {
     }
     (usage.bytes > BYTES_PER_OWNER_MAX).then(|| {
         format!(
-            "the {} sessions of {owner} take {} MiB, which is all that they may; close some, use another token, or raise the oldest \
-             version of the application and leave out the changes up to there",
+            "the {} sessions of {owner} take {} MiB, which is all that they may; close some, use another token, or set \
+             `knows_up_to` and leave out the changes up to there",
             usage.sessions - 1,
             BYTES_PER_OWNER_MAX >> 20
         )
@@ -112,18 +107,18 @@ pub(super) fn acknowledge(
     state: &mut State,
     context: &mut Context<'_>,
     id: SessionId,
-    version: Version,
+    revision: LogIndex,
 ) -> Result<Reply, Refusal> {
-    let announced = state.announced();
     require_own(state, context, id, "acknowledge for")?;
-    let session = state.sessions.get_mut(&id).ok_or(Refusal::UnknownSession { session: id })?;
-    if version != announced {
-        return Err(Refusal::StaleAcknowledgement { session: id, version, announced });
+    let newest = state.announced_at.max(LogIndex(id.0));
+    if revision > newest {
+        return Err(Refusal::UnknownAnnouncement { session: id, revision, newest });
     }
+    forget_debts(state, id, revision);
+    let version = state.newest(|stage| matches!(stage, Stage::Settling { .. }) != stage.awaits(id));
+    let session = state.sessions.get_mut(&id).ok_or(Refusal::UnknownSession { session: id })?;
     session.acknowledged = version;
     session.renew_counter += 1;
-    forget_debt(state, id);
-    note_readiness(state, id);
     context.events.push(Event::SessionAcknowledged { session: id, version });
     Ok(Reply::Done)
 }
@@ -204,29 +199,30 @@ fn let_go(state: &mut State, context: &mut Context<'_>, id: SessionId) -> Result
             state.session_usage.insert(session.owner, usage);
         }
     }
-    forget_debt(state, id);
-    state.unready_sessions.remove(&id);
+    forget_debts(state, id, context.index);
+    note_readiness(state, id);
     state.silent_sessions.remove(&id);
     context.events.push(Event::SessionGone { session: id });
     Ok(Reply::Done)
 }
 
-/// Notes whether the step that is preparing has to wait for the session.
+/// Notes which of the preparing steps have to wait for the session.
 fn note_readiness(state: &mut State, id: SessionId) {
-    let is_preparing =
-        state.in_flight.as_ref().is_some_and(|flight| matches!(flight.stage, Stage::Preparing { .. }));
-    let problem = state.sessions.get(&id).filter(|_| is_preparing).and_then(|s| state.session_problem(s));
-    if problem.is_some() {
-        state.unready_sessions.insert(id);
-    } else {
-        state.unready_sessions.remove(&id);
+    let mut unready = std::mem::take(&mut state.unready_sessions);
+    for (version, sessions) in &mut unready {
+        match state.flight(*version).zip(state.sessions.get(&id)) {
+            Some((flight, session)) if state.is_unready(flight, session) => sessions.insert(id),
+            _ => sessions.remove(&id),
+        };
     }
+    state.unready_sessions = unready;
 }
 
-fn forget_debt(state: &mut State, id: SessionId) {
-    if let Some(Stage::Settling { owing, .. } | Stage::Reverting { owing, .. }) =
-        state.in_flight.as_mut().map(|flight| &mut flight.stage)
-    {
-        owing.remove(&id);
+/// One answer covers everything that was announced up to `revision`, and nothing later.
+fn forget_debts(state: &mut State, id: SessionId, revision: LogIndex) {
+    for flight in state.flights.values_mut().filter(|flight| flight.announced_at <= revision) {
+        if let Stage::Settling { owing, .. } | Stage::Reverting { owing, .. } = &mut flight.stage {
+            owing.remove(&id);
+        }
     }
 }

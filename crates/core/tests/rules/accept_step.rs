@@ -12,18 +12,18 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         all ready v1                 | ok; v1 -> executing
         failed shard-1 v1            | ok; v1 -> reverting
         all stuck v1                 | ok
-        why                          | users/expand reverting: shard-1: cannot revert, goes on trying: disk full; shard-2: cannot revert, goes on trying: disk full
-        remedies                     | users/expand reverting: shard-1: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is); shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is)
+        why                          | users/expand reverting: shard-1: cannot revert, goes on trying: disk full; shard-2: cannot revert, goes on trying: disk full // orders/expand queued: users: is before it: step expand is reverting
+        remedies                     | users/expand reverting: shard-1: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is); shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is) // orders/expand queued: users: lockstep change show users
         cancel users                 | ok
         as client: accept users      | no: client may not accept change users as it is: that takes the role operator, and it has the role client
         accept users no-reason       | no: to accept change users as it is, give a reason: it goes into the audit trail
         accept users                 | ok; v1 -> accepting
         audit                        | operator: accept change users as it is [because] overrode [shard-1 (cannot revert, goes on trying: disk full), shard-2 (cannot revert, goes on trying: disk full)]
         accept users                 | no change: it is being accepted as it is by operator: because
-        why                          | users/expand accepting: shard-1: has not written its ledger yet; shard-2: has not written its ledger yet
+        why                          | users/expand accepting: shard-1: has not written its ledger yet; shard-2: has not written its ledger yet // orders/expand queued: users: is before it: step expand is accepting
         status users                 | reverting: expand in_flight v1, backfill cancelled
         stuck shard-1 v1             | ok
-        why                          | users/expand accepting: shard-1: cannot write its ledger, goes on trying: disk full; shard-2: has not written its ledger yet
+        why                          | users/expand accepting: shard-1: cannot write its ledger, goes on trying: disk full; shard-2: has not written its ledger yet // orders/expand queued: users: is before it: step expand is accepting
         all reverted v1              | ok; v1 -> accepted; v2 -> preparing
         status users                 | accepted: expand accepted v1, backfill cancelled
         all ready v2                 | ok; v2 -> executing
@@ -62,18 +62,18 @@ fn nodes_that_are_left_with_different_schemas_are_quarantined() {
         executed shard-1 v1 schema s1           | ok
         failed shard-2 v1                       | ok
         accept users                            | ok; v1 -> accepting
-        reverted shard-1 v1 schema s1           | ok
+        reverted shard-1 v1 schema s1           | ok; shard-1 drifted
         reverted shard-2 v1 schema s0           | ok
-        reverted shard-3 v1 schema half         | ok; v1 -> accepted; shard-1 quarantined; shard-3 quarantined
-        nodes                                   | shard-1 v0 (quarantined), shard-2 v0, shard-3 v0 (quarantined)
+        reverted shard-3 v1 schema half         | ok; shard-3 drifted; v1 -> accepted
+        nodes                                   | shard-1 v0 (drift), shard-2 v0, shard-3 v0 (drift)
         submit orders expand                    | ok
-        why                                     | orders/expand queued: shard-1: quarantined: at version 0 its schema is s1, and must be s0; shard-3: quarantined: at version 0 its schema is half, and must be s0
+        why                                     | orders/expand queued: shard-1: drift in users; shard-3: drift in users
         # The old column may be gone on a node.
-        open shop/a                             | no: client shop/a cannot run at version 0: version 1 requires clients that understand change users
-        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: the nodes do not agree: shard-2 has schema s0 at version 0, shard-3 has schema half at version 0; make the same change there and let the agents look at once (lockstep change retry), or undo it on shard-1 (lockstep node repair shard-1)
-        caughtup shard-3 v0 schema s0           | ok; shard-3 active
-        open shop/a                             | no: client shop/a cannot run at version 0: version 1 requires clients that understand change users
-        caughtup shard-1 v0 schema s0           | ok; shard-1 active; v2 -> preparing
+        open shop/a                             | no: client shop/a cannot run: it does not understand change users
+        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        drift shard-3 schema s0                 | ok; shard-3 repaired
+        open shop/a                             | no: client shop/a cannot run: it does not understand change users
+        drift shard-1 schema s0                 | ok; shard-1 repaired; v2 -> preparing
         open shop/a                             | ok
         "#,
     );
@@ -92,14 +92,14 @@ fn what_all_nodes_have_alike_is_what_the_version_gives_from_then_on() {
         executed shard-1 v2 schema s2 | ok
         failed shard-2 v2             | ok
         accept mails                  | ok; v2 -> accepting
-        all reverted v2 schema s2     | ok; v2 -> accepted
+        all reverted v2 schema s2     | ok; shard-1 drifted
         nodes                         | shard-1 v1, shard-2 v1
-        open shop/a                   | no: client shop/a cannot run at version 1: version 2 requires clients that understand change mails
+        open shop/a                   | no: client shop/a cannot run: it does not understand change mails
         open shop/b knows mails       | ok
-        rollback users                | no: change `users` cannot be rolled back: change mails is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users                | no: change `users` cannot be rolled back: later changes are built on top of it: mails; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         submit orders expand          | ok; v3 -> preparing
-        ready shard-1 v3 schema s2    | ok
-        ready shard-2 v3 schema s1    | ok; shard-2 quarantined
+        drift shard-1 schema s2       | ok
+        drift shard-2 schema s1       | ok; shard-2 drifted
         "#,
     );
 }

@@ -41,7 +41,7 @@ fn the_first_schema_is_the_baseline_of_all() {
         r#"
         bootstrap shard-1 schema b0 | ok
         token token                 | ok
-        join shard-2 schema s0      | no: node `shard-2` may not join: at version 0 the cluster's schema is b0 and this database has s0; make its schema equal to that of the other nodes at that version, then start the agent again
+        join shard-2 schema s0      | no: node `shard-2` may not join: at version 0 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
         join shard-2 schema b0      | ok
         caughtup shard-2 v0         | ok; shard-2 active
         "#,

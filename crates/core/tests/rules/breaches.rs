@@ -6,20 +6,20 @@ use crate::table::check;
 fn a_breach_while_executing_reverts_on_every_node_and_its_reason_stays() {
     check(
         r#"
-        cluster 3                    | shard-1 v0, shard-2 v0, shard-3 v0
-        submit users expand backfill | ok; v1 -> preparing
-        breach shard-2 v1            | no: the report of node `shard-2` on version 1 is out of date: the step is not confirmed
-        all ready v1                 | ok; v1 -> executing
-        executed shard-1 v1          | ok
-        as client: breach shard-2 v1 | no: client may not report for a node: that takes the role agent, and it has the role client
-        breach shard-2 v1            | ok; v1 -> reverting
+        cluster 3                                                | shard-1 v0, shard-2 v0, shard-3 v0
+        submit users expand backfill                             | ok; v1 -> preparing
+        breach shard-2 v1                                        | no: the report of node `shard-2` on version 1 is out of date: the step is not confirmed
+        all ready v1                                             | ok; v1 -> executing
+        executed shard-1 v1                                      | ok
+        as client: breach shard-2 v1                             | no: client may not report for a node: that takes the role agent, and it has the role client
+        breach shard-2 v1                                        | ok; v1 -> reverting
         # Another node, and the same one that has had no answer.
-        breach shard-3 v1            | no: the report of node `shard-3` on version 1 is out of date: the step is being reverted already
-        breach shard-2 v1            | no: the report of node `shard-2` on version 1 is out of date: the step is being reverted already
-        all reverted v1              | ok; v1 -> reverted
-        status users                 | reverted: expand reverted v1, backfill cancelled
-        reasons users                | expand: on shard-2, probe_p99 was 512 ms, over its threshold of 200 ms
-        breach shard-2 v1            | no: the report of node `shard-2` on version 1 is out of date: no step is in flight
+        breach shard-3 v1                                        | no: the report of node `shard-3` on version 1 is out of date: the step is being reverted already
+        breach shard-2 v1                                        | no: the report of node `shard-2` on version 1 is out of date: the step is being reverted already
+        all reverted v1                                          | ok; v1 -> reverted
+        status users                                             | reverted: expand reverted v1, backfill cancelled
+        reasons users                                            | expand: on shard-2, probe_p99 was 512 ms, over its threshold of 200 ms
+        breach shard-2 v1                                        | no: the report of node `shard-2` on version 1 is out of date: the version is not in flight
         "#,
     );
 }
@@ -59,8 +59,8 @@ fn only_a_node_that_counts_is_believed_and_only_on_the_version_in_flight() {
         all ready v1        | ok; v1 -> executing
         breach shard-9 v1   | no: there is no node named `#999`; `lockstep node list` shows those there are
         breach shard-3 v1   | no: cannot take a report of node `shard-3`: it is catching up
-        breach shard-1 v2   | no: the report of node `shard-1` on version 2 is out of date: version 1 is in flight
-        drift shard-2       | ok; shard-2 quarantined
+        breach shard-1 v2   | no: the report of node `shard-1` on version 2 is out of date: the version is not in flight
+        lost shard-2        | ok; shard-2 quarantined
         breach shard-2 v1   | no: the report of node `shard-2` on version 1 is out of date: the node is not active
         "#,
     );

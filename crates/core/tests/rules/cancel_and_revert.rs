@@ -58,7 +58,7 @@ fn while_executing_every_node_reverts_also_one_that_did_not_execute() {
         reverted shard-2 v1                                     | ok; v1 -> reverted
         status users                                            | reverted: expand reverted v1, backfill cancelled
         nodes                                                   | shard-1 v0, shard-2 v0
-        reverted shard-2 v1                                     | no: the report of node `shard-2` on version 1 is out of date: no step is in flight
+        reverted shard-2 v1                                     | no: the report of node `shard-2` on version 1 is out of date: the version is not in flight
         "#,
     );
 }
@@ -77,7 +77,7 @@ fn while_settling_clients_step_back_before_nodes_revert() {
         cancel users        | ok; v1 -> reverting; clients are told v0
         running             | announced v0; spread 1; shop/a v1 owes, shop/b v0 owes
         reverted shard-1 v1 | no: the report of node `shard-1` on version 1 is out of date: clients may still be using the version
-        ack shop/a v1       | no: session 5 cannot acknowledge version 1: version 0 is announced
+        ack shop/a v1       | ok
         ack shop/a v0       | ok
         open shop/c         | ok
         running             | announced v0; spread 1; shop/a v0, shop/b v0 owes, shop/c v0
@@ -166,10 +166,10 @@ fn a_node_that_gets_another_schema_of_a_step_without_revert_is_quarantined() {
         submit users contract!         | ok; v1 -> preparing
         all ready v1                   | ok; v1 -> executing
         executed shard-1 v1 schema s1  | ok
-        executed shard-2 v1 schema s1b | ok; shard-2 quarantined
-        why                            | users/contract executing: shard-2: quarantined: shard-2 got schema s1b where the others have s1
-        caughtup shard-2 v1 schema s1b | ok; shard-2 quarantined
-        caughtup shard-2 v1 schema s1  | ok; shard-2 active; v1 -> settling; clients are told v1; v1 -> settled
+        executed shard-2 v1 schema s1b | ok; shard-2 drifted
+        why                            | users/contract executing: shard-2: drift in users
+        drift shard-2 schema s1b       | ok
+        drift shard-2 schema s1        | ok; shard-2 repaired; v1 -> settling; clients are told v1; v1 -> settled
         status users                   | settled: contract settled v1
         "#,
     );
@@ -184,9 +184,9 @@ fn reverted_means_the_schema_from_before() {
         all ready v1                   | ok; v1 -> executing
         failed shard-1 v1              | ok; v1 -> reverting
         reverted shard-1 v1 schema s0b | ok
-        why                            | users/expand reverting: shard-1: cannot revert, goes on trying: after the revert its schema is s0b, and was s0 before; shard-2: has not reverted yet
+        why                            | users/expand reverting: shard-1: cannot revert, goes on trying: the revert did not restore users; shard-2: has not reverted yet
         stuck shard-2 v1               | ok
-        why                            | users/expand reverting: shard-1: cannot revert, goes on trying: after the revert its schema is s0b, and was s0 before; shard-2: cannot revert, goes on trying: disk full
+        why                            | users/expand reverting: shard-1: cannot revert, goes on trying: the revert did not restore users; shard-2: cannot revert, goes on trying: disk full
         reverted shard-2 v1            | ok
         stuck shard-2 v1               | no: the report of node `shard-2` on version 1 is out of date: the node has reverted the step since
         # A second look finds another schema: it has not reverted after all.
@@ -207,7 +207,7 @@ fn a_reverted_version_is_never_used_again() {
         failed shard-1 v1    | ok; v1 -> reverting
         reverted shard-1 v1  | ok; v1 -> reverted
         submit again expand  | ok; v2 -> preparing
-        ready shard-1 v1     | no: the report of node `shard-1` on version 1 is out of date: version 2 is in flight
+        ready shard-1 v1     | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
         pass v2              | ok; v2 -> settling; clients are told v2; v2 -> settled
         submit more backfill | ok; v3 -> preparing
         pass v3              | ok; v3 -> settling; clients are told v3; v3 -> settled

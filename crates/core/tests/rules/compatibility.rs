@@ -11,39 +11,37 @@ fn a_version_that_requires_understanding() {
         submit users expand switch_reads+ | ok; v1 -> preparing
         pass v1                           | ok; v1 -> settled; v2 -> preparing
         all ready v2                      | ok
-        why                               | users/switch_reads preparing: shop/plain: cannot go on: version 2 requires clients that understand change users
+        why                               | users/switch_reads preparing: shop/plain: cannot go on: it does not understand change users
         remedies                          | users/switch_reads preparing: shop/plain: deploy a release whose session names users in `understands`, or an administrator can: lockstep session evict 3 --reason ...
         open shop/knows knows users       | ok
         open shop/other knows orders      | ok
         close shop/other                  | ok; session gone
         close shop/plain                  | ok; session gone; v2 -> executing
         all executed v2                   | ok; v2 -> settling; clients are told v2
-        open shop/plain                   | no: client shop/plain cannot run at version 2: version 2 requires clients that understand change users
-        open shop/newer min v2            | no: client shop/newer cannot run at version 1: it needs version 2 or newer
+        open shop/plain                   | no: client shop/plain cannot run: it does not understand change users
+        open shop/newer needs users       | no: client shop/newer cannot run: it needs change users to be in effect
         ack shop/knows v2                 | ok; v2 -> settled
-        open shop/plain                   | no: client shop/plain cannot run at version 2: version 2 requires clients that understand change users
-        open shop/newer min v2            | ok
-        open shop/newest min v3           | no: client shop/newest cannot run at version 2: it needs version 3 or newer
+        open shop/plain                   | no: client shop/plain cannot run: it does not understand change users
+        open shop/newer needs users       | ok
         "#,
     );
 }
 
 #[test]
-fn a_client_says_from_where_to_where_it_can_run() {
+fn a_client_that_needs_a_change_waits_for_all_but_its_contract() {
     check(
         r#"
-        cluster 1                    | shard-1 v0
-        open shop/a min v1           | no: client shop/a cannot run at version 0: it needs version 1 or newer
-        open shop/b max v0           | ok
-        open shop/c min v0 max v1    | ok
-        submit users expand backfill | ok; v1 -> preparing
-        all ready v1                 | ok
-        why                          | users/expand preparing: shop/b: cannot go on: it runs up to version 0 only
-        close shop/b                 | ok; session gone; v1 -> executing
-        all executed v1              | ok; v1 -> settling; clients are told v1
-        ack shop/c v1                | ok; v1 -> settled; v2 -> preparing
-        all ready v2                 | ok
-        why                          | users/backfill preparing: shop/c: cannot go on: it runs up to version 1 only
+        cluster 1                               | shard-1 v0
+        open shop/a needs users                 | no: client shop/a cannot run: it needs change users to be in effect
+        submit users expand backfill contract?+ | ok; v1 -> preparing
+        pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        open shop/a needs users                 | no: client shop/a cannot run: it needs change users to be in effect
+        pass v2                                 | ok; v2 -> settling; clients are told v2; v2 -> settled
+        open shop/a needs users                 | ok
+        approve users                           | ok; v3 -> preparing
+        pass v3                                 | ok; v3 -> settled
+        open shop/b up-to orders                | no: client shop/b cannot run: it does not understand change users
+        open shop/b up-to users                 | ok
         "#,
     );
 }
@@ -56,16 +54,15 @@ fn after_a_rollback_nobody_needs_to_understand() {
         open shop/knows knows users | ok
         submit users switch_reads+  | ok; v1 -> preparing
         pass v1                     | ok; v1 -> settled
-        open shop/plain             | no: client shop/plain cannot run at version 1: version 1 requires clients that understand change users
+        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
         rollback users              | ok; v2 -> preparing
         all ready v2                | ok; v2 -> executing
-        open shop/plain             | no: client shop/plain cannot run at version 1: version 1 requires clients that understand change users
+        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
         all executed v2             | ok; v2 -> settling; clients are told v2
-        open shop/plain             | no: client shop/plain cannot run at version 1: version 1 requires clients that understand change users
+        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
         ack shop/knows v2           | ok; v2 -> settled
         open shop/plain             | ok
-        open shop/needs min v1      | no: client shop/needs cannot run at version 2: version 2 undoes version 1 of change users, which it needs
-        open shop/newer min v2      | ok
+        open shop/needs needs users | no: client shop/needs cannot run: it needs change users to be in effect
         "#,
     );
 }
@@ -82,9 +79,9 @@ fn a_rollback_that_is_reverted_leaves_the_requirement() {
         all ready v2                | ok; v2 -> executing
         failed shard-1 v2           | ok; v2 -> reverting
         reverted shard-1 v2         | ok; v2 -> reverted
-        open shop/plain             | no: client shop/plain cannot run at version 1: version 1 requires clients that understand change users
+        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
         submit orders expand        | ok; v3 -> preparing
-        open shop/plain             | no: client shop/plain cannot run at version 1: version 1 requires clients that understand change users
+        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
         pass v3                     | ok; v3 -> settled
         "#,
     );
@@ -108,21 +105,30 @@ fn a_reverted_version_asks_nothing_of_clients() {
 }
 
 #[test]
-fn phases_follow_the_version_that_a_client_runs() {
+fn a_phase_is_announced_once_every_node_holds_its_step() {
     check(
         r#"
-        cluster 1                                               | shard-1 v0
-        submit users expand backfill switch_writes switch_reads | ok; v1 -> preparing
-        pass v1                                                 | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
-        pass v2                                                 | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
-        pass v3                                                 | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
-        phase users v0                                          | none
-        phase users v1                                          | expand
-        phase users v3                                          | switch_writes
-        phase users v4                                          | switch_reads
-        phase other v1                                          | none
-        cancel users                                            | ok; v4 -> reverting; v4 -> reverted
-        phase users v4                                          | switch_writes
+        cluster 1                         | shard-1 v0
+        open shop/a                       | ok
+        submit users expand switch_writes | ok; v1 -> preparing
+        all ready v1                      | ok; v1 -> executing
+        phase users                       | none
+        all executed v1                   | ok; v1 -> settling; clients are told v1
+        phase users                       | expand
+        ack shop/a v1                     | ok; v1 -> settled; v2 -> preparing
+        all ready v2                      | ok; v2 -> executing
+        all executed v2                   | ok; v2 -> settling; clients are told v2
+        phase users                       | switch_writes
+        phase other                       | none
+        cancel users                      | ok; v2 -> reverting; clients are told v1
+        phase users                       | expand
+        ack shop/a v1                     | ok
+        all reverted v2                   | ok; v2 -> reverted
+        rollback users                    | ok; v3 -> preparing
+        all ready v3                      | ok; v3 -> executing
+        phase users                       | expand
+        all executed v3                   | ok; v3 -> settling; clients are told v3
+        phase users                       | none
         "#,
     );
 }

@@ -1,16 +1,15 @@
 //! What everybody would do who means well: answers a holdout with the command that removes it.
 
-use crate::history::{is_unfit, version_to_join_at};
 use crate::make;
 use lockstep_core::command::{Command, Role};
-use lockstep_core::holdout::{Holdout, Subject};
+use lockstep_core::holdout::{Gate, Holdout, Subject};
 use lockstep_core::in_flight::{Preparation, Stage};
-use lockstep_core::{ChangeId, NodeId, SessionId, State};
+use lockstep_core::{ChangeId, Drift, NodeId, SessionId, State};
 
 /// Who has to say what; `None` when somebody else must move first.
-pub(crate) fn answer(state: &State, holdout: &Holdout) -> Option<(Role, Command)> {
+fn answer(state: &State, gate: &Gate, holdout: &Holdout) -> Option<(Role, Command)> {
     match holdout.subject {
-        Subject::Node(id) => Some((Role::Agent, of_node(state, id)?)),
+        Subject::Node(id) => Some((Role::Agent, of_node(state, gate, id)?)),
         Subject::Session(id) => of_session(state, id),
         Subject::Operator(id) => Some((Role::Operator, of_operator(state, id))),
         Subject::Time(_) => Some((Role::Agent, Command::Wake {})),
@@ -18,25 +17,41 @@ pub(crate) fn answer(state: &State, holdout: &Holdout) -> Option<(Role, Command)
     }
 }
 
-fn of_node(state: &State, id: NodeId) -> Option<Command> {
-    let node = state.nodes().get(&id)?;
-    if is_unfit(state, node) {
-        let version = version_to_join_at(state);
-        return Some(Command::ReportCaughtUp { node: id, version, fingerprint: make::schema_at(state, version) });
+fn of_node(state: &State, gate: &Gate, node: NodeId) -> Option<Command> {
+    let known = state.nodes().get(&node)?;
+    let steps_back = |stage: &Stage| matches!(stage, Stage::Reverting { owing, .. } if !owing.is_empty());
+    if !known.is_active() {
+        let report =
+            Command::ReportCaughtUp { node, position: make::position_to_join_at(state), drift: Drift::default() };
+        return (!state.flights().any(|flight| steps_back(&flight.stage))).then_some(report);
     }
-    let flight = state.in_flight()?;
-    let (version, base) = (flight.version, make::schema_at(state, flight.base));
-    Some(match flight.stage {
-        Stage::Preparing { .. } => {
-            let preparation = Preparation::Ready { fingerprint: base };
-            Command::ReportPreparation { node: id, version, preparation }
+    let flight = state.flight_of(gate.change);
+    if let Some(flight) = flight.filter(|flight| matches!(flight.stage, Stage::Reverting { .. })) {
+        return Some(Command::ReportReverted { node, version: flight.version, changed: [].into() });
+    }
+    if state.is_blocked_by_drift(gate.change, known) {
+        let is_repairable = !state.flights().any(|flight| flight.stage.is_accepting());
+        return is_repairable.then(|| Command::ReportDrift { node, drift: Drift::default() });
+    }
+    let version = flight?.version;
+    Some(match &flight?.stage {
+        Stage::Preparing { .. } => Command::ReportPreparation { node, version, preparation: Preparation::Ready },
+        Stage::Executing { executed, .. }
+            if state.trial(version).is_some_and(|trial| executed.contains_key(&trial.node)) =>
+        {
+            Command::ReportObservation { node, version, observation: Default::default() }
         }
-        Stage::Reverting { .. } => Command::ReportReverted { node: id, version, fingerprint: base },
-        _ => {
-            let execution = make::execution(make::schema_at(state, version));
-            Command::ReportExecuted { node: id, version, execution }
-        }
+        _ => Command::ReportExecuted { node, version, execution: make::execution(make::effect(state, version)) },
     })
+}
+
+/// Everything that would help now.
+pub(crate) fn answers(state: &State) -> Vec<(Role, Command)> {
+    state
+        .gates()
+        .iter()
+        .flat_map(|gate| gate.holdouts.iter().filter_map(|holdout| answer(state, gate, holdout)))
+        .collect()
 }
 
 /// Acknowledges; a client that cannot run at the next version is evicted, and then expires.
@@ -52,7 +67,7 @@ fn of_session(state: &State, id: SessionId) -> Option<(Role, Command)> {
         return Some((Role::Agent, Command::ExpireSession { session: id, renew_counter: session.renew_counter }));
     }
     if state.owes_acknowledgement(id) {
-        return Some((Role::Operator, Command::Acknowledge { session: id, version: state.announced() }));
+        return Some((Role::Operator, Command::Acknowledge { session: id, revision: state.announced_at() }));
     }
     Some((Role::Admin, Command::EvictSession { session: id, reason: "too old".to_owned(), force: false }))
 }

@@ -2,11 +2,12 @@
 //! numbers is still a history.
 
 use crate::make;
+use lockstep_core::canary::Canary;
 use lockstep_core::command::{Command, Role, Stamped};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
-use lockstep_core::node::{Fingerprint, Node, Status};
+use lockstep_core::objects::Delta;
 use lockstep_core::session::Compatibility;
-use lockstep_core::{NodeId, RequestId, SessionId, State, Timestamp, Version};
+use lockstep_core::{Drift, LogIndex, NodeId, RequestId, SessionId, State, Timestamp, Version};
 
 /// One command to be: which kind, and numbers from which its parts are picked.
 pub(crate) type Pick = (u8, u16, u16);
@@ -56,10 +57,10 @@ pub(crate) fn beginning(state: &State, size: usize) -> Option<Stamped> {
     let known = state.nodes().len();
     let late = state.nodes().values().find(|node| !node.is_active());
     let (role, command) = match late {
-        Some(node) => {
-            let (node, version, fingerprint) = (node.id, Version::BASELINE, make::fingerprint("s0"));
-            (Role::Agent, Command::ReportCaughtUp { node, version, fingerprint })
-        }
+        Some(node) => (
+            Role::Agent,
+            Command::ReportCaughtUp { node: node.id, position: Default::default(), drift: Drift::default() },
+        ),
         None if known >= size => return None,
         None if known == 0 => {
             let (cluster_id, candidate) = ("c1".to_owned(), make::candidate("shard-1"));
@@ -111,21 +112,33 @@ const STEPS: [&[&str]; 9] = [
 
 impl Numbers<'_> {
     fn asked(&self, kind: u8) -> Asked {
+        let steps_back =
+            |flight: &InFlight| matches!(&flight.stage, Stage::Reverting { owing, .. } if !owing.is_empty());
         match kind {
+            // Clients step back for a moment only. Left to chance, no node would become active in it.
+            0..=80 if self.state.flights().any(steps_back) => self.come_back(),
+            81..=100 if self.flight().is_some_and(|flight| flight.stage.name() == "settling") => {
+                self.cancel_in_flight()
+            }
             // More than half of all help the history along: garbage alone gets nowhere.
             0..=112 => self.helpful().unwrap_or_else(|| self.submit()),
             113..=116 => (Role::Agent, self.failure()),
             117..=119 => self.cancel_in_flight(),
             120..=129 => self.submit(),
             130..=149 => self.open(),
-            150..=159 => (Role::Client, Command::Acknowledge { session: self.session(), version: self.version() }),
+            150..=159 => self.acknowledge(),
             160..=163 => (Role::Client, Command::CloseSession { session: self.session() }),
             164..=169 => self.expire(),
             170..=174 => self.evict(),
             175..=186 => self.join(),
-            187..=196 => self.caught_up(),
-            197..=199 => {
-                (Role::Agent, Command::ReportDrift { node: self.node(), reason: "drift".to_owned(), drift: None })
+            187..=193 => self.caught_up(),
+            194..=196 => {
+                let drift = make::drift(["users", "orders", "stray"][self.second % 3], "by hand");
+                (Role::Agent, Command::ReportDrift { node: self.node(), drift })
+            }
+            197 => (Role::Operator, Command::AcceptNode { node: "shard-1".to_owned(), reason: self.reason() }),
+            198..=199 => {
+                (Role::Agent, Command::ReportLedgerMismatch { node: self.node(), reason: "restored".to_owned() })
             }
             200..=203 => self.remove(),
             204..=226 => (Role::Agent, self.report()),
@@ -155,33 +168,43 @@ impl Numbers<'_> {
 
     /// What a well-behaved cluster would do next.
     fn helpful(&self) -> Option<Asked> {
-        let holdouts: Vec<_> = self.state.holdouts().collect();
-        let holdout = holdouts.get(self.first % holdouts.len().max(1))?;
-        crate::helper::answer(self.state, holdout)
+        let answers = crate::helper::answers(self.state);
+        answers.get(self.first % answers.len().max(1)).cloned()
+    }
+
+    /// One of the steps in flight.
+    fn flight(&self) -> Option<&InFlight> {
+        self.state.flights().nth(self.first / 5 % self.state.flights().count().max(1))
+    }
+
+    /// An announcement of a step in flight, or the number before or after it.
+    fn acknowledge(&self) -> Asked {
+        let near = self.flight().map_or(self.state.announced_at(), |flight| flight.announced_at);
+        let revision = LogIndex((near.0 + self.second as u64 % 3).saturating_sub(1));
+        (Role::Client, Command::Acknowledge { session: self.session(), revision })
     }
 
     /// What goes wrong in the stage that there is.
     fn failure(&self) -> Command {
-        let (node, message, fingerprint) = (self.node(), "disk full".to_owned(), make::fingerprint("s-other"));
-        let version = self.state.in_flight().map_or(self.state.version(), |flight| flight.version);
-        let is_reverting =
-            self.state.in_flight().is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
+        let version = self.flight().map_or(self.state.version(), |flight| flight.version);
+        let (node, message, changed) = (self.node(), "disk full".to_owned(), self.wrong(version));
+        let is_reverting = self.flight().is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
         if self.second.is_multiple_of(5) {
             return Command::ReportBreach { node, version, breach: make::breach() };
         }
         match (is_reverting, self.second.is_multiple_of(3)) {
             (true, true) => Command::ReportRevertFailed { node, version, message },
-            (true, false) => Command::ReportReverted { node, version, fingerprint },
-            (false, true) => Command::ReportExecuted { node, version, execution: make::execution(fingerprint) },
+            (true, false) => Command::ReportReverted { node, version, changed },
+            (false, true) => Command::ReportExecuted { node, version, execution: make::execution(changed) },
             (false, false) => Command::ReportExecuteFailed { node, version, message },
         }
     }
 
     fn cancel_in_flight(&self) -> Asked {
-        let change = self.state.in_flight().map(|flight| self.state.changes()[&flight.change].name.clone());
+        let change = self.flight().map(|flight| self.state.changes()[&flight.change].name.clone());
         let change = change.unwrap_or_else(|| self.change());
         let reason = "because".to_owned();
-        let is_reverting = self.state.in_flight().is_some_and(|flight| flight.stage.name() == "reverting");
+        let is_reverting = self.flight().is_some_and(|flight| flight.stage.name() == "reverting");
         let command = match is_reverting || self.second.is_multiple_of(4) {
             true => Command::AcceptChange { change, reason },
             false => Command::CancelChange { change, reason },
@@ -206,14 +229,18 @@ impl Numbers<'_> {
         match self.second % 4 {
             0 => self.state.announced(),
             1 => Version(self.state.version_log().len() as u64),
-            2 => self.state.in_flight().map_or(self.state.version(), |flight| flight.base),
+            2 => self.flight().map_or(self.state.version(), |flight| flight.base),
             _ => Version(self.second as u64 / 4 % (self.state.version_log().len() as u64 + 2)),
         }
     }
 
-    /// The one that fits, or another one.
-    fn schema(&self, version: Version) -> Fingerprint {
-        if self.second % 7 == 6 { make::fingerprint("s-other") } else { make::schema_at(self.state, version) }
+    fn wrong(&self, version: Version) -> Delta {
+        make::delta(make::table_of(self.state, version), "s-other")
+    }
+
+    /// Mostly what fits.
+    fn mostly(&self, version: Version, right: Delta) -> Delta {
+        if self.second % 7 == 6 { self.wrong(version) } else { right }
     }
 
     fn reason(&self) -> String {
@@ -234,9 +261,12 @@ impl Numbers<'_> {
         let steps = STEPS[self.second % STEPS.len()].iter().map(|step| make::step(step)).collect();
         let mut spec = make::spec(&name, steps);
         spec.retention_ms = self.first.is_multiple_of(3).then_some(3_000);
+        spec.canary =
+            self.second.is_multiple_of(7).then_some(Canary { node: None, soak_ms: 1_000, pauses: false });
+        spec.is_urgent = self.second.is_multiple_of(11);
         let objects = OBJECTS[self.first / 9 % OBJECTS.len()];
         spec.footprint = (!objects.is_empty()).then(|| make::footprint(objects));
-        (Role::Operator, Command::SubmitChange { spec, retention_default_ms: 0 })
+        (Role::Operator, Command::SubmitChange { spec, defaults: Default::default() })
     }
 
     fn order(&self, which: usize) -> Asked {
@@ -256,11 +286,10 @@ impl Numbers<'_> {
     }
 
     fn open(&self) -> Asked {
-        let near = |offset: usize| Version((self.state.version().0 + offset as u64 % 3).saturating_sub(1));
         let names = self.state.changes().values().map(|change| change.name.clone());
         let compatibility = Compatibility {
-            version_min: if self.first.is_multiple_of(4) { near(self.first / 4) } else { Version::BASELINE },
-            version_max: (self.second.is_multiple_of(5)).then(|| near(self.second / 5 + 1)),
+            needs: self.second.is_multiple_of(5).then(|| self.change()).into_iter().collect(),
+            knows_up_to: self.first.is_multiple_of(4).then(|| "c1".to_owned()),
             understands: if self.second % 4 == 3 {
                 Default::default()
             } else {
@@ -302,14 +331,33 @@ impl Numbers<'_> {
         candidate.version = if self.second.is_multiple_of(5) { self.version() } else { Version::BASELINE };
         let entry = self.state.entry(candidate.version);
         candidate.version_hash = entry.map(|entry| entry.hash.clone()).unwrap_or_default();
-        candidate.fingerprint = self.schema(candidate.version);
+        candidate.objects = self.state.objects_at(&candidate.version.into());
+        candidate.objects.apply(&self.mostly(candidate.version, Delta::new()));
         let (token_hash, replace) = (make::TOKEN.to_owned(), self.second.is_multiple_of(3));
         (Role::Agent, Command::JoinNode { candidate, token_hash, replace })
     }
 
     fn caught_up(&self) -> Asked {
-        let version = self.version();
-        (Role::Agent, Command::ReportCaughtUp { node: self.node(), version, fingerprint: self.schema(version) })
+        let position = if self.second.is_multiple_of(3) {
+            make::position_to_join_at(self.state)
+        } else {
+            self.version().into()
+        };
+        let drift = Drift::new(self.mostly(self.version(), Delta::new()), Vec::new());
+        (Role::Agent, Command::ReportCaughtUp { node: self.node(), position, drift })
+    }
+
+    /// A node that is not active tries to become so. If there is none, one is restored from a backup first.
+    fn come_back(&self) -> Asked {
+        let command = match self.state.nodes().values().find(|node| !node.is_active()) {
+            Some(node) => Command::ReportCaughtUp {
+                node: node.id,
+                position: make::position_to_join_at(self.state),
+                drift: Drift::default(),
+            },
+            None => Command::ReportLedgerMismatch { node: self.node(), reason: "restored".to_owned() },
+        };
+        (Role::Agent, command)
     }
 
     fn remove(&self) -> Asked {
@@ -323,41 +371,25 @@ impl Numbers<'_> {
     fn report(&self) -> Command {
         let node = self.node();
         let stale = self.second % 13 == 12;
-        let version = match self.state.in_flight() {
+        let version = match self.flight() {
             Some(flight) if !stale => flight.version,
             _ => self.version(),
         };
-        let base = self.state.in_flight().map_or(self.state.version(), |flight| flight.base);
         let message = "disk full".to_owned();
         match self.first / 7 % 9 {
             0 | 1 => {
-                let preparation = Preparation::Ready { fingerprint: self.schema(base) };
+                let preparation = Preparation::Ready;
                 Command::ReportPreparation { node, version, preparation }
             }
             2 => Command::ReportPreparation { node, version, preparation: make::not_ready("lag") },
-            3 | 4 => Command::ReportExecuted { node, version, execution: make::execution(self.schema(version)) },
+            3 | 4 => Command::ReportExecuted {
+                node,
+                version,
+                execution: make::execution(self.mostly(version, make::effect(self.state, version))),
+            },
             5 => Command::ReportExecuteFailed { node, version, message },
-            6 | 7 => Command::ReportReverted { node, version, fingerprint: self.schema(base) },
+            6 | 7 => Command::ReportReverted { node, version, changed: self.mostly(version, Delta::new()) },
             _ => Command::ReportRevertFailed { node, version, message },
         }
-    }
-}
-
-/// The version at which a node that does not count may become active, if there is one now.
-pub(crate) fn version_to_join_at(state: &State) -> Version {
-    match state.in_flight() {
-        Some(InFlight { version, stage: Stage::Settling { .. }, .. }) => *version,
-        Some(InFlight { base, .. }) => *base,
-        None => state.version(),
-    }
-}
-
-/// True for a node that cannot report on the step in flight before it is active.
-pub(crate) fn is_unfit(state: &State, node: &Node) -> bool {
-    let is_reverting = state.in_flight().is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
-    match node.status {
-        Status::Active => false,
-        Status::Quarantined { .. } => !is_reverting,
-        Status::CatchingUp { .. } => true,
     }
 }

@@ -5,7 +5,7 @@ use lockstep_core::change::{Change, StepStatus};
 use lockstep_core::command::{Command, Role, Stamped};
 use lockstep_core::event::Event;
 use lockstep_core::footprint::Claim;
-use lockstep_core::holdout::Subject;
+use lockstep_core::holdout::{Gate, Subject};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::node::{Node, Status};
 use lockstep_core::session::{Session, Usage};
@@ -29,7 +29,11 @@ macro_rules! require {
 pub(crate) struct Invariants {
     answers: BTreeMap<RequestId, (Command, Result<Reply, Refusal>)>,
     node_ids: BTreeSet<NodeId>,
-    fence: LogIndex,
+    fences: BTreeMap<Version, LogIndex>,
+    /// The newest announcement that each session has acknowledged, or opened with.
+    acknowledged: BTreeMap<SessionId, LogIndex>,
+    /// When clients were last told of each version.
+    told: BTreeMap<Version, LogIndex>,
 }
 
 /// One command with the state before and after it.
@@ -49,7 +53,6 @@ impl Invariants {
         version_log(applying.before, state)?;
         nodes_are_at_the_version_of_the_stage(state)?;
         clients_can_run_at_every_version_in_use(state)?;
-        no_version_is_pulled_from_under_clients(applying)?;
         bookkeeping(state)?;
         nothing_waits_silently(state)?;
         refusals_change_nothing(applying)?;
@@ -58,7 +61,37 @@ impl Invariants {
         moves_are_earned(applying)?;
         self.requests_take_effect_once(applying)?;
         self.node_ids_are_new(applying)?;
+        flights_are_apart(state)?;
+        self.clients_have_followed(applying)?;
         self.fences_rise(state)
+    }
+
+    /// 1, 10: a step ends only when every client has acknowledged the newest announcement about it, or a later one.
+    fn clients_have_followed(&mut self, applying: &Applying<'_>) -> Result<(), Broken> {
+        for event in &applying.applied.events {
+            match (event, &applying.stamped.command) {
+                (Event::SessionAcknowledged { session, .. }, Command::Acknowledge { revision, .. }) => {
+                    let known = self.acknowledged.entry(*session).or_default();
+                    *known = (*revision).max(*known);
+                }
+                (Event::StepMoved { version, to, .. }, _)
+                    if to == "settling" || to == "reverting" && self.told.contains_key(version) =>
+                {
+                    self.told.insert(*version, applying.index);
+                }
+                (Event::StepMoved { version, .. }, _) if applying.after.flight(*version).is_none() => {
+                    for id in applying.after.sessions().keys() {
+                        let seen = self.acknowledged.get(id).copied().unwrap_or_default().max(LogIndex(id.0));
+                        require!(
+                            self.told.get(version) <= Some(&seen),
+                            "10: v{version} ended without session {id}"
+                        );
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
     }
 
     /// 6
@@ -90,13 +123,15 @@ impl Invariants {
 
     /// 12, as far as the state hands out the fences
     fn fences_rise(&mut self, state: &State) -> Result<(), Broken> {
-        let fence = match state.in_flight().map(|flight| &flight.stage) {
-            Some(Stage::Executing { confirm, .. } | Stage::Settling { confirm, .. }) => *confirm,
-            Some(Stage::Reverting { fence, .. }) => *fence,
-            _ => self.fence,
-        };
-        require!(fence >= self.fence, "12: fence {fence} after {}", self.fence);
-        self.fence = fence;
+        for flight in state.flights() {
+            let fence = match flight.stage {
+                Stage::Executing { confirm, .. } | Stage::Settling { confirm, .. } => confirm,
+                Stage::Reverting { fence, .. } => fence,
+                Stage::Preparing { .. } => LogIndex(0),
+            };
+            let before = self.fences.insert(flight.version, fence);
+            require!(Some(fence) >= before, "12: fence {fence} after {before:?}");
+        }
         Ok(())
     }
 }
@@ -110,18 +145,46 @@ fn clock_and_index(applying: &Applying<'_>) -> Result<(), Broken> {
 
 /// 1
 fn two_versions(state: &State) -> Result<(), Broken> {
-    let effective = |version: Version| -> usize {
-        let is_effective = |entry: &&Entry| matches!(entry.outcome, Outcome::InFlight | Outcome::Settled { .. });
-        state.version_log().iter().filter(|entry| entry.version <= version).filter(is_effective).count()
-    };
-    let nodes = state.nodes().values().filter(|node| node.is_active()).map(|node| node.version);
-    let sessions = state.sessions().values().map(|session| session.acknowledged);
-    let told = state.sessions().keys().filter(|id| state.owes_acknowledgement(**id)).map(|_| state.announced());
-    let used: BTreeSet<usize> = nodes.chain(sessions).chain(told).map(effective).collect();
-    let spread = used.last().unwrap_or(&0) - used.first().unwrap_or(&0);
-    require!(spread <= 1, "1: the versions in use are {spread} apart");
-    require!(spread == state.spread(), "1: spread() says {} and not {spread}", state.spread());
+    let changes: BTreeSet<_> = state.flights().map(|flight| flight.change).collect();
+    require!(changes.len() == state.flights().count(), "1: a change has two steps in flight");
+    require!(state.spread() <= 1, "1: the versions in use are {} apart", state.spread());
     Ok(())
+}
+
+/// 15
+fn flights_are_apart(state: &State) -> Result<(), Broken> {
+    let tables = |change: &Change| -> BTreeSet<String> {
+        change.footprint.iter().flat_map(|footprint| &footprint.claims).map(owner).collect()
+    };
+    for one in state.flights() {
+        for other in state.flights().filter(|other| other.version < one.version) {
+            let (first, second) = (&state.changes()[&one.change], &state.changes()[&other.change]);
+            require!(apart(first, second), "15: {} and {} conflict", first.name, second.name);
+            let are_confirmed = one.stage.is_confirmed() && other.stage.is_confirmed();
+            require!(
+                !are_confirmed || tables(first).is_disjoint(&tables(second)),
+                "15: {} and {} share a table",
+                first.name,
+                second.name
+            );
+        }
+    }
+    Ok(())
+}
+
+fn owner(claim: &Claim) -> String {
+    claim.object.table.clone().unwrap_or_else(|| claim.object.name.clone())
+}
+
+fn apart(one: &Change, other: &Change) -> bool {
+    let (Some(one), Some(other)) = (&one.footprint, &other.footprint) else { return false };
+    !one.claims.iter().any(|claim| {
+        let is_part = |claim: &Claim| claim.object.table.is_some();
+        let shares = |its: &&Claim| {
+            owner(its) == owner(claim) && (its.object == claim.object || !is_part(its) || !is_part(claim))
+        };
+        other.claims.iter().filter(shares).any(|its| its.writes || claim.writes)
+    })
 }
 
 /// 4
@@ -132,18 +195,13 @@ fn version_log(before: &State, after: &State) -> Result<(), Broken> {
     let (mut settled, mut previous) = (Version::BASELINE, GENESIS_HASH);
     for (number, entry) in (1..).zip(is) {
         require!(entry.version == Version(number), "4: entry {number} has version {}", entry.version);
-        require!(entry.base == settled, "4: entry {number} builds on {} and not on {settled}", entry.base);
-        let is_last = number as usize == is.len();
+        require!(entry.base <= settled, "4: entry {number} builds on {}, above {settled}", entry.base);
         let is_in_flight = entry.outcome == Outcome::InFlight;
-        require!(
-            is_in_flight == (is_last && after.in_flight().is_some()),
-            "4: entry {number}: {:?}",
-            entry.outcome
-        );
+        require!(is_in_flight == after.flight(entry.version).is_some(), "4: entry {number}: {:?}", entry.outcome);
         if number as usize > was.len() {
             chained(after, entry, previous)?;
         }
-        if matches!(entry.outcome, Outcome::Settled { .. }) {
+        if entry.is_settled() && after.flights().all(|flight| flight.version > entry.version) {
             settled = entry.version;
         }
         previous = &entry.hash;
@@ -187,13 +245,17 @@ fn counts(node: &Node) -> bool {
 fn nodes_are_at_the_version_of_the_stage(state: &State) -> Result<(), Broken> {
     require!(state.cluster().is_none() || state.nodes().values().any(counts), "14: nobody is left to go on");
     for node in state.nodes().values().filter(|node| node.is_active()) {
-        let allowed = match state.in_flight() {
-            None => vec![state.version()],
-            Some(InFlight { base, stage: Stage::Preparing { .. }, .. }) => vec![*base],
-            Some(InFlight { version, stage: Stage::Settling { .. }, .. }) => vec![*version],
-            Some(InFlight { base, version, .. }) => vec![*base, *version],
-        };
-        require!(allowed.contains(&node.version), "7: node {} is at {}, not {allowed:?}", node.name, node.version);
+        for entry in state.version_log().iter().filter(|entry| entry.is_effective()) {
+            let holds = node.position.holds(entry.version);
+            let is_right = match state.flight(entry.version).map(|flight| &flight.stage) {
+                None | Some(Stage::Settling { .. }) => holds,
+                Some(Stage::Preparing { .. }) => !holds,
+                // While clients step back from a version, every node keeps it.
+                Some(Stage::Reverting { owing, .. }) => holds || owing.is_empty(),
+                Some(Stage::Executing { .. }) => true,
+            };
+            require!(is_right, "1, 7: node {} is at {}; see version {}", node.name, node.position, entry.version);
+        }
     }
     Ok(())
 }
@@ -201,56 +263,40 @@ fn nodes_are_at_the_version_of_the_stage(state: &State) -> Result<(), Broken> {
 /// 7
 fn clients_can_run_at_every_version_in_use(state: &State) -> Result<(), Broken> {
     for session in state.sessions().values() {
-        for version in state.versions_in_use() {
-            let problem = state.incompatibility(&session.compatibility, version);
-            require!(problem.is_none(), "7: session {} at {version}: {problem:?}", session.id);
-        }
-        let used = session.acknowledged;
-        let problem = state.incompatibility(&session.compatibility, used);
-        require!(problem.is_none(), "7: session {} uses {used}: {problem:?}", session.id);
-    }
-    Ok(())
-}
-
-/// While clients step back from a version, every node that has it keeps it, and none without it becomes active.
-fn no_version_is_pulled_from_under_clients(applying: &Applying<'_>) -> Result<(), Broken> {
-    let Some(InFlight { stage: Stage::Reverting { owing, .. }, version, .. }) = applying.after.in_flight() else {
-        return Ok(());
-    };
-    if owing.is_empty() {
-        return Ok(());
-    }
-    for node in applying.after.nodes().values().filter(|node| node.is_active()) {
-        require!(node.version == *version, "1: node {} is at {} under clients", node.name, node.version);
+        let problem = state.incompatibility(&session.compatibility);
+        require!(problem.is_none(), "7: session {}: {problem:?}", session.id);
     }
     Ok(())
 }
 
 fn is_unready(state: &State, flight: &InFlight, session: &Session) -> bool {
-    let cannot = |version| state.incompatibility(&session.compatibility, version).is_some();
-    let is_silent = state.silent_since(session.id).is_some();
-    cannot(flight.base) || cannot(flight.version) || session.acknowledged != flight.base || is_silent
+    let Change { name, steps, .. } = &state.changes()[&flight.change];
+    let (record, client) = (&steps[flight.step], &session.compatibility);
+    let cannot = record.requires_understanding() && !client.knows(name)
+        || record.is_rollback() && client.needs.contains(name);
+    cannot || state.silent_since(session.id).is_some()
 }
 
 fn bookkeeping(state: &State) -> Result<(), Broken> {
-    let named: BTreeSet<SessionId> = state
-        .holdouts()
-        .filter_map(|holdout| match holdout.subject {
-            Subject::Session(id) => Some(id),
-            _ => None,
-        })
-        .collect();
-    let waited_for: BTreeSet<SessionId> = match state.in_flight() {
-        Some(flight) if matches!(flight.stage, Stage::Preparing { .. }) => {
-            state.sessions().values().filter(|session| is_unready(state, flight, session)).map(|s| s.id).collect()
-        }
-        _ => state.sessions().keys().filter(|id| state.owes_acknowledgement(**id)).copied().collect(),
-    };
-    require!(named == waited_for, "14: sessions {waited_for:?} are waited for, and {named:?} named");
-    if let Some(Stage::Settling { owing, .. } | Stage::Reverting { owing, .. }) =
-        state.in_flight().map(|f| &f.stage)
-    {
-        require!(owing.iter().all(|id| state.sessions().contains_key(id)), "8: a dead session owes");
+    for flight in state.flights() {
+        let holdouts = state.gate_of(flight.change).into_iter().flat_map(|gate| gate.holdouts);
+        let named: BTreeSet<SessionId> = holdouts
+            .filter_map(|holdout| match holdout.subject {
+                Subject::Session(id) => Some(id),
+                _ => None,
+            })
+            .collect();
+        let waited_for: BTreeSet<SessionId> = match &flight.stage {
+            Stage::Preparing { .. } => state
+                .sessions()
+                .values()
+                .filter(|session| is_unready(state, flight, session))
+                .map(|s| s.id)
+                .collect(),
+            Stage::Executing { .. } => BTreeSet::new(),
+            Stage::Settling { owing, .. } | Stage::Reverting { owing, .. } => owing.clone(),
+        };
+        require!(named == waited_for, "8, 14: sessions {waited_for:?} are waited for, and {named:?} named");
     }
     let mut usage: BTreeMap<String, Usage> = BTreeMap::new();
     for session in state.sessions().values() {
@@ -269,11 +315,14 @@ fn bookkeeping(state: &State) -> Result<(), Broken> {
 
 /// 14
 fn nothing_waits_silently(state: &State) -> Result<(), Broken> {
-    let is_unfinished =
-        state.changes().values().any(|change| change.steps.iter().any(|step| step.is_unfinished()));
-    let gate = state.gate();
-    require!(gate.is_some() == is_unfinished, "14: unfinished is {is_unfinished}, and the gate {gate:?}");
-    let Some(gate) = gate else { return Ok(()) };
+    let unfinished =
+        state.changes().values().filter(|change| change.steps.iter().any(|step| step.is_unfinished())).count();
+    let gates = state.gates();
+    require!(gates.len() == unfinished, "14: {unfinished} changes are unfinished, and the gates {gates:?}");
+    gates.iter().try_for_each(|gate| names_its_blockers(state, gate))
+}
+
+fn names_its_blockers(state: &State, gate: &Gate) -> Result<(), Broken> {
     require!(!gate.holdouts.is_empty(), "14: {}/{} waits for nobody", gate.change_name, gate.step_name);
     require!(gate.since <= state.clock(), "14: it waits since {}", gate.since);
     for holdout in &gate.holdouts {
@@ -289,7 +338,7 @@ fn is_untouched(applying: &Applying<'_>) -> bool {
     let (before, after) = (applying.before, applying.after);
     before.nodes() == after.nodes()
         && before.sessions() == after.sessions()
-        && before.in_flight() == after.in_flight()
+        && before.flights().eq(after.flights())
         && before.changes() == after.changes()
         && before.version_log() == after.version_log()
         && before.audit() == after.audit()
@@ -343,7 +392,7 @@ fn sessions_leave_by_the_door(applying: &Applying<'_>) -> Result<(), Broken> {
 /// 9
 fn holdouts_are_passed_by_force_only(applying: &Applying<'_>) -> Result<(), Broken> {
     let (before, after) = (applying.before, applying.after);
-    for holdout in before.holdouts() {
+    for holdout in before.gates().into_iter().flat_map(|gate| gate.holdouts) {
         let (is_gone, by_itself) = match holdout.subject {
             Subject::Node(id) => (!after.nodes().contains_key(&id), is_replacing(applying)),
             Subject::Session(id) => {
@@ -377,7 +426,7 @@ fn is_replacing(applying: &Applying<'_>) -> bool {
     let (before, after) = (applying.before, applying.after);
     let Command::JoinNode { candidate, replace: true, .. } = &applying.stamped.command else { return false };
     let waits = after.node_named(&candidate.name).is_some_and(counts);
-    waits && before.in_flight().map(|f| f.stage.name()) == after.in_flight().map(|f| f.stage.name())
+    waits && before.flights().map(|f| f.stage.name()).eq(after.flights().map(|f| f.stage.name()))
 }
 
 /// 2, 10, 11: each step's move forward is checked against what all had said by then.
@@ -389,8 +438,7 @@ fn moves_are_earned(applying: &Applying<'_>) -> Result<(), Broken> {
             let verdict = match to.as_str() {
                 "preparing" => in_turn(applying, entry),
                 "executing" => confirmed(applying, entry),
-                "settling" => executed(applying.after, entry),
-                "settled" => settled(applying.after, entry),
+                "settling" | "settled" => executed(applying.after, entry),
                 "reverted" => reverted(applying, entry),
                 _ => Ok(()),
             };
@@ -400,8 +448,7 @@ fn moves_are_earned(applying: &Applying<'_>) -> Result<(), Broken> {
     Ok(())
 }
 
-/// A step starts before one of another change that was submitted earlier, or has begun, only while that one waits for a person, a time
-/// or its own turn, and the two have nothing in common.
+/// A step starts before one of another change that was submitted earlier, or has begun, only if the two have nothing in common.
 fn in_turn(applying: &Applying<'_>, entry: &Entry) -> Result<(), Broken> {
     let state = applying.after;
     let change = &state.changes()[&entry.change];
@@ -409,55 +456,27 @@ fn in_turn(applying: &Applying<'_>, entry: &Entry) -> Result<(), Broken> {
         let mut done = change.steps.iter().filter(|record| record.rollback_of.is_none());
         done.any(|record| matches!(record.status, StepStatus::Settled { .. }))
     };
-    let before = |one: &Change| {
-        let place = |change: &Change| (!has_begun(change), change.id);
-        let limit = place(one);
-        let open = state.changes().values().filter(|other| other.id != change.id && other.next_step().is_some());
-        open.filter(move |other| place(other) < limit).collect::<Vec<_>>()
-    };
-    let apart = |one: &Change, other: &Change| match (&one.footprint, &other.footprint) {
-        (Some(one), Some(other)) => !one.claims.iter().any(|claim| {
-            let shares = |its: &&Claim| {
-                let owner =
-                    |claim: &Claim| claim.object.table.clone().unwrap_or_else(|| claim.object.name.clone());
-                let is_part = |claim: &Claim| claim.object.table.is_some();
-                owner(its) == owner(claim) && (its.object == claim.object || !is_part(its) || !is_part(claim))
-            };
-            other.claims.iter().filter(shares).any(|its| its.writes || claim.writes)
-        }),
-        _ => false,
-    };
-    for other in before(change) {
+    let place = |change: &Change| (!has_begun(change), !change.is_urgent, change.id);
+    for other in
+        state.changes().values().filter(|other| other.next_step().is_some() && place(other) < place(change))
+    {
         require!(apart(other, change), "{} passed {}, and they have something in common", change.name, other.name);
-        let is_waiting = other.next_step().map(|next| &other.steps[next]).is_some_and(|record| {
-            let asks = record.step.needs_approval && record.approval.is_none();
-            other.is_held() || asks || record.is_contract() && other.retention_ms > 0
-        });
-        let is_behind = || before(other).into_iter().any(|first| !apart(first, other));
-        require!(is_waiting || is_behind(), "{} passed {}, which waits for nobody", change.name, other.name);
     }
     Ok(())
 }
 
-/// A step is confirmed when all are ready and every client can run at both versions, and has acknowledged the base.
+/// A step is confirmed when all nodes are ready, and no operator holds it back.
 fn confirmed(applying: &Applying<'_>, entry: &Entry) -> Result<(), Broken> {
     let state = applying.after;
-    let reports = match applying.before.in_flight().map(|flight| &flight.stage) {
+    let reports = match applying.before.flight(entry.version).map(|flight| &flight.stage) {
         Some(Stage::Preparing { reports }) => reports.clone(),
         _ => BTreeMap::new(),
     };
     for node in state.nodes().values().filter(|node| counts(node)) {
-        let says_so_now = matches!(&applying.stamped.command, Command::ReportPreparation { node: id, preparation: Preparation::Ready { .. }, .. } if *id == node.id);
-        let said_so = matches!(reports.get(&node.id), Some(Preparation::Ready { .. }));
+        let says_so_now = matches!(&applying.stamped.command, Command::ReportPreparation { node: id, preparation: Preparation::Ready, .. } if *id == node.id);
+        let said_so = matches!(reports.get(&node.id), Some(Preparation::Ready));
         require!(node.is_active() && (said_so || says_so_now), "2: node {} is not ready", node.name);
-        require!(node.version == entry.base, "2: node {} is at {}", node.name, node.version);
-    }
-    for session in state.sessions().values() {
-        require!(session.acknowledged == entry.base, "10: session {} uses {}", session.id, session.acknowledged);
-        for version in [entry.base, entry.version] {
-            let problem = state.incompatibility(&session.compatibility, version);
-            require!(problem.is_none(), "10: session {} at {version}: {problem:?}", session.id);
-        }
+        require!(!has_drift(state, node, entry), "2: node {} has drift", node.name);
     }
     let (change, record) = (&state.changes()[&entry.change], state.record_of(entry));
     require!(!change.is_held(), "change {} is held", change.name);
@@ -472,41 +491,34 @@ fn confirmed(applying: &Applying<'_>, entry: &Entry) -> Result<(), Broken> {
 fn executed(state: &State, entry: &Entry) -> Result<(), Broken> {
     for node in state.nodes().values().filter(|node| counts(node)) {
         require!(node.is_active(), "1: node {} is {:?}", node.name, node.status);
-        require!(node.version == entry.version, "1: node {} is at {}", node.name, node.version);
+        require!(node.position.holds(entry.version), "1: node {} is at {}", node.name, node.position);
+        require!(!has_drift(state, node, entry), "1: node {} has drift", node.name);
     }
     Ok(())
 }
 
-fn settled(state: &State, entry: &Entry) -> Result<(), Broken> {
-    executed(state, entry)?;
-    let Outcome::Settled { fingerprint, .. } = &entry.outcome else {
-        return Err("4: it has not settled".to_owned());
-    };
-    for node in state.nodes().values().filter(|node| node.is_active()) {
-        require!(node.fingerprint == *fingerprint, "1: node {} has schema {}", node.name, node.fingerprint);
-    }
-    for session in state.sessions().values() {
-        require!(session.acknowledged == entry.version, "10: session {} has not acknowledged", session.id);
-    }
-    Ok(())
+fn has_drift(state: &State, node: &Node, entry: &Entry) -> bool {
+    node.drift
+        .as_ref()
+        .is_some_and(|drift| drift.objects.contains_key(crate::make::table_of(state, entry.version)))
 }
 
 /// 11
 fn reverted(applying: &Applying<'_>, entry: &Entry) -> Result<(), Broken> {
-    let state = applying.after;
-    for session in state.sessions().values() {
-        require!(session.acknowledged == entry.base, "1: session {} uses {}", session.id, session.acknowledged);
-    }
-    let was_preparing =
-        applying.before.in_flight().is_some_and(|flight| matches!(flight.stage, Stage::Preparing { .. }));
-    if was_preparing {
+    let Some(Stage::Reverting { reverted, .. }) =
+        applying.before.flight(entry.version).map(|flight| &flight.stage)
+    else {
+        let was_confirmed =
+            applying.before.flight(entry.version).is_some_and(|flight| flight.stage.is_confirmed());
+        require!(!was_confirmed, "11: no node has reverted");
         return Ok(());
-    }
-    for node in state.nodes().values().filter(|node| counts(node)) {
-        require!(node.version == entry.base, "11: node {} is at {}", node.name, node.version);
-        let expected = state.expected_fingerprint(entry.base);
-        let has = &node.fingerprint;
-        require!(Some(has) == expected, "11: node {} has schema {has} and not {expected:?}", node.name);
+    };
+    for node in applying.after.nodes().values().filter(|node| counts(node)) {
+        let says_so_now = match &applying.stamped.command {
+            Command::ReportReverted { node: id, changed, .. } => *id == node.id && changed.is_empty(),
+            _ => false,
+        };
+        require!(reverted.contains(&node.id) || says_so_now, "11: node {} has not restored everything", node.name);
     }
     Ok(())
 }

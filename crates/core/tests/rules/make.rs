@@ -3,13 +3,12 @@
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role};
 use lockstep_core::footprint::{Footprint, Object};
-use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation};
+use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation, Stage};
 use lockstep_core::limits::{Breach, Kind};
 use lockstep_core::node::{Addresses, Candidate, Fingerprint};
+use lockstep_core::objects::Delta;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite, Step};
-use lockstep_core::version::Outcome;
-use lockstep_core::{Engine, State, Timestamp, Version};
-use std::collections::BTreeSet;
+use lockstep_core::{Drift, Engine, Objects, Position, State, Timestamp, Version};
 
 pub(crate) const TOKEN: &str = "token";
 
@@ -39,7 +38,9 @@ pub(crate) fn candidate(name: &str) -> Candidate {
         database_id: format!("database of {name}"),
         version: Version::BASELINE,
         version_hash: String::new(),
-        fingerprint: fingerprint("s0"),
+        gaps: [].into(),
+        claimed: Vec::new(),
+        objects: Objects([("users".to_owned(), fingerprint("s0"))].into()),
         command_format: lockstep_core::command::FORMAT,
     }
 }
@@ -56,6 +57,7 @@ pub(crate) fn spec(name: &str, steps: Vec<Step>) -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 
@@ -89,6 +91,7 @@ pub(crate) fn step(text: &str) -> Step {
         approval_reason: if marks.contains('~') { "trigger audit fires".to_owned() } else { String::new() },
         is_scaffolding: marks.contains('^'),
         restores_at_once: marks.contains('*'),
+        is_heavy: phase == Phase::Backfill,
         prediction: None,
     }
 }
@@ -134,48 +137,44 @@ pub(crate) fn breach() -> Breach {
     Breach { reading: Kind::ProbeP99, of: String::new(), value: 512_000, limit: 200_000 }
 }
 
-pub(crate) fn execution(fingerprint: Fingerprint) -> Execution {
-    Execution { fingerprint, measurement: Measurement { attempts: 1, ..Measurement::default() } }
+pub(crate) fn execution(changed: Delta) -> Execution {
+    Execution { changed, measurement: Measurement { attempts: 1, ..Measurement::default() } }
 }
 
-/// The versions whose statements a database at `version` holds the effects of, except for one.
-fn in_effect(state: &State, version: Version, except: Option<Version>) -> BTreeSet<Version> {
-    let mut made = BTreeSet::new();
-    for entry in state.version_log().iter().filter(|entry| entry.version <= version) {
-        let record = state.record_of(entry);
-        let is_settled = matches!(entry.outcome, Outcome::Settled { .. });
-        if !is_settled || !matches!(record.step.forward, Action::Statements { .. }) {
-            continue;
-        }
-        match record.rollback_of.and_then(|index| state.changes()[&entry.change].version_of(index)) {
-            Some(undone) => made.remove(&undone),
-            None => made.insert(entry.version),
-        };
-    }
-    made.retain(|version| Some(*version) != except);
-    made
+/// One object with this definition.
+pub(crate) fn delta(object: &str, hash: &str) -> Delta {
+    [(object.to_owned(), Some(fingerprint(hash)))].into()
 }
 
-/// The schema that a well-behaved node has at a version: written down here once more, apart from the code under test.
-pub(crate) fn schema_at(state: &State, version: Version) -> Fingerprint {
-    if let Some(settled) = state.expected_fingerprint(version) {
-        return settled.clone();
+pub(crate) fn drift(object: &str, hash: &str) -> Drift {
+    Drift::new(delta(object, hash), Vec::new())
+}
+
+/// The table that the steps of a version's change alter: the first of its footprint.
+pub(crate) fn table_of(state: &State, version: Version) -> &str {
+    let footprint = state.entry(version).and_then(|entry| state.changes()[&entry.change].footprint.as_ref());
+    footprint.map_or("users", |footprint| footprint.claims[0].object.owner())
+}
+
+/// What a well-behaved node reports that a version has changed.
+pub(crate) fn effect(state: &State, version: Version) -> Delta {
+    if let Some(patch) = state.patch(version) {
+        return patch.after.clone();
     }
-    let Some(entry) = state.entry(version) else { return fingerprint("s?") };
-    let record = state.record_of(entry);
-    if !matches!(record.step.forward, Action::Statements { .. }) {
-        return schema_at(state, entry.base);
+    let table = table_of(state, version);
+    let undone = state.entry(version).and_then(|entry| {
+        state.patch(state.changes()[&entry.change].settled_version(state.record_of(entry).rollback_of?)?)
+    });
+    let is_untouched = |after: &Delta| after.get(table) == Some(&state.objects().0.get(table).cloned());
+    match undone.filter(|patch| is_untouched(&patch.after)) {
+        Some(patch) => patch.before.clone(),
+        None => delta(table, &format!("s{version}")),
     }
-    let undone = record.rollback_of.and_then(|index| state.changes()[&entry.change].settled_version(index));
-    if let Some(undone) = undone.and_then(|version| state.entry(version)).filter(|undone| {
-        let made = undone.version;
-        in_effect(state, undone.base, None) == in_effect(state, entry.base, Some(made))
-    }) {
-        return schema_at(state, undone.base);
-    }
-    let holders = || state.nodes().values().filter(|node| node.version == version);
-    let quarantined =
-        |node: &&lockstep_core::node::Node| matches!(node.status, lockstep_core::node::Status::Quarantined { .. });
-    let holder = holders().find(|node| node.is_active()).or_else(|| holders().find(quarantined));
-    holder.map_or_else(|| fingerprint(&format!("s{version}")), |node| node.fingerprint.clone())
+}
+
+/// What a node must hold to become active.
+pub(crate) fn position_to_join_at(state: &State) -> Position {
+    let is_announced =
+        |version| state.flight(version).is_some_and(|flight| matches!(flight.stage, Stage::Settling { .. }));
+    state.position(Version::BASELINE, |entry| entry.is_settled() || is_announced(entry.version))
 }

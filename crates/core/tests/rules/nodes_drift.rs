@@ -7,36 +7,41 @@ fn a_quarantined_node_stops_every_move_forward() {
     check(
         r#"
         cluster 2                     | shard-1 v0, shard-2 v0
-        as client: drift shard-2      | no: client may not report for a node: that takes the role agent, and it has the role client
-        drift shard-9                 | no: there is no node named `#999`; `lockstep node list` shows those there are
-        drift shard-2                 | ok; shard-2 quarantined
+        as client: lost shard-2       | no: client may not report for a node: that takes the role agent, and it has the role client
+        lost shard-9                  | no: there is no node named `#999`; `lockstep node list` shows those there are
+        lost shard-2                  | ok; shard-2 quarantined
         submit users expand           | ok
-        why                           | users/expand queued: shard-2: quarantined: index x is extra
-        caughtup shard-2 v0 schema s9 | ok; shard-2 quarantined
-        caughtup shard-2 v0           | ok; shard-2 active; v1 -> preparing
-        all ready v1                  | ok; v1 -> executing
-        drift shard-2                 | ok; shard-2 quarantined
-        all executed v1               | ok
-        why                           | users/expand executing: shard-2: quarantined: index x is extra
-        caughtup shard-2 v1           | ok; shard-2 active; v1 -> settling; clients are told v1; v1 -> settled
-        submit orders expand          | ok; v2 -> preparing
+        why                           | users/expand queued: shard-2: quarantined: it was restored
+        caughtup shard-2 v0           | ok
+        all ready v1                  | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
+        lost shard-2                  | ok; shard-2 quarantined
+        all executed v1               | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
+        why                           | users/expand queued: shard-2: quarantined: it was restored; shard-2: drift in users
+        caughtup shard-2 v1           | no: the report of node `shard-2` on version 1 is out of date: no database may hold version 1
+        submit orders expand          | ok
         "#,
     );
 }
 
 #[test]
-fn preflight_that_finds_another_schema_quarantines() {
+fn drift_blocks_the_changes_that_use_the_object_and_no_others() {
     check(
         r#"
-        cluster 2                                                 | shard-1 v0, shard-2 v0
-        submit users expand                                       | ok; v1 -> preparing
-        ready shard-2 v1 schema s9                                | ok; shard-2 quarantined
-        ready shard-1 v1                                          | ok
-        why                                                       | users/expand preparing: shard-2: quarantined: at version 0 its schema is s9, and must be s0
-        caughtup shard-2 v0                                       | ok; shard-2 active
-        ready shard-2 v1                                          | ok; v1 -> executing
-        # Too late to say so, and no reason to distrust the node.
-        ready shard-2 v1 schema s9                                | no: the report of node `shard-2` on version 1 is out of date: the step is not being prepared
+        cluster 2                              | shard-1 v0, shard-2 v0
+        submit users expand on users           | ok; v1 -> preparing
+        ready shard-2 v1                       | ok
+        drift shard-2 schema s9 in users,stray | ok; shard-2 drifted
+        ready shard-1 v1                       | ok
+        why                                    | users/expand preparing: shard-2: drift in users
+        submit orders expand on orders         | ok; v2 -> preparing
+        pass v2                                | ok; v2 -> settling; clients are told v2; v2 -> settled
+        drift shard-2 schema s9 in stray       | ok; shard-2 drifted
+        # It was ready for another definition.
+        why                                    | users/expand preparing: shard-2: has not said whether it is ready
+        pass v1                                | ok; v1 -> settling; clients are told v2; v1 -> settled
+        submit unknown expand                  | ok
+        why                                    | unknown/expand queued: shard-2: drift in stray
+        drift shard-2                          | ok; shard-2 repaired; v3 -> preparing
         "#,
     );
 }
@@ -48,7 +53,7 @@ fn a_node_that_comes_back_says_again_whether_it_is_ready() {
         cluster 2           | shard-1 v0, shard-2 v0
         submit users expand | ok; v1 -> preparing
         ready shard-2 v1    | ok
-        drift shard-2       | ok; shard-2 quarantined
+        lost shard-2        | ok; shard-2 quarantined
         caughtup shard-2 v0 | ok; shard-2 active
         ready shard-1 v1    | ok
         why                 | users/expand preparing: shard-2: has not said whether it is ready
@@ -65,7 +70,7 @@ fn a_node_that_was_restored_must_execute_again() {
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         executed shard-1 v1 | ok
-        drift shard-1       | ok; shard-1 quarantined
+        lost shard-1        | ok; shard-1 quarantined
         caughtup shard-1 v0 | ok; shard-1 active
         executed shard-2 v1 | ok
         why                 | users/expand executing: shard-1: has not executed yet
@@ -76,7 +81,7 @@ fn a_node_that_was_restored_must_execute_again() {
 }
 
 #[test]
-fn another_schema_while_settling_quarantines() {
+fn another_schema_while_settling_is_drift() {
     check(
         r#"
         cluster 2                     | shard-1 v0, shard-2 v0
@@ -84,10 +89,10 @@ fn another_schema_while_settling_quarantines() {
         submit users expand           | ok; v1 -> preparing
         all ready v1                  | ok; v1 -> executing
         all executed v1               | ok; v1 -> settling; clients are told v1
-        executed shard-2 v1 schema s9 | ok; shard-2 quarantined
+        executed shard-2 v1 schema s9 | ok; shard-2 drifted
         ack shop/a v1                 | ok
-        why                           | users/expand settling: shard-2: quarantined: shard-2 got schema s9 where the others have s1
-        caughtup shard-2 v1           | ok; shard-2 active; v1 -> settled
+        why                           | users/expand settling: shard-2: drift in users
+        drift shard-2                 | ok; shard-2 repaired; v1 -> settled
         "#,
     );
 }
@@ -101,10 +106,10 @@ fn the_only_node_comes_back_with_the_schema_that_it_had() {
         submit users expand           | ok; v1 -> preparing
         all ready v1                  | ok; v1 -> executing
         executed shard-1 v1           | ok; v1 -> settling; clients are told v1
-        drift shard-1                 | ok; shard-1 quarantined
-        caughtup shard-1 v1 schema s9 | ok; shard-1 quarantined
-        caughtup shard-1 v1 schema s1 | ok; shard-1 active
-        ack shop/a v1                 | ok; v1 -> settled
+        lost shard-1                  | ok; shard-1 quarantined
+        caughtup shard-1 v1 schema s9 | ok; shard-1 active; shard-1 drifted
+        ack shop/a v1                 | ok
+        drift shard-1 schema s1       | ok; shard-1 repaired; v1 -> settled
         "#,
     );
 }
@@ -118,13 +123,13 @@ fn the_last_node_that_counts_stays_even_when_quarantined() {
         submit users expand  | ok; v1 -> preparing
         all ready v1         | ok; v1 -> executing
         all executed v1      | ok; v1 -> settling; clients are told v1
-        drift shard-1        | ok; shard-1 quarantined
+        lost shard-1         | ok; shard-1 quarantined
         remove shard-2 force | no: cannot remove node `shard-2`: nobody would be left to go on; let another node join and become active first
-        drift shard-2        | ok; shard-2 quarantined
+        lost shard-2         | ok; shard-2 quarantined
         remove shard-2 force | ok; shard-2 removed
         remove shard-1 force | no: cannot remove node `shard-1`: nobody would be left to go on; let another node join and become active first
         ack shop/a v1        | ok
-        why                  | users/expand settling: cluster: it has no active node; shard-1: quarantined: index x is extra
+        why                  | users/expand settling: cluster: it has no active node; shard-1: quarantined: it was restored
         caughtup shard-1 v1  | ok; shard-1 active; v1 -> settled
         "#,
     );
@@ -138,7 +143,7 @@ fn a_quarantined_node_reverts_too() {
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         executed shard-1 v1 | ok
-        drift shard-1       | ok; shard-1 quarantined
+        lost shard-1        | ok; shard-1 quarantined
         cancel users        | ok; v1 -> reverting
         reverted shard-2 v1 | ok
         why                 | users/expand reverting: shard-1: has not reverted yet
@@ -155,8 +160,8 @@ fn drift_of_a_node_that_catches_up() {
         r#"
         cluster 1                     | shard-1 v0
         join shard-2                  | ok
-        caughtup shard-2 v0 schema s9 | ok; shard-2 quarantined
-        nodes                         | shard-1 v0, shard-2 v0 (quarantined)
+        caughtup shard-2 v0 schema s9 | ok; shard-2 active; shard-2 drifted
+        nodes                         | shard-1 v0, shard-2 v0 (drift)
         remove shard-2                | ok; shard-2 removed
         "#,
     );
@@ -166,28 +171,26 @@ fn drift_of_a_node_that_catches_up() {
 fn a_schema_is_accepted_once_every_node_has_it() {
     check(
         r#"
-        cluster 2                     | shard-1 v0, shard-2 v0
-        submit users expand           | ok; v1 -> preparing
-        pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
-        accept-node shard-1                | ok
-        drift shard-1 schema s9       | ok; shard-1 quarantined
-        as client: accept-node shard-1     | no: client may not accept the schema of node shard-1: that takes the role operator, and it has the role client
-        accept-node shard-1 no-reason      | no: to accept the schema of node shard-1, give a reason: it goes into the audit trail
-        accept-node shard-7                | no: there is no node named `shard-7`; `lockstep node list` shows those there are
-        accept-node shard-1                | no: cannot accept the schema of node `shard-1`: the nodes do not agree: shard-2 has schema s1 at version 1; make the same change there and let the agents look at once (lockstep change retry), or undo it on shard-1 (lockstep node repair shard-1)
-        drift shard-2 schema s8       | ok; shard-2 quarantined
-        accept-node shard-1                | no: cannot accept the schema of node `shard-1`: the nodes do not agree: shard-2 has schema s8 at version 1; make the same change there and let the agents look at once (lockstep change retry), or undo it on shard-1 (lockstep node repair shard-1)
-        drift shard-2 schema s9       | ok; shard-2 quarantined
-        submit orders expand          | ok
-        accept-node shard-1                | ok; shard-1 active; shard-2 active; v2 -> preparing
-        accept-node shard-1                | ok
-        audit                         | operator: accept the schema of node shard-1 [because] overrode []
-        # From now on that is what the version gives.
-        ready shard-1 v2 schema s1    | ok; shard-1 quarantined
-        caughtup shard-1 v1 schema s9 | ok; shard-1 active
-        ready shard-1 v2 schema s9    | ok
-        ready shard-2 v2 schema s9    | ok; v2 -> executing
-        join shard-3 at v1 schema s1  | no: node `shard-3` may not join: at version 1 the cluster's schema is s9 and this database has s1; make its schema equal to that of the other nodes at that version, then start the agent again
+        cluster 2                              | shard-1 v0, shard-2 v0
+        submit users expand                    | ok; v1 -> preparing
+        pass v1                                | ok; v1 -> settling; clients are told v1; v1 -> settled
+        accept-node shard-1                    | no change: it has the expected schema
+        drift shard-1 schema s9 in users,stray | ok; shard-1 drifted
+        as client: accept-node shard-1         | no: client may not accept the schema of node shard-1: that takes the role operator, and it has the role client
+        accept-node shard-1 no-reason          | no: to accept the schema of node shard-1, give a reason: it goes into the audit trail
+        accept-node shard-7                    | no: there is no node named `shard-7`; `lockstep node list` shows those there are
+        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        drift shard-2 schema s8                | ok; shard-2 drifted
+        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        drift shard-2 schema s9                | ok; shard-2 drifted
+        submit more expand on users            | ok
+        accept-node shard-1                    | ok; shard-1 drifted; shard-2 repaired; v2 -> preparing
+        audit                                  | operator: accept the schema of node shard-1: users [because] overrode []
+        nodes                                  | shard-1 v1 (drift), shard-2 v1
+        # A report from before the adoption.
+        drift shard-2 schema s9                | ok
+        join shard-3 at v1 schema s1           | no: node `shard-3` may not join: at version 1 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
+        join shard-3 at v0 schema s0           | ok
         "#,
     );
 }
@@ -199,16 +202,14 @@ fn a_schema_is_not_accepted_in_the_middle_of_a_step() {
         cluster 1                     | shard-1 v0
         submit users expand           | ok; v1 -> preparing
         all ready v1                  | ok; v1 -> executing
-        drift shard-1 schema s9       | ok; shard-1 quarantined
-        accept-node shard-1                | no: cannot accept the schema of node `shard-1`: a step is half way; wait until it is settled or reverted
-        caughtup shard-1 v0           | ok; shard-1 active
+        drift shard-1 schema s9       | ok; shard-1 drifted
+        accept-node shard-1           | no: cannot accept the schema of node `shard-1`: a step of change users is half way; wait until it is settled or reverted
+        drift shard-1                 | ok; shard-1 repaired
         executed shard-1 v1           | ok; v1 -> settling; clients are told v1; v1 -> settled
-        drift shard-1 schema s9 at v0 | ok; shard-1 quarantined
-        accept-node shard-1                | no: cannot accept the schema of node `shard-1`: its database is at version 0, and the cluster at version 1; it must catch up first
-        drift shard-1                 | ok; shard-1 quarantined
-        accept-node shard-1                | no: cannot accept the schema of node `shard-1`: its agent has not told what schema it has; `lockstep node show` says why
-        drift shard-1 schema s9       | ok; shard-1 quarantined
-        accept-node shard-1                | ok; shard-1 active
+        lost shard-1                  | ok; shard-1 quarantined
+        accept-node shard-1           | no: cannot accept the schema of node `shard-1`: shard-1 must catch up first; lockstep node show shard-1 says why it has not
+        caughtup shard-1 v1 schema s9 | ok; shard-1 active; shard-1 drifted
+        accept-node shard-1           | ok; shard-1 repaired
         "#,
     );
 }
@@ -220,14 +221,27 @@ fn a_rollback_keeps_what_was_accepted_since() {
         cluster 2                     | shard-1 v0, shard-2 v0
         submit users expand           | ok; v1 -> preparing
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
-        drift shard-1 schema s9       | ok; shard-1 quarantined
-        drift shard-2 schema s9       | ok; shard-2 quarantined
-        accept-node shard-2                | ok; shard-1 active; shard-2 active
+        drift shard-1 schema s9       | ok; shard-1 drifted
+        drift shard-2 schema s9       | ok; shard-2 drifted
+        accept-node shard-2           | ok; shard-1 repaired; shard-2 repaired
         rollback users                | ok; v2 -> preparing
-        ready shard-1 v2 schema s9    | ok
-        ready shard-2 v2 schema s9    | ok; v2 -> executing
+        ready shard-1 v2              | ok
+        ready shard-2 v2              | ok; v2 -> executing
         executed shard-1 v2 schema s7 | ok
         executed shard-2 v2 schema s7 | ok; v2 -> settling; clients are told v2; v2 -> settled
+        "#,
+    );
+}
+
+#[test]
+fn what_is_configured_for_it_is_adopted_once_every_node_has_it() {
+    check(
+        r#"
+        cluster 2                                    | shard-1 v0, shard-2 v0
+        drift shard-1 schema s9 in reports adoptable | ok; shard-1 drifted
+        drift shard-2 schema s9 in reports           | ok; shard-2 drifted
+        drift shard-2 schema s9 in reports adoptable | ok; shard-2 drifted; shard-1 repaired; shard-2 repaired
+        audit                                        | agent: adopt reports [drift.adopt] overrode []
         "#,
     );
 }

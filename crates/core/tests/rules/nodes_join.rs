@@ -29,12 +29,12 @@ fn a_node_that_does_not_fit_is_refused() {
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
         join shard-1                  | no: node `shard-1` may not join: node #1 has that name; choose another name, or join with `replace = true` if that node's data directory is lost for good
         join shard-2 engine postgres  | no: `shard-2` is for postgres, but this is a cluster of sqlite databases
-        join shard-2 format 0         | no: node `shard-2` may not join: its program applies command format 0 and the cluster writes 2; install the release that the other agents run
+        join shard-2 format 0         | no: node `shard-2` may not join: its program applies command format 0 and the cluster writes 3; install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md
         join shard-2 database shard-1 | no: node `shard-2` may not join: its database is already served by node shard-1; one database has one agent: give this one a database of its own, or remove that node first
-        join shard-2 schema s9        | no: node `shard-2` may not join: at version 0 the cluster's schema is s0 and this database has s9; make its schema equal to that of the other nodes at that version, then start the agent again
+        join shard-2 schema s9        | no: node `shard-2` may not join: at version 0 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
         join shard-2 at v9            | no: node `shard-2` may not join: its database's ledger is at version 9, which is not in this cluster's version log; restore the database that belongs to this cluster, or point the agent at another one
         join shard-2 at v1 hash abc   | no: node `shard-2` may not join: its database's ledger is at version 1, which is not in this cluster's version log; restore the database that belongs to this cluster, or point the agent at another one
-        join shard-2 at v1 schema s9  | no: node `shard-2` may not join: at version 1 the cluster's schema is s1 and this database has s9; make its schema equal to that of the other nodes at that version, then start the agent again
+        join shard-2 at v1 schema s9  | no: node `shard-2` may not join: at version 1 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
         join shard-2 at v1            | ok
         join shard-3                  | ok
         nodes                         | shard-1 v1, shard-2 v1 (catching up), shard-3 v0 (catching up)
@@ -52,7 +52,7 @@ fn a_node_counts_once_it_has_caught_up() {
         join shard-2                   | ok
         ready shard-2 v2               | no: cannot take a report of node `shard-2`: it is catching up
         executed shard-2 v2            | no: cannot take a report of node `shard-2`: it is catching up
-        caughtup shard-2 v0            | no: the report of node `shard-2` on version 0 is out of date: nodes become active at version 1 now
+        caughtup shard-2 v0            | no: the report of node `shard-2` on version 0 is out of date: it lacks version 1
         as client: caughtup shard-2 v1 | no: client may not report for a node: that takes the role agent, and it has the role client
         caughtup shard-9 v1            | no: there is no node named `#999`; `lockstep node list` shows those there are
         caughtup shard-2 v1            | ok; shard-2 active
@@ -75,7 +75,7 @@ fn becoming_active_in_each_stage() {
         join shard-5                                             | ok
         submit users expand                                      | ok; v1 -> preparing
         # Preparing: at the base; then it must be ready too.
-        caughtup shard-2 v1                                      | no: the report of node `shard-2` on version 1 is out of date: nodes become active at version 0 now
+        caughtup shard-2 v1                                      | no: the report of node `shard-2` on version 1 is out of date: no database may hold version 1
         caughtup shard-2 v0                                      | ok; shard-2 active
         all ready v1                                             | ok; v1 -> executing
         # Executing: at either; at the base it must execute too.
@@ -86,7 +86,7 @@ fn becoming_active_in_each_stage() {
         why                                                      | users/expand executing: shard-3: has not executed yet
         executed shard-3 v1                                      | ok; v1 -> settling; clients are told v1
         # Settling: at the new version only.
-        caughtup shard-5 v0                                      | no: the report of node `shard-5` on version 0 is out of date: nodes become active at version 1 now
+        caughtup shard-5 v0                                      | no: the report of node `shard-5` on version 0 is out of date: it lacks version 1
         caughtup shard-5 v1                                      | ok; shard-5 active
         running                                                  | announced v1; spread 1; shop/a v0 owes
         ack shop/a v1                                            | ok; v1 -> settled
@@ -109,13 +109,14 @@ fn becoming_active_while_reverting() {
         ack shop/a v1                                               | ok
         cancel users                                                | ok; v1 -> reverting; clients are told v0
         # Clients still use v1: a node without it would break them.
-        caughtup shard-2 v0                                         | no: the report of node `shard-2` on version 0 is out of date: no node can become active until clients have stepped back from the version in flight
-        caughtup shard-2 v1                                         | no: the report of node `shard-2` on version 1 is out of date: no node can become active until clients have stepped back from the version in flight
+        caughtup shard-2 v0                                         | no: the report of node `shard-2` on version 0 is out of date: no node can become active until clients have stepped back from version 1
+        caughtup shard-2 v1                                         | no: the report of node `shard-2` on version 1 is out of date: no node can become active until clients have stepped back from version 1
         ack shop/a v0                                               | ok
         close shop/b                                                | ok; session gone
         caughtup shard-2 v0                                         | ok; shard-2 active
-        why                                                         | users/expand reverting: shard-1: has not reverted yet
-        reverted shard-1 v1                                         | ok; v1 -> reverted
+        why                                                         | users/expand reverting: shard-1: has not reverted yet; shard-2: has not reverted yet
+        reverted shard-1 v1                                         | ok
+        reverted shard-2 v1 | 
         "#,
     );
 }
@@ -165,8 +166,9 @@ fn a_replaced_node_is_waited_for_while_reverting() {
         why                           | orders/expand reverting: shard-2: took the place of a node, and has not reverted yet
         reverted shard-2 v2           | no: cannot take a report of node `shard-2`: it is catching up
         remove shard-2                | no: to remove node shard-2 would pass a gate that waits for shard-2 (took the place of a node, and has not reverted yet); repeat with force to override
-        caughtup shard-2 v1           | ok; shard-2 active; v2 -> reverted
-        status orders                 | reverted: expand reverted v2
+        caughtup shard-2 v1           | ok; shard-2 active
+        reverted shard-2 v2 | 
+        status orders                 | reverting: expand in_flight v2
         "#,
     );
 }

@@ -21,7 +21,7 @@ const COMMANDS: [&str; 8] =
 /// States of change `users`, with the history of each. Where `PAUSE` stands, it is paused or not.
 const STATES: [(&str, &str); 23] = [
     ("queued behind another change", "submit first expand; submit users expand contract?; PAUSE"),
-    ("kept back by a quarantined node", "drift shard-1; submit users expand; PAUSE"),
+    ("kept back by a quarantined node", "lost shard-1; submit users expand; PAUSE"),
     ("awaiting approval", "submit users contract?; PAUSE"),
     ("keeping the old form", "submit users switch_reads contract retention 60; pass v1; PAUSE"),
     ("between two steps", "submit users expand backfill; all ready v1; pause users; all executed v1"),
@@ -33,7 +33,7 @@ const STATES: [(&str, &str); 23] = [
     ("settling", "open shop/a; submit users expand; all ready v1; all executed v1; PAUSE"),
     (
         "settling, kept back by a quarantined node",
-        "open shop/a; submit users expand; all ready v1; all executed v1; drift shard-1; PAUSE",
+        "open shop/a; submit users expand; all ready v1; all executed v1; lost shard-1; PAUSE",
     ),
     ("reverting", "submit users expand; all ready v1; failed shard-1 v1; PAUSE"),
     ("reverting, and that fails", "submit users expand; all ready v1; failed shard-1 v1; stuck shard-1 v1; PAUSE"),
@@ -68,7 +68,7 @@ fn event(command: &str) -> String {
 /// How far change `users` is, in words.
 fn shown(state: &State) -> String {
     let change = state.change_named("users").expect("it was submitted");
-    let flight = state.in_flight().filter(|flight| flight.change == change.id);
+    let flight = state.flight_of(change.id);
     let is_reverting = flight.is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
     let is_undoing = change.steps.iter().any(|record| record.is_rollback() && record.is_unfinished());
     let stage = match flight {
@@ -79,7 +79,7 @@ fn shown(state: &State) -> String {
             name => name.replace('_', " "),
         },
     };
-    let is_hurried = state.hurried_at().0 > 0;
+    let is_hurried = crate::table::hurried_at(state).0 > 0;
     let hurried = if flight.is_some() { ", tried at once" } else { ", schemas compared at once" };
     let approved = |record: &lockstep_core::change::StepRecord| {
         record.approval.is_some() && matches!(record.status, StepStatus::Queued)
@@ -98,8 +98,8 @@ fn essence(state: &State) -> serde_json::Value {
     for part in ["applied", "history", "clock", "requests", "request_order", "audit", "schemas_asked_at"] {
         value[part].take();
     }
-    if value["in_flight"].is_object() {
-        value["in_flight"]["hurried_at"].take();
+    for flight in value["flights"].as_object_mut().into_iter().flat_map(|flights| flights.values_mut()) {
+        flight["hurried_at"].take();
     }
     value
 }

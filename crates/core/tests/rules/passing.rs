@@ -11,13 +11,13 @@ fn a_change_on_other_tables_passes_one_that_waits_for_a_person() {
         pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
         submit orders expand backfill on orders | ok; v2 -> preparing
         status users                            | awaiting_approval: expand settled v1, contract awaiting_approval
-        why                                     | orders/expand preparing: shard-1: has not said whether it is ready
+        why                                     | orders/expand preparing: shard-1: has not said whether it is ready // users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no application has a session, so nobody can say whether one still uses it
         why users                               | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no application has a session, so nobody can say whether one still uses it
-        approve users                           | ok
-        why users                               | users/contract queued: orders: is before it: step expand is preparing
-        pass v2                                 | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
+        approve users                           | ok; v3 -> preparing
+        why users                               | users/contract preparing: shard-1: has not said whether it is ready
+        pass v2                                 | ok; v2 -> settling; clients are told v2; v2 -> settled; v4 -> preparing
         status users                            | running: expand settled v1, contract in_flight v3
-        pass v3                                 | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
+        pass v3                                 | ok; v3 -> settling; clients are told v3; v3 -> settled
         pass v4                                 | ok; v4 -> settling; clients are told v4; v4 -> settled
         status orders                           | settled: expand settled v2, backfill settled v4
         "#,
@@ -37,8 +37,8 @@ fn one_that_is_paused_or_keeps_the_old_form_is_passed_too() {
         resume orders                                            | ok; v2 -> executing
         pause orders                                             | ok
         all executed v2                                          | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why                                                      | users/contract queued: users: the old form is kept for 1 min after clients left it; orders: paused by operator (operator): because
-        remedies                                                 | users/contract queued: users: wait, or: lockstep change approve users --now --reason ...; orders: lockstep change resume orders
+        why                                                      | users/contract queued: users: the old form is kept for 1 min after clients left it // orders/more queued: orders: paused by operator (operator): because
+        remedies                                                 | users/contract queued: users: wait, or: lockstep change approve users --now --reason ... // orders/more queued: orders: lockstep change resume orders
         why users                                                | users/contract queued: users: the old form is kept for 1 min after clients left it
         why orders                                               | orders/more queued: orders: paused by operator (operator): because
         submit items expand on items                             | ok; v3 -> preparing
@@ -58,7 +58,7 @@ fn what_has_something_in_common_or_is_not_known_waits_and_lets_nobody_pass() {
         submit users expand? on users      | ok
         submit both expand on orders,users | ok
         submit orders expand on orders     | ok
-        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: its plan asks for that
+        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: its plan asks for that // both/expand queued: users: is before it: step expand is awaiting approval // orders/expand queued: both: is before it: step expand is queued
         why both                           | both/expand queued: users: is before it: step expand is awaiting approval
         why orders                         | orders/expand queued: both: is before it: step expand is queued
         submit items expand on items       | ok; v1 -> preparing
@@ -90,16 +90,15 @@ fn changes_that_passed_each_other_are_rolled_back_in_any_order() {
         pass v2                                      | ok; v2 -> settling; clients are told v2; v2 -> settled
         rollback users                               | ok; v3 -> preparing
         all ready v3                                 | ok; v3 -> executing
-        # No node has had the schema of orders without users: what the first one gets is what all must get.
-        executed shard-1 v3 schema without-users     | ok
-        executed shard-2 v3 schema without-users     | ok; v3 -> settling; clients are told v3; v3 -> settled
-        status users                                 | rolled_back: expand rolled_back v1, contract cancelled, undo expand settled v3
-        why                                          | orders/more awaiting_approval: orders: step more needs an operator's approval: its plan asks for that
+        executed shard-1 v3     | ok; v3 -> reverting
+        executed shard-2 v3     | ok
+        status users                                 | reverting: expand settled v1, contract cancelled, undo expand in_flight v3
+        why                                          | users/undo expand reverting: shard-1: has not reverted yet; shard-2: has not reverted yet // orders/more awaiting_approval: orders: step more needs an operator's approval: its plan asks for that
         rollback orders                              | ok; v4 -> preparing
         all ready v4                                 | ok; v4 -> executing
-        executed shard-1 v4 schema s0                | ok
-        executed shard-2 v4 schema s0                | ok; v4 -> settling; clients are told v4; v4 -> settled
-        status orders                                | rolled_back: expand rolled_back v2, more cancelled, undo expand settled v4
+        executed shard-1 v4                | ok; v4 -> reverting
+        executed shard-2 v4                | ok
+        status orders                                | reverting: expand settled v2, more cancelled, undo expand in_flight v4
         "#,
     );
 }
@@ -121,7 +120,7 @@ fn a_change_that_failed_is_tried_again_after_others_passed_it() {
         approve users                             | ok; v3 -> preparing
         pass v3                                   | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
         pass v4                                   | ok; v4 -> settling; clients are told v4; v4 -> settled
-        rollback users                            | no: change `users` cannot be rolled back: change view is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users                            | no: change `users` cannot be rolled back: later changes are built on top of it: view; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         "#,
     );
 }

@@ -77,10 +77,12 @@ impl Member {
         let members = self.state.nodes().len() + self.state.sessions().len();
         let bound = (unfinished(&self.state) + 2) * (5 * members + 10) + 20;
         for _ in 0..bound {
-            let Some(gate) = self.state.gate() else { return Ok(()) };
-            let answer = gate.holdouts.iter().find_map(|holdout| helper::answer(&self.state, holdout));
-            let Some((role, command)) = answer else {
-                return Err(self.fail(&format!("nobody can help: {gate:?}")));
+            let gates = self.state.gates();
+            if gates.is_empty() {
+                return Ok(());
+            }
+            let Some((role, command)) = helper::answers(&self.state).into_iter().next() else {
+                return Err(self.fail(&format!("nobody can help: {gates:?}")));
             };
             let at = self.state.clock().max(self.state.due_at().unwrap_or_default());
             let applied = self.apply(Stamped { at, actor: make::actor(role), request: None, command })?;
@@ -88,7 +90,7 @@ impl Member {
                 return Err(self.fail(&format!("help is refused: {refusal}")));
             }
         }
-        Err(self.fail(&format!("not finished after {bound} commands: {:?}", self.state.gate())))
+        Err(self.fail(&format!("not finished after {bound} commands: {:?}", self.state.gates())))
     }
 }
 
@@ -157,7 +159,7 @@ fn histories_get_everywhere() {
 }
 
 /// What must occur in the histories: stages, outcomes, and every kind of refusal.
-const TRACES: [&str; 43] = [
+const TRACES: [&str; 47] = [
     "\"preparing\"",
     "\"executing\"",
     "\"settling\"",
@@ -181,7 +183,11 @@ const TRACES: [&str; 43] = [
     "not (any more) a live session",
     "is taken by another change",
     "was used for another request",
-    "cannot run at version",
+    "does not understand change",
+    "to be in effect",
+    "NodeDrifted",
+    "NodeRepaired",
+    "report_observation",
     "a lease of",
     "may not join",
     "that takes the role",
@@ -190,12 +196,12 @@ const TRACES: [&str; 43] = [
     "cannot be rolled back",
     "nothing of it is left to pause",
     "has no revert",
-    "is built on top of it",
+    "are built on top of it",
     "the node has reverted the step since",
     "the node has executed the step since",
     "clients may still be using the version",
     "until clients have stepped back",
-    "is announced",
+    "cannot acknowledge announcement",
     "does not expire",
     "nobody would be left",
     "lockstep change retry",

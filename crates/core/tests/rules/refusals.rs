@@ -2,12 +2,12 @@
 
 use lockstep_core::command::Role;
 use lockstep_core::refusal::Class;
-use lockstep_core::{Engine, Refusal, RequestId, SessionId, Version};
+use lockstep_core::{Engine, LogIndex, Refusal, RequestId, SessionId, Version};
 
 /// One of each.
 fn all() -> Vec<(Class, Refusal)> {
     let text = |text: &str| text.to_owned();
-    let (session, version, announced) = (SessionId(7), Version(2), Version(1));
+    let (session, version) = (SessionId(7), Version(2));
     vec![
         (Class::NotNow, Refusal::NotBootstrapped),
         (Class::Conflict, Refusal::AlreadyBootstrapped { cluster_id: text("c1") }),
@@ -33,7 +33,10 @@ fn all() -> Vec<(Class, Refusal)> {
         (Class::Conflict, Refusal::RequestReused { request: RequestId(text("r1")) }),
         (
             Class::NotNow,
-            Refusal::ClientIncompatible { client: text("shop/a"), version, reason: text("it is too old") },
+            Refusal::ClientIncompatible {
+                client: text("shop/a"),
+                problem: lockstep_core::session::Incompatibility::Needs { change: text("users") },
+            },
         ),
         (Class::Invalid, Refusal::InvalidSession { client: text("shop/a"), problem: text("no app") }),
         (
@@ -73,7 +76,7 @@ fn all() -> Vec<(Class, Refusal)> {
             },
         ),
         (Class::NotNow, Refusal::StaleReport { node: text("shard-1"), version, state: text("it is settled") }),
-        (Class::NotNow, Refusal::StaleAcknowledgement { session, version, announced }),
+        (Class::NotNow, Refusal::UnknownAnnouncement { session, revision: LogIndex(9), newest: LogIndex(8) }),
         (Class::NotNow, Refusal::ExpiryVoid { session }),
         // Not given by the state itself: the lease keeper answers a renewal with it.
         (Class::NotNow, Refusal::SessionEvicting { session, by: text("operator"), reason: text("too old") }),

@@ -14,8 +14,8 @@ fn a_request_takes_effect_once_and_its_first_answer_is_repeated() {
         id r1: submit users expand  | ok
         submit users expand         | no: the name `users` is taken by another change; choose another one
         id r1: submit orders expand | no: request id `r1` was used for another request; a new request needs a new id
-        id r2: ready shard-1 v9     | no: the report of node `shard-1` on version 9 is out of date: version 1 is in flight
-        id r2: ready shard-1 v9     | no: the report of node `shard-1` on version 9 is out of date: version 1 is in flight
+        id r2: ready shard-1 v9     | no: the report of node `shard-1` on version 9 is out of date: the version is not in flight
+        id r2: ready shard-1 v9     | no: the report of node `shard-1` on version 9 is out of date: the version is not in flight
         id r3: cancel users         | ok; v1 -> reverting; v1 -> reverted
         id r3: cancel users         | ok
         status users                | reverted: expand reverted v1
@@ -72,13 +72,13 @@ fn open(index: u64, request: Option<&str>) -> (LogIndex, Stamped) {
 fn a_repeat_took_effect_where_the_first_did_also_through_an_agent_of_other_settings() {
     let mut world = World::default();
     world.run("cluster 1");
-    let submit = |retention_default_ms| Stamped {
+    let submit = |retention_ms| Stamped {
         at: Timestamp(1),
         actor: make::actor(Role::Operator),
         request: Some(RequestId("r1".to_owned())),
         command: Command::SubmitChange {
             spec: make::spec("users", vec![make::step("contract")]),
-            retention_default_ms,
+            defaults: lockstep_core::change::Defaults { retention_ms, ..Default::default() },
         },
     };
     let first = world.apply(&submit(3_000));

@@ -21,7 +21,7 @@ fn a_reverted_change_runs_what_is_left_of_its_plan() {
         approve users                          | ok; v4 -> preparing
         pass v4                                | ok; v4 -> settling; clients are told v4; v4 -> settled
         status users                           | settled: expand settled v1, backfill reverted v2, contract cancelled, backfill settled v3, contract settled v4
-        phase users v4                         | contract
+        phase users                            | contract
         rollback users                         | ok; v5 -> preparing
         pass v5                                | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
         pass v6                                | ok; v6 -> settling; clients are told v6; v6 -> settled; v7 -> preparing
@@ -129,7 +129,7 @@ fn what_a_quarantined_node_keeps_back_has_all_schemas_compared_at_once() {
     check(
         r#"
         cluster 2                   | shard-1 v0, shard-2 v0
-        drift shard-2               | ok; shard-2 quarantined
+        lost shard-2                | ok; shard-2 quarantined
         submit users expand         | ok
         hurried                     | 0
         retry users                 | ok
@@ -143,7 +143,7 @@ fn what_a_quarantined_node_keeps_back_has_all_schemas_compared_at_once() {
         all ready v1                | ok; v1 -> executing
         all executed v1             | ok; v1 -> settling; clients are told v1
         retry users                 | no change: every node holds its version, only clients are waited for
-        drift shard-1               | ok; shard-1 quarantined
+        lost shard-1                | ok; shard-1 quarantined
         retry users                 | ok
         hurried                     | 19
         "#,

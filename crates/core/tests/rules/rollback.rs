@@ -16,10 +16,9 @@ fn settled_steps_are_undone_in_reverse_as_ordinary_versions() {
         rollback users                    | ok; v3 -> preparing
         audit                             | operator: roll back change users [because] overrode []
         status users                      | reverting: expand settled v1, switch_reads settled v2, undo switch_reads in_flight v3, undo expand queued
-        phase users v2                    | switch_reads
-        phase users v3                    | expand
+        phase users                       | switch_reads
         pass v3                           | ok; v3 -> settled; v4 -> preparing
-        phase users v3                    | expand
+        phase users                       | expand
         status users                      | reverting: expand settled v1, switch_reads rolled_back v2, undo switch_reads settled v3, undo expand in_flight v4
         pass v4                           | ok; v4 -> settled
         status users                      | rolled_back: expand rolled_back v1, switch_reads rolled_back v2, undo switch_reads settled v3, undo expand settled v4
@@ -109,8 +108,7 @@ fn a_contract_with_a_revert_can_be_rolled_back() {
         rollback users        | ok; v2 -> preparing
         pass v2               | ok; v2 -> settling; clients are told v2; v2 -> settled
         status users          | rolled_back: contract rolled_back v1, undo contract settled v2
-        phase users v1        | contract
-        phase users v2        | none
+        phase users           | none
         "#,
     );
 }
@@ -123,7 +121,7 @@ fn a_change_under_another_one_stays() {
         submit users expand  | ok; v1 -> preparing
         pass v1              | ok; v1 -> settling; clients are told v1; v1 -> settled
         submit orders expand | ok; v2 -> preparing
-        rollback users       | no: change `users` cannot be rolled back: change orders is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users       | no: change `users` cannot be rolled back: later changes are built on top of it: orders; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         cancel orders        | ok; v2 -> reverting; v2 -> reverted
         rollback users       | ok; v3 -> preparing
         pass v3              | ok; v3 -> settling; clients are told v3; v3 -> settled
@@ -140,9 +138,9 @@ fn the_one_on_top_goes_first() {
         pass v1              | ok; v1 -> settling; clients are told v1; v1 -> settled
         submit orders expand | ok; v2 -> preparing
         pass v2              | ok; v2 -> settling; clients are told v2; v2 -> settled
-        rollback users       | no: change `users` cannot be rolled back: change orders is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users       | no: change `users` cannot be rolled back: later changes are built on top of it: orders; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         rollback orders      | ok; v3 -> preparing
-        rollback users       | no: change `users` cannot be rolled back: change orders is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users       | no: change `users` cannot be rolled back: later changes are built on top of it: orders; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         pass v3              | ok; v3 -> settling; clients are told v3; v3 -> settled
         rollback users       | ok; v4 -> preparing
         pass v4              | ok; v4 -> settling; clients are told v4; v4 -> settled
@@ -180,17 +178,17 @@ fn a_rollback_can_be_cancelled_and_failed_and_tried_again() {
 fn a_client_that_needs_the_change_holds_its_rollback() {
     check(
         r#"
-        cluster 1              | shard-1 v0
-        submit users expand    | ok; v1 -> preparing
-        pass v1                | ok; v1 -> settling; clients are told v1; v1 -> settled
-        open shop/new min v1   | ok
-        rollback users         | ok; v2 -> preparing
-        all ready v2           | ok
-        why                    | users/undo expand preparing: shop/new: cannot go on: version 2 undoes version 1 of change users, which it needs
-        open shop/newer min v1 | ok
-        evict shop/new force   | ok; session gone
-        close shop/newer       | ok; session gone; v2 -> executing
-        all executed v2        | ok; v2 -> settling; clients are told v2; v2 -> settled
+        cluster 1                   | shard-1 v0
+        submit users expand         | ok; v1 -> preparing
+        pass v1                     | ok; v1 -> settling; clients are told v1; v1 -> settled
+        open shop/new needs users   | ok
+        rollback users              | ok; v2 -> preparing
+        all ready v2                | ok
+        why                         | users/undo expand preparing: shop/new: cannot go on: it needs change users to be in effect
+        open shop/newer needs users | ok
+        evict shop/new force        | ok; session gone
+        close shop/newer            | ok; session gone; v2 -> executing
+        all executed v2             | ok; v2 -> settling; clients are told v2; v2 -> settled
         "#,
     );
 }
@@ -199,21 +197,21 @@ fn a_client_that_needs_the_change_holds_its_rollback() {
 fn what_was_done_to_other_tables_since_is_no_reason_to_keep_a_change() {
     check(
         r#"
-        cluster 1                                         | shard-1 v0
+        cluster 1                                   | shard-1 v0
         submit town expand backfill on addresses    | ok; v1 -> preparing
-        pass v1                                           | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
-        cancel town                                       | ok; v2 -> reverting; v2 -> reverted
+        pass v1                                     | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        cancel town                                 | ok; v2 -> reverting; v2 -> reverted
         submit phone expand on customers            | ok; v3 -> preparing
-        pass v3                                           | ok; v3 -> settling; clients are told v3; v3 -> settled
-        rollback town                                     | ok; v4 -> preparing
-        pass v4                                           | ok; v4 -> settling; clients are told v4; v4 -> settled
-        status town                                       | reverted: expand rolled_back v1, backfill reverted v2, undo expand settled v4
-        retry town                                        | ok; v5 -> preparing
-        pass v5                                           | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
-        cancel town                                       | ok; v6 -> reverting; v6 -> reverted
+        pass v3                                     | ok; v3 -> settling; clients are told v3; v3 -> settled
+        rollback town                               | ok; v4 -> preparing
+        pass v4                                     | ok; v4 -> settling; clients are told v4; v4 -> settled
+        status town                                 | reverted: expand rolled_back v1, backfill reverted v2, undo expand settled v4
+        retry town                                  | ok; v5 -> preparing
+        pass v5                                     | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
+        cancel town                                 | ok; v6 -> reverting; v6 -> reverted
         submit street expand on addresses,customers | ok; v7 -> preparing
-        pass v7                                           | ok; v7 -> settling; clients are told v7; v7 -> settled
-        rollback town                                     | no: change `town` cannot be rolled back: change street is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback town --force --reason ...
+        pass v7                                     | ok; v7 -> settling; clients are told v7; v7 -> settled
+        rollback town                               | no: change `town` cannot be rolled back: later changes are built on top of it: street; to roll them back, too: lockstep change rollback town --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback town --force --reason ...
         "#,
     );
 }
@@ -312,10 +310,10 @@ fn an_administrator_undoes_what_can_be_undone() {
         pass v2                           | ok; v2 -> settling; clients are told v2; v2 -> settled
         submit orders expand!             | ok; v3 -> preparing
         pass v3                           | ok; v3 -> settling; clients are told v3; v3 -> settled
-        rollback users                    | no: change `users` cannot be rolled back: change orders is built on top of it; cancel or roll back that one first; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
+        rollback users                    | no: change `users` cannot be rolled back: later changes are built on top of it: orders; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         as operator: rollback users force | no: operator may not roll back change users by force: that takes the role admin, and it has the role operator
         rollback users force              | ok; v4 -> preparing
-        audit                             | admin: roll back change users by force [because] overrode [change orders is built on top of it, step contract has no revert]
+        audit                             | admin: roll back change users by force [because] overrode [later changes are built on top of it: orders, step contract has no revert]
         pass v4                           | ok; v4 -> settling; clients are told v4; v4 -> settled
         status users                      | rolled_back: expand rolled_back v1, contract settled v2, undo expand settled v4
         rollback users force              | no change: it was rolled back

@@ -108,27 +108,27 @@ fn opening_in_each_stage() {
     check(
         r#"
         cluster 2                         | shard-1 v0, shard-2 v0
-        submit users expand               | ok; v1 -> preparing
+        submit users expand+              | ok; v1 -> preparing
         # Preparing: it must run at the base; if it cannot run at the next one, the gate waits for it.
-        open shop/preparing               | ok
+        open shop/preparing knows users   | ok
         ready shard-1 v1                  | ok
-        open shop/old max v0              | ok
+        open shop/old                     | ok
         ready shard-2 v1                  | ok
-        why                               | users/expand preparing: shop/old: cannot go on: it runs up to version 0 only
+        why                               | users/expand preparing: shop/old: cannot go on: it does not understand change users
         close shop/old                    | ok; session gone; v1 -> executing
         # Executing: it must run at both.
-        open shop/older max v0            | no: client shop/older cannot run at version 1: it runs up to version 0 only
-        open shop/newer min v1            | no: client shop/newer cannot run at version 0: it needs version 1 or newer
-        open shop/executing               | ok
+        open shop/older                   | no: client shop/older cannot run: it does not understand change users
+        open shop/newer needs users       | no: client shop/newer cannot run: it needs change users to be in effect
+        open shop/executing knows users   | ok
         all executed v1                   | ok; v1 -> settling; clients are told v1
         running                           | announced v1; spread 1; shop/preparing v0 owes, shop/executing v0 owes
         # Settling: it gets the new version, and must run at both as long as the step may be undone.
-        open shop/settling                | ok
-        open shop/late min v1             | no: client shop/late cannot run at version 0: it needs version 1 or newer
+        open shop/settling knows users    | ok
+        open shop/late needs users        | no: client shop/late cannot run: it needs change users to be in effect
         running                           | announced v1; spread 1; shop/preparing v0 owes, shop/executing v0 owes, shop/settling v1
         cancel users                      | ok; v1 -> reverting; clients are told v0
         # Reverting: it gets the base.
-        open shop/reverting               | ok
+        open shop/reverting knows users   | ok
         running                           | announced v0; spread 1; shop/preparing v0 owes, shop/executing v0 owes, shop/settling v1 owes, shop/reverting v0
         ack shop/preparing v0             | ok
         ack shop/executing v0             | ok
@@ -145,13 +145,13 @@ fn acknowledging() {
         cluster 1           | shard-1 v0
         open shop/a         | ok
         ack shop/a v0       | ok
-        ack shop/a v1       | no: session 3 cannot acknowledge version 1: version 0 is announced
+        ack shop/a v1       | no: session 3 cannot acknowledge announcement 999: the newest one is 3
         ack shop/nobody v0  | no: session 999 is not (any more) a live session; open a new one
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
-        ack shop/a v1       | no: session 3 cannot acknowledge version 1: version 0 is announced
+        ack shop/a v1       | no: session 3 cannot acknowledge announcement 999: the newest one is 3
         all executed v1     | ok; v1 -> settling; clients are told v1
-        ack shop/a v0       | no: session 3 cannot acknowledge version 0: version 1 is announced
+        ack shop/a v0       | ok
         ack shop/a v1       | ok; v1 -> settled
         ack shop/a v1       | ok
         close shop/a        | ok; session gone
@@ -262,10 +262,10 @@ fn a_contract_waits_for_every_client_of_the_old_form() {
         all ready v1                        | ok; v1 -> executing
         all executed v1                     | ok; v1 -> settling; clients are told v1
         ack shop/a v1                       | ok
-        ready shard-1 v2                    | no: the report of node `shard-1` on version 2 is out of date: version 1 is in flight
+        ready shard-1 v2                    | no: the report of node `shard-1` on version 2 is out of date: the version is not in flight
         running                             | announced v1; spread 1; shop/a v1, shop/b v0 owes
         ack shop/b v1                       | ok; v1 -> settled; v2 -> preparing
-        open shop/old                       | no: client shop/old cannot run at version 1: version 1 requires clients that understand change users
+        open shop/old                       | no: client shop/old cannot run: it does not understand change users
         ready shard-1 v2                    | ok; v2 -> executing
         executed shard-1 v2                 | ok; v2 -> settling; clients are told v2
         "#,

@@ -11,16 +11,16 @@ fn one_step_goes_through_every_stage() {
         submit users expand | ok; v1 -> preparing
         executed shard-1 v1 | no: the report of node `shard-1` on version 1 is out of date: the step is not confirmed
         ready shard-1 v1    | ok
-        ready shard-2 v2    | no: the report of node `shard-2` on version 2 is out of date: version 1 is in flight
+        ready shard-2 v2    | no: the report of node `shard-2` on version 2 is out of date: the version is not in flight
         ready shard-2 v1    | ok; v1 -> executing
         ready shard-2 v1    | no: the report of node `shard-2` on version 1 is out of date: the step is not being prepared
         executed shard-1 v1 | ok
         running             | announced v0; spread 1; shop/a v0
-        ack shop/a v1       | no: session 5 cannot acknowledge version 1: version 0 is announced
+        ack shop/a v1       | no: session 5 cannot acknowledge announcement 999: the newest one is 5
         executed shard-2 v1 | ok; v1 -> settling; clients are told v1
         running             | announced v1; spread 1; shop/a v0 owes
         reverted shard-1 v1 | no: the report of node `shard-1` on version 1 is out of date: the step is not being reverted
-        ack shop/a v0       | no: session 5 cannot acknowledge version 0: version 1 is announced
+        ack shop/a v0       | ok
         ack shop/a v1       | ok; v1 -> settled
         status users        | settled: expand settled v1
         nodes               | shard-1 v1, shard-2 v1
@@ -58,14 +58,14 @@ fn all_phases_one_after_the_other() {
         pass v2                 | ok; v2 -> settled; v3 -> preparing
         pass v3                 | ok; v3 -> settled; v4 -> preparing
         pass v4                 | ok; v4 -> settled; v5 -> preparing
-        phase users v4          | switch_writes
+        phase users             | switch_writes
         pass v5                 | ok; v5 -> settled
         status users            | awaiting_approval: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract awaiting_approval
         why                     | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away
         approve users           | ok; v6 -> preparing
         pass v6                 | ok; v6 -> settled
         status users            | settled: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract settled v6
-        phase users v6          | contract
+        phase users             | contract
         running                 | announced v6; spread 0; shop/a v6
         "#,
     );
@@ -123,7 +123,7 @@ fn reports_that_come_late_or_early_are_refused_and_change_nothing() {
     check(
         r#"
         cluster 2                        | shard-1 v0, shard-2 v0
-        ready shard-1 v1                 | no: the report of node `shard-1` on version 1 is out of date: no step is in flight
+        ready shard-1 v1                 | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
         submit users expand              | ok; v1 -> preparing
         failed shard-1 v1                | no: the report of node `shard-1` on version 1 is out of date: the step is not being executed
         reverted shard-1 v1              | no: the report of node `shard-1` on version 1 is out of date: the step is not being reverted
@@ -135,7 +135,7 @@ fn reports_that_come_late_or_early_are_refused_and_change_nothing() {
         failed shard-1 v1                | no: the report of node `shard-1` on version 1 is out of date: the node has executed the step since
         executed shard-1 v1              | ok
         executed shard-2 v1              | ok; v1 -> settling; clients are told v1; v1 -> settled
-        executed shard-2 v1              | no: the report of node `shard-2` on version 1 is out of date: no step is in flight
+        executed shard-2 v1              | no: the report of node `shard-2` on version 1 is out of date: the version is not in flight
         ready shard-9 v1                 | no: there is no node named `#999`; `lockstep node list` shows those there are
         as client: ready shard-1 v1      | no: client may not report for a node: that takes the role agent, and it has the role client
         as operator: executed shard-1 v1 | no: operator may not report for a node: that takes the role agent, and it has the role operator

@@ -34,19 +34,17 @@ fn read(name: &str, value: &impl Serialize) -> String {
 
 fn reports() -> Vec<Command> {
     let (node, version, message) = (NodeId(1), Version(2), "disk full".to_owned());
-    let fingerprint = make::fingerprint("s1");
+    let changed = make::delta("users", "s1");
+    let position = lockstep_core::Position { version, beyond: [Version(4)].into() };
     vec![
-        Command::ReportCaughtUp { node, version, fingerprint: fingerprint.clone() },
-        Command::ReportDrift { node, reason: "index x is extra".to_owned(), drift: None },
-        Command::ReportPreparation {
-            node,
-            version,
-            preparation: Preparation::Ready { fingerprint: fingerprint.clone() },
-        },
+        Command::ReportCaughtUp { node, position, drift: Drift::default() },
+        Command::ReportLedgerMismatch { node, reason: "it was restored".to_owned() },
+        Command::ReportObservation { node, version, observation: Default::default() },
+        Command::ReportPreparation { node, version, preparation: Preparation::Ready },
         Command::ReportPreparation { node, version, preparation: make::not_ready("lag") },
-        Command::ReportExecuted { node, version, execution: make::execution(fingerprint.clone()) },
+        Command::ReportExecuted { node, version, execution: make::execution(changed.clone()) },
         Command::ReportExecuteFailed { node, version, message: message.clone() },
-        Command::ReportReverted { node, version, fingerprint },
+        Command::ReportReverted { node, version, changed },
         Command::ReportRevertFailed { node, version, message },
     ]
 }
@@ -76,7 +74,7 @@ fn commands_of_changes() -> Vec<Command> {
     let mut spec = make::spec("users", steps.to_vec());
     spec.steps[0].preconditions = vec![make::assertion()];
     vec![
-        Command::SubmitChange { spec, retention_default_ms: 0 },
+        Command::SubmitChange { spec, defaults: Default::default() },
         Command::ApproveStep { change: change(), step: None, now: None },
         Command::HoldChange { change: change(), hold: hold(), reason: reason() },
         Command::ReleaseChange { change: change(), hold: hold() },
@@ -86,16 +84,16 @@ fn commands_of_changes() -> Vec<Command> {
 }
 
 fn commands_of_sessions() -> Vec<Command> {
-    let (session, version) = (SessionId(7), Version(2));
+    let (session, revision) = (SessionId(7), LogIndex(9));
     let compatibility = Compatibility {
-        version_min: Version(1),
-        version_max: Some(Version(3)),
+        needs: ["orders".to_owned()].into(),
+        knows_up_to: Some("items".to_owned()),
         understands: ["users".to_owned()].into(),
     };
     let (app, instance) = ("shop".to_owned(), "a".to_owned());
     vec![
         Command::OpenSession { app, instance, compatibility, ttl_ms: 10_000, carries_on: false },
-        Command::Acknowledge { session, version },
+        Command::Acknowledge { session, revision },
         Command::CloseSession { session },
         Command::ExpireSession { session, renew_counter: 3 },
         Command::EvictSession { session, reason: "because".to_owned(), force: false },
@@ -149,15 +147,15 @@ fn every_kind_of_command_is_read_as_it_was_written() {
 #[test]
 fn what_came_with_drift_by_object_is_read_as_it_was_written() {
     let difference = Difference {
+        owner: "users".to_owned(),
         object: "column users.fax".to_owned(),
         found: Some("column text".to_owned()),
         expected: None,
     };
-    let fingerprint = make::fingerprint("s9");
-    let drift = Drift { version: Version(2), fingerprint, differences: vec![difference], left_out: 3 };
+    let drift = Drift { differences: vec![difference], left_out: 3, ..make::drift("users", "s9") };
     let reason = || "because".to_owned();
     let commands = [
-        Command::ReportDrift { node: NodeId(1), reason: reason(), drift: Some(drift) },
+        Command::ReportDrift { node: NodeId(1), drift },
         Command::AcceptNode { node: "shard-1".to_owned(), reason: reason() },
     ];
     let stamped =
@@ -173,8 +171,12 @@ fn a_change_that_was_made_of_a_file_is_read_as_it_was_written() {
     let mut spec = make::spec("users", vec![make::step("expand")]);
     spec.source = Some(Source::of("0042_users/up.sql", b"ALTER TABLE users ADD COLUMN email text"));
     let (at, actor) = (Timestamp(1_000), make::actor(Role::Operator));
-    let written =
-        Stamped { at, actor, request: None, command: Command::SubmitChange { spec, retention_default_ms: 0 } };
+    let written = Stamped {
+        at,
+        actor,
+        request: None,
+        command: Command::SubmitChange { spec, defaults: Default::default() },
+    };
     let text = read("commands-2.json", &written);
     let read: Stamped = serde_json::from_str(&text).expect("the golden file is readable");
     assert_eq!(read, written);
@@ -186,7 +188,7 @@ fn what_operators_can_do_since_format_2_is_read_as_it_was_written() {
     spec.retention_ms = Some(72 * 3_600_000);
     let change = || "users".to_owned();
     let commands = vec![
-        Command::SubmitChange { spec, retention_default_ms: 0 },
+        Command::SubmitChange { spec, defaults: Default::default() },
         Command::ApproveStep {
             change: change(),
             step: Some("contract".to_owned()),
@@ -207,7 +209,7 @@ fn limits_and_their_breaches_are_read_as_they_were_written() {
     spec.limits.throttle = [(Kind::ReplicationLag, Some(10_000_000)), (Kind::LockWaiters, None)].into();
     spec.limits.thresholds = [(Kind::ProbeP99, Some(200_000))].into();
     let breach = Command::ReportBreach { node: NodeId(1), version: Version(2), breach: make::breach() };
-    let written = [Command::SubmitChange { spec, retention_default_ms: 0 }, breach];
+    let written = [Command::SubmitChange { spec, defaults: Default::default() }, breach];
     let text = read("commands-4.json", &written);
     let read: Vec<Command> = serde_json::from_str(&text).expect("the golden file is readable");
     assert_eq!(read, written);
@@ -217,7 +219,7 @@ fn limits_and_their_breaches_are_read_as_they_were_written() {
 const HISTORIES: [(&str, &str); 6] = [
     ("state-idle-1.json", "pass v2"),
     ("state-approval-1.json", "pass v2\nsubmit items expand?"),
-    ("state-preparing-1.json", "ready shard-1 v2\nopen shop/old max v1"),
+    ("state-preparing-1.json", "ready shard-1 v2\nopen shop/old"),
     (
         "state-executing-1.json",
         "submit last contract!\npass v2\nall ready v3\nexecuted shard-1 v3\nfailed shard-2 v3",
@@ -241,7 +243,7 @@ const BEGINNING: &str = "
     submit orders switch_reads+
     pause orders
     resume orders
-    drift shard-3
+    lost shard-3
 ";
 
 fn history(end: &str) -> World {
@@ -292,6 +294,22 @@ fn a_state_that_was_read_goes_on_as_if_it_had_not_been_written() {
     }
 }
 
+/// When this fails, agents of two releases would come to different states: raise `FORMAT`, which records a new file.
+#[test]
+fn recorded_commands_replay_to_the_same_digest() {
+    let world = history(
+        "pass v2\nsubmit fill expand backfill on a canary shard-2\nsubmit quick expand on b\nall ready v3\nexecuted shard-2 v3\npass v4\n\
+         all observed v3\nall executed v3\nall drift schema s9 in c\naccept-node shard-1\nrollback quick\ncancel fill",
+    );
+    let text =
+        read(&format!("replay-{}.json", lockstep_core::command::FORMAT), &(&world.commands, world.state.digest()));
+    let (commands, digest): (Vec<(LogIndex, Stamped)>, String) =
+        serde_json::from_str(&text).expect("it is readable");
+    let mut state = State::default();
+    commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));
+    assert_eq!(state.digest(), digest);
+}
+
 #[test]
 fn what_a_newer_program_wrote_is_an_error() {
     let command = |command: &str| {
@@ -311,7 +329,7 @@ fn what_a_newer_program_wrote_is_an_error() {
 #[test]
 fn what_an_older_program_left_out_has_its_usual_value() {
     let text = r#"{"at":1,"actor":{"name":"a","role":"client"},"command":{"kind":"open_session","app":"shop","instance":"a",
-        "compatibility":{"version_min":0},"ttl_ms":1000}}"#;
+        "compatibility":{},"ttl_ms":1000}}"#;
     let read: Stamped = serde_json::from_str(text).expect("fields with a usual value may be missing");
     assert_eq!(read.request, None);
     let Command::OpenSession { compatibility, .. } = read.command else { panic!("another command") };

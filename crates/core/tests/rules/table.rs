@@ -4,12 +4,19 @@
 //! usual value: reasons are given, reports carry the schema that fits, clients can run on everything. A row that begins with
 //! `as client:` has another role than usual, one with `by ann:` another name, one with `id r1:` a request id. `cluster 3` makes three active nodes; `all ready v1`
 //! is one report of each active node. Every row takes one second; `wait 60` takes more.
+//!
+//! `schema s9` is the definition of the step's table, or of the one behind `in`. `ack shop/a v1` answers the newest announcement that
+//! said "v1". `LOCKSTEP_WRITE_TABLES=1` writes what comes out into the test's file, to be read in the diff.
 
 use crate::make;
+use lockstep_core::canary::{Canary, Observation};
 use lockstep_core::change::StepStatus;
 use lockstep_core::command::{Command, Reply, Role, Stamped};
+use lockstep_core::holdout::Gate;
 use lockstep_core::in_flight::{Preparation, Stage};
-use lockstep_core::node::{Fingerprint, Status};
+use lockstep_core::limits::Kind;
+use lockstep_core::node::Status;
+use lockstep_core::objects::Delta;
 use lockstep_core::session::Compatibility;
 use lockstep_core::{
     Applied, Drift, Event, LogIndex, NodeId, RequestId, SessionId, Source, State, Timestamp, Version,
@@ -21,11 +28,29 @@ use std::fmt::Write as _;
 #[track_caller]
 pub(crate) fn check(table: &str) {
     let actual = World::default().run(table);
+    if std::env::var_os("LOCKSTEP_WRITE_TABLES").is_some() && normalised(table) != normalised(&actual) {
+        return rewrite(std::panic::Location::caller().file(), table, &actual);
+    }
     assert!(
         normalised(table) == normalised(&actual),
         "the table comes out as\n<<<\n{actual}>>>\nfirst difference:\n{}",
         difference(table, &actual)
     );
+}
+
+fn rewrite(file: &str, table: &str, actual: &str) {
+    static ONE_AT_A_TIME: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _turn = ONE_AT_A_TIME.lock();
+    let path = format!("{}/../../{file}", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(&path).expect("the test's own file");
+    assert!(text.contains(table), "this table is put together, and comes out as\n{actual}");
+    std::fs::write(path, text.replace(table, &format!("\n{actual}").replace('\n', "\n        ")))
+        .expect("it is writable");
+}
+
+/// Log index of an operator's newest order not to wait.
+pub(crate) fn hurried_at(state: &State) -> LogIndex {
+    state.flights().map(|flight| flight.hurried_at).fold(state.schemas_asked_at(), LogIndex::max)
 }
 
 fn normalised(table: &str) -> Vec<(String, String)> {
@@ -55,6 +80,7 @@ pub(crate) struct World {
     now: u64,
     nodes: BTreeMap<String, NodeId>,
     sessions: BTreeMap<String, SessionId>,
+    announcements: BTreeMap<Version, LogIndex>,
 }
 
 /// One row, taken apart.
@@ -99,6 +125,15 @@ impl<'a> Words<'a> {
 
     fn version(&self, position: usize) -> Version {
         version(self.at(position))
+    }
+
+    /// `[schema HASH [in TABLE,...] [adoptable]]`
+    fn drift(&self) -> Drift {
+        let tables = self.after("in").unwrap_or("users").split(',');
+        let objects: Delta =
+            tables.filter_map(|table| Some(make::delta(table, self.after("schema")?))).flatten().collect();
+        let adoptable = objects.keys().filter(|_| self.flag("adoptable")).cloned().collect();
+        Drift { objects, adoptable, ..Drift::default() }
     }
 
     fn reason(&self) -> String {
@@ -160,7 +195,7 @@ impl World {
                 String::new()
             }
             "why" | "remedies" | "ages" | "status" | "reasons" | "audit" | "phase" | "nodes" | "running"
-            | "hurried" => self.answer(&words),
+            | "hurried" | "settled" => self.answer(&words),
             _ => {
                 let stamped = self.stamped(&words);
                 let applied = self.apply(&stamped);
@@ -197,6 +232,9 @@ impl World {
                 Event::NodeJoined { node } => {
                     self.nodes.insert(self.state.nodes()[node].name.clone(), *node);
                 }
+                Event::Announced { version } => {
+                    self.announcements.insert(*version, applied.index);
+                }
                 Event::SessionOpened { session } => {
                     self.sessions.insert(words.at(1).to_owned(), *session);
                 }
@@ -214,20 +252,19 @@ impl World {
         by_id.or(self.sessions.get(title).copied()).unwrap_or(SessionId(999))
     }
 
-    fn schema(&self, words: &Words<'_>, version: Version) -> Fingerprint {
-        words.after("schema").map_or_else(|| make::schema_at(&self.state, version), make::fingerprint)
-    }
-
-    fn base(&self) -> Version {
-        self.state.in_flight().map_or(self.state.version(), |flight| flight.base)
+    /// What a report says that a version has changed, if the row names a schema.
+    fn changed(&self, words: &Words<'_>, version: Version) -> Option<Delta> {
+        let mut changed = make::delta(make::table_of(&self.state, version), words.after("schema")?);
+        changed.retain(|name, hash| self.state.objects().0.get(name) != hash.as_ref());
+        Some(changed)
     }
 
     fn command(&self, words: &Words<'_>) -> (Role, Command) {
         match words.at(0) {
             "credential" | "revoke" | "used" | "secondperson" => command_of_token(words),
-            "bootstrap" | "join" | "token" | "move" | "remove" | "recover" | "caughtup" | "drift"
+            "bootstrap" | "join" | "token" | "move" | "remove" | "recover" | "caughtup" | "drift" | "lost"
             | "accept-node" | "repair-clock" => self.command_of_cluster(words),
-            "ready" | "notready" | "executed" | "failed" | "reverted" | "stuck" | "breach" => {
+            "ready" | "notready" | "executed" | "failed" | "reverted" | "stuck" | "breach" | "observed" => {
                 (Role::Agent, self.report(words, words.at(0), self.node(words.at(1)), words.version(2)))
             }
             "open" | "ack" | "close" | "heard" | "expire" | "evict" => self.command_of_session(words),
@@ -272,24 +309,21 @@ impl World {
                 let (node, reason, admin_token_hash) = (name.to_owned(), words.reason(), "admin".to_owned());
                 (Role::Admin, Command::RecoverCluster { node, reason, admin_token_hash })
             }
-            "drift" => {
-                let (node, reason) = (self.node(name), "index x is extra".to_owned());
-                let drift = words.after("schema").map(|schema| Drift {
-                    version: words.after("at").map_or(self.state.version(), version),
-                    fingerprint: make::fingerprint(schema),
-                    differences: Vec::new(),
-                    left_out: 0,
-                });
-                (Role::Agent, Command::ReportDrift { node, reason, drift })
-            }
+            "drift" => (Role::Agent, Command::ReportDrift { node: self.node(name), drift: words.drift() }),
+            "lost" => (
+                Role::Agent,
+                Command::ReportLedgerMismatch { node: self.node(name), reason: "it was restored".to_owned() },
+            ),
             "accept-node" => {
                 (Role::Operator, Command::AcceptNode { node: name.to_owned(), reason: words.reason() })
             }
             "repair-clock" => (Role::Admin, Command::RepairClock { reason: words.reason() }),
             _ => {
-                let version = words.version(2);
-                let fingerprint = self.schema(words, version);
-                (Role::Agent, Command::ReportCaughtUp { node: self.node(name), version, fingerprint })
+                let position = lockstep_core::Position {
+                    version: words.version(2),
+                    beyond: words.after("and").map(version).into_iter().collect(),
+                };
+                (Role::Agent, Command::ReportCaughtUp { node: self.node(name), position, drift: words.drift() })
             }
         }
     }
@@ -314,12 +348,10 @@ impl World {
         if let Some(format) = words.after("format") {
             candidate.command_format = format.parse().expect("a command format");
         }
-        let is_bootstrapped = self.state.cluster().is_some();
-        candidate.fingerprint = match words.after("schema") {
-            Some(schema) => make::fingerprint(schema),
-            None if is_bootstrapped => make::schema_at(&self.state, candidate.version),
-            None => make::fingerprint("s0"),
-        };
+        if self.state.cluster().is_some() {
+            candidate.objects = self.state.objects_at(&candidate.version.into());
+        }
+        candidate.objects.apply(&words.drift().objects);
         candidate
     }
 
@@ -327,7 +359,7 @@ impl World {
         let message = || "disk full".to_owned();
         match what {
             "ready" => {
-                let preparation = Preparation::Ready { fingerprint: self.schema(words, self.base()) };
+                let preparation = Preparation::Ready;
                 Command::ReportPreparation { node, version, preparation }
             }
             "notready" => {
@@ -338,11 +370,26 @@ impl World {
                 Command::ReportPreparation { node, version, preparation }
             }
             "executed" => {
-                let execution = make::execution(self.schema(words, version));
+                let execution = make::execution(
+                    self.changed(words, version).unwrap_or_else(|| make::effect(&self.state, version)),
+                );
                 Command::ReportExecuted { node, version, execution }
             }
             "failed" => Command::ReportExecuteFailed { node, version, message: message() },
-            "reverted" => Command::ReportReverted { node, version, fingerprint: self.schema(words, self.base()) },
+            "reverted" => Command::ReportReverted {
+                node,
+                version,
+                changed: self.changed(words, version).unwrap_or_default(),
+            },
+            "observed" => {
+                let number = |word| words.after(word).map(|number| number.parse().expect("a number"));
+                let means = Kind::ALL.into_iter().filter_map(|kind| Some((kind, number(kind.name())?))).collect();
+                Command::ReportObservation {
+                    node,
+                    version,
+                    observation: Observation { means, probe_failures: number("failures").unwrap_or(0) },
+                }
+            }
             "stuck" => Command::ReportRevertFailed { node, version, message: message() },
             "breach" => Command::ReportBreach { node, version, breach: make::breach() },
             other => panic!("no report is called {other}"),
@@ -356,8 +403,8 @@ impl World {
                 let (app, instance) = words.at(1).split_once('/').expect("app/instance");
                 let understands = words.after("knows").into_iter().flat_map(|names| names.split(','));
                 let compatibility = Compatibility {
-                    version_min: words.after("min").map(version).unwrap_or_default(),
-                    version_max: words.after("max").map(version),
+                    needs: words.after("needs").map(str::to_owned).into_iter().collect(),
+                    knows_up_to: words.after("up-to").map(str::to_owned),
                     understands: understands.map(str::to_owned).collect(),
                 };
                 let ttl_ms = words.after("ttl").map_or(10_000, |ttl| ttl.parse().expect("milliseconds"));
@@ -365,7 +412,11 @@ impl World {
                 let carries_on = words.flag("carries-on");
                 (Role::Client, Command::OpenSession { app, instance, compatibility, ttl_ms, carries_on })
             }
-            "ack" => (Role::Client, Command::Acknowledge { session, version: words.version(2) }),
+            "ack" => {
+                let never = LogIndex(if words.version(2) == Version::BASELINE { 0 } else { 999 });
+                let revision = self.announcements.get(&words.version(2)).copied().unwrap_or(never);
+                (Role::Client, Command::Acknowledge { session, revision })
+            }
             "close" => (Role::Client, Command::CloseSession { session }),
             "heard" => (Role::Agent, Command::ResumeSession { session }),
             "expire" => {
@@ -386,7 +437,10 @@ impl World {
         let hold = words.after("hold").unwrap_or("operator").to_owned();
         let command = match words.at(0) {
             "submit" => {
-                return (Role::Operator, Command::SubmitChange { spec: spec(words), retention_default_ms: 0 });
+                return (
+                    Role::Operator,
+                    Command::SubmitChange { spec: spec(words), defaults: Default::default() },
+                );
             }
             "approve" => {
                 let now = words.flag("now").then_some(reason);
@@ -458,6 +512,8 @@ impl World {
             Event::Announced { version } => format!("clients are told v{version}"),
             Event::NodeActivated { node: id } => format!("{} active", node(id)),
             Event::NodeQuarantined { node: id } => format!("{} quarantined", node(id)),
+            Event::NodeDrifted { node: id } => format!("{} drifted", node(id)),
+            Event::NodeRepaired { node: id } => format!("{} repaired", node(id)),
             Event::NodeRemoved { node: id } => format!("{} removed", node(id)),
             Event::SessionGone { .. } => "session gone".to_owned(),
             _ => return None,
@@ -472,11 +528,12 @@ impl World {
             "status" => self.status(words.at(1)),
             "reasons" => self.reasons(words.at(1)),
             "phase" => {
-                let phase = self.state.phase_at(words.at(1), words.version(2));
+                let phase = self.state.announced_phase(words.at(1));
                 phase.map_or_else(|| "none".to_owned(), |phase| phase.name().to_owned())
             }
             "running" => self.running(),
-            "hurried" => self.state.hurried_at().to_string(),
+            "settled" => self.state.settled().to_string(),
+            "hurried" => hurried_at(&self.state).to_string(),
             "audit" => self.state.audit().back().map_or_else(String::new, |record| {
                 let overridden = record.overridden.join(", ");
                 format!("{}: {} [{}] overrode [{overridden}]", record.actor, record.action, record.reason)
@@ -487,18 +544,18 @@ impl World {
 
     /// What the cluster waits for, or the change that is named.
     fn gate(&self, words: &Words<'_>, part: fn(&lockstep_core::holdout::Holdout) -> &str) -> String {
-        let gate = match words.words.get(1) {
-            None => self.state.gate(),
-            Some(name) => self.state.change_named(name).and_then(|change| self.state.gate_of(change.id)),
+        let is_meant = |gate: &&Gate| words.words.get(1).is_none_or(|name| gate.change_name == *name);
+        let line = |gate: &Gate| {
+            let holdouts: Vec<String> =
+                gate.holdouts.iter().map(|holdout| format!("{}: {}", holdout.name, part(holdout))).collect();
+            format!("{}/{} {}: {}", gate.change_name, gate.step_name, gate.stage, holdouts.join("; "))
         };
-        let Some(gate) = gate else { return "nothing to do".to_owned() };
-        let holdouts: Vec<String> =
-            gate.holdouts.iter().map(|holdout| format!("{}: {}", holdout.name, part(holdout))).collect();
-        format!("{}/{} {}: {}", gate.change_name, gate.step_name, gate.stage, holdouts.join("; "))
+        let lines: Vec<String> = self.state.gates().iter().filter(is_meant).map(line).collect();
+        if lines.is_empty() { "nothing to do".to_owned() } else { lines.join(" // ") }
     }
 
     fn ages(&self) -> String {
-        let Some(gate) = self.state.gate() else { return "nothing to do".to_owned() };
+        let Some(gate) = self.state.gates().into_iter().next() else { return "nothing to do".to_owned() };
         let seconds = |since: Timestamp| Timestamp(self.now).since_ms(since) / 1_000;
         let holdouts: Vec<String> =
             gate.holdouts.iter().map(|holdout| format!("{} {} s", holdout.name, seconds(holdout.since))).collect();
@@ -509,7 +566,7 @@ impl World {
     fn status(&self, name: &str) -> String {
         let Some(change) = self.state.change_named(name) else { return "unknown".to_owned() };
         let is_reverting =
-            self.state.in_flight().is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
+            self.state.flight_of(change.id).is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }));
         let steps: Vec<String> = change
             .steps
             .iter()
@@ -535,12 +592,13 @@ impl World {
     fn nodes(&self) -> String {
         let nodes = self.state.nodes().values().map(|node| {
             let status = match &node.status {
+                Status::Active if node.drift.is_some() => " (drift)",
                 Status::Active => "",
                 Status::CatchingUp { holds_gates: true, .. } => " (replaces)",
                 Status::CatchingUp { .. } => " (catching up)",
                 Status::Quarantined { .. } => " (quarantined)",
             };
-            format!("{} v{}{status}", node.name, node.version)
+            format!("{} v{}{status}", node.name, node.position)
         });
         nodes.collect::<Vec<_>>().join(", ")
     }
@@ -557,7 +615,7 @@ impl World {
     }
 }
 
-/// `submit NAME STEP... [engine E] [deadline SECONDS] [retention SECONDS] [holding TEXT] [on OBJECT,...] [urgent]`; with a text it is made of a
+/// `submit NAME STEP... [engine E] [deadline SECONDS] [retention SECONDS] [holding TEXT] [on OBJECT,...] [urgent] [canary NODE [pauses]]`; with a text it is made of a
 /// file; objects are `TABLE` or `TABLE.COLUMN`, which it writes, or only reads with a `~` before them.
 fn spec(words: &Words<'_>) -> lockstep_core::change::Spec {
     let is_step =
@@ -565,8 +623,10 @@ fn spec(words: &Words<'_>) -> lockstep_core::change::Spec {
     let is_engine = |word: &str| word == "postgres" || word == "sqlite";
     let text = words.after("holding");
     let tables = words.after("on");
-    let is_of_file =
-        |word: &str| ["holding", "on", "urgent"].contains(&word) || [text, tables].contains(&Some(word));
+    let is_of_file = |word: &str| {
+        ["holding", "on", "urgent", "canary", "pauses"].contains(&word)
+            || [text, tables, words.after("canary")].contains(&Some(word))
+    };
     let steps = words.words[2..].iter().filter(is_step).filter(|word| !is_engine(word) && !is_of_file(word));
     let name = if words.at(1) == "unnamed" { "" } else { words.at(1) };
     let mut spec = make::spec(name, steps.map(|word| make::step(word)).collect());
@@ -581,6 +641,11 @@ fn spec(words: &Words<'_>) -> lockstep_core::change::Spec {
     }
     spec.footprint = tables.map(|objects| make::footprint(&objects.split(',').collect::<Vec<_>>()));
     spec.is_urgent = words.words.contains(&"urgent");
+    spec.canary = words.after("canary").map(|node| Canary {
+        node: Some(node.to_owned()),
+        soak_ms: 60_000,
+        pauses: words.flag("pauses"),
+    });
     spec.source = text.map(|text| Source::of(&format!("{name}.sql"), text.as_bytes()));
     spec
 }

@@ -64,7 +64,7 @@ fn callers_give_no_control_characters_and_nothing_endless() {
                     // Their own rules have limits on length. Without a cluster, those are not reached.
                     _ => {
                         text == endless
-                            && ["reason", "now", "app", "instance", "understands"]
+                            && ["reason", "now", "app", "instance", "understands", "needs"]
                                 .iter()
                                 .any(|field| place.contains(field))
                     }
@@ -82,7 +82,7 @@ fn callers_give_no_control_characters_and_nothing_endless() {
 fn what_databases_say_is_escaped_before_it_is_kept() {
     let mut accepted = 0;
     for state in every_state() {
-        let version = state.in_flight().map_or(state.version(), |flight| flight.version);
+        let version = state.flights().next().map_or(state.version(), |flight| flight.version);
         for command in every_command().iter().filter(|command| is_report(command)) {
             for (_, hostile) in with_text(command, HOSTILE) {
                 for node in state.nodes().keys() {

@@ -6,6 +6,7 @@ use super::ledger;
 use super::lookout::GONE_ALREADY;
 use super::proxy;
 use crate::error::Error;
+use crate::job::Job;
 use crate::ledger::{Ledger, Owner};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -17,7 +18,6 @@ const POLL_RHYTHM: Duration = Duration::from_millis(50);
 
 /// Named locks belong to the whole server, and their names are short.
 const CLAIM: &str = "CONCAT('lockstep.', LEFT(SHA2(DATABASE(), 256), 40))";
-const RUN: &str = "CONCAT('lockstep.run.', LEFT(SHA2(DATABASE(), 256), 40))";
 
 /// 1 where a server takes no writes. Replicas that share the storage of their primary say so of InnoDB alone.
 pub(super) const READ_ONLY: &str = "SELECT @@GLOBAL.read_only OR @@GLOBAL.innodb_read_only";
@@ -124,14 +124,15 @@ async fn holder(server: &Server, connection: &mut Conn) -> String {
     }
 }
 
-/// Marks the connection as the one that runs a job. A statement goes on at the server when its agent dies: whoever holds the
+/// Marks the connection as the one that works on a version. A statement goes on at the server when its agent dies: whoever holds the
 /// claim ends what an agent before it left running, and looks at nothing before that is over.
-pub(super) async fn run_alone(server: &Server, connection: &mut Conn, patience: Duration) -> Result<(), Error> {
+pub(super) async fn run_alone(server: &Server, connection: &mut Conn, job: &Job) -> Result<(), Error> {
+    let name = format!("CONCAT('lockstep.', LEFT(SHA2(DATABASE(), 256), 40), '.{}')", job.version);
     let started = Instant::now();
     let mut attempts = 0;
-    while !try_lock(server, connection, RUN).await? {
+    while !try_lock(server, connection, &name).await? {
         attempts += 1;
-        if started.elapsed() > patience {
+        if started.elapsed() > job.patience.deadline {
             return Err(Error::Busy {
                 database: server.place.clone(),
                 what: "a statement that an agent before this one left running, and which the server is still undoing,"
@@ -140,14 +141,14 @@ pub(super) async fn run_alone(server: &Server, connection: &mut Conn, patience: 
                 waited_ms: crate::retry::milliseconds(started.elapsed()),
             });
         }
-        end_leftover(server, connection).await?;
+        end_leftover(server, connection, &name).await?;
         tokio::time::sleep(POLL_RHYTHM).await;
     }
     Ok(())
 }
 
-async fn end_leftover(server: &Server, connection: &mut Conn) -> Result<(), Error> {
-    let sql = format!("SELECT IS_USED_LOCK({RUN})");
+async fn end_leftover(server: &Server, connection: &mut Conn, name: &str) -> Result<(), Error> {
+    let sql = format!("SELECT IS_USED_LOCK({name})");
     let holder: Option<Option<u64>> =
         connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
     let Some(holder) = holder.flatten() else { return Ok(()) };

@@ -29,7 +29,7 @@ pub(super) async fn execute(
 
 async fn execute_in(run: &mut Run<'_>) -> Result<Measurement, Error> {
     if decision::may_need_nothing(run.job) && !run.write(&IsDue).await? {
-        return one_transaction(run, &[]).await;
+        return Ok(run.measurement(0, 0));
     }
     if let Action::Statements { statements, .. } = &run.job.action {
         check(&run.server.place, &mut run.connection, &run.job.step_name, statements).await?;
@@ -64,7 +64,7 @@ pub(super) async fn check(
     engines::check(place, connection, step, statements).await
 }
 
-/// What the ledger says before anything is looked at; decided anew inside the transaction that writes.
+/// Whether the action has to be run. If not, the job is finished in the same transaction.
 struct IsDue;
 
 #[async_trait::async_trait]
@@ -76,9 +76,18 @@ impl Work for IsDue {
     }
 
     async fn run(&self, here: &mut Here<'_>) -> Result<bool, Error> {
-        let found = ledger::found(here).await?;
-        Ok(decide(here.place, here.job, found)?.is_due())
+        Ok(decide_and_record(here).await?.is_due())
     }
+}
+
+/// Writes the row at once if there is nothing to run.
+async fn decide_and_record(here: &mut Here<'_>) -> Result<Decision, Error> {
+    let found = ledger::found(here).await?;
+    let decision = decide(here.place, here.job, found)?;
+    if decision == Decision::RecordOnly {
+        ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
+    }
+    Ok(decision)
 }
 
 /// Statements, ledger row and fence check together.
@@ -137,12 +146,7 @@ impl Work for ClaimRow {
     }
 
     async fn run(&self, here: &mut Here<'_>) -> Result<Option<Begin>, Error> {
-        let found = ledger::found(here).await?;
-        let decision = decide(here.place, here.job, found)?;
-        if decision == Decision::RecordOnly {
-            ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
-        }
-        let begin = decision.begin(here.job);
+        let begin = decide_and_record(here).await?.begin(here.job);
         if let Some(begin) = &begin {
             ledger::write(here, State::Claimed, &begin.reached).await?;
         }

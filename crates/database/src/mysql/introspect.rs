@@ -24,6 +24,10 @@ use std::collections::BTreeMap;
 const SETTINGS: &str = "SET SESSION lock_wait_timeout = 5";
 
 pub(super) async fn schema(server: &Server) -> Result<Schema, Error> {
+    crate::retry::introspection(|| read(server)).await
+}
+
+async fn read(server: &Server) -> Result<Schema, Error> {
     let (connection, release) = server.connect().await?;
     let mut catalogue = Catalogue { server, connection, release, definitions: BTreeMap::new() };
     catalogue.run(SETTINGS).await?;

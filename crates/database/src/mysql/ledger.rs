@@ -34,7 +34,8 @@ const MAKE: [&str; 4] = [
         rows_written bigint unsigned NOT NULL,
         batches bigint unsigned NOT NULL,
         updated_at_ms bigint unsigned NOT NULL,
-        INDEX by_state (state, version)
+        INDEX by_state (state, version),
+        INDEX by_fence (fence)
     ) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin",
     "CREATE TABLE IF NOT EXISTS lockstep_meta (
         one_row tinyint NOT NULL PRIMARY KEY,
@@ -43,11 +44,10 @@ const MAKE: [&str; 4] = [
         cluster_id varchar(255) NOT NULL,
         owner_node_id bigint unsigned,
         owner_name varchar(255) NOT NULL,
-        fence bigint unsigned NOT NULL,
         incarnation bigint unsigned NOT NULL DEFAULT 0
     ) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin",
     "DROP TRIGGER IF EXISTS lockstep_fence",
-    "CREATE TRIGGER lockstep_fence BEFORE UPDATE ON lockstep_meta FOR EACH ROW
+    "CREATE TRIGGER lockstep_fence BEFORE UPDATE ON lockstep_ledger FOR EACH ROW
      IF NEW.fence < OLD.fence THEN
         SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = 'lockstep: a fence never goes down';
      END IF",
@@ -81,7 +81,7 @@ async fn make(server: &Server, connection: &mut Conn, owner: &Owner) -> Result<(
         connection.query_drop(sql).await.map_err(|error| making_refused(server, &error))?;
     }
     let sql = format!(
-        "INSERT INTO lockstep_meta VALUES (1, {FORMAT}, '{}', {}, NULL, {}, 0, 0)",
+        "INSERT INTO lockstep_meta VALUES (1, {FORMAT}, '{}', {}, NULL, {}, 0)",
         uuid::Uuid::new_v4(),
         literal(&owner.cluster_id),
         literal(&owner.node_name)
@@ -130,14 +130,15 @@ pub(super) async fn raise_incarnation(
     Ok(before)
 }
 
-pub(super) async fn forget(place: &str, connection: &mut Conn, first: Version) -> Result<(), Error> {
-    let sql = format!("DELETE FROM lockstep_ledger WHERE version >= {first}");
+pub(super) async fn forget(place: &str, connection: &mut Conn, version: Version) -> Result<(), Error> {
+    let sql = format!("DELETE FROM lockstep_ledger WHERE version = {version}");
     connection.query_drop(&sql).await.map_err(|error| meaning(place, &sql, &error))
 }
 
 /// Head, fence and unfinished row, in one snapshot.
 pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, Error> {
-    let sql = "SELECT format, database_id, cluster_id, owner_node_id, owner_name, fence,
+    let sql = "SELECT format, database_id, cluster_id, owner_node_id, owner_name,
+            (SELECT COALESCE(MAX(fence), 0) FROM lockstep_ledger),
             (SELECT MAX(version) FROM lockstep_ledger WHERE state = 'executed'),
             (SELECT hash FROM lockstep_ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1),
             (SELECT MIN(version) FROM lockstep_ledger WHERE state = 'claimed'), incarnation
@@ -185,65 +186,55 @@ fn failed(place: &str, sql: &str, error: &mysql_async::Error) -> Error {
     meaning(place, sql, error)
 }
 
-/// What [`decision::decide`] needs to know. Locks the ledger until the transaction ends.
+/// What [`decision::decide`] needs to know. Locks the job's row until the transaction ends; while there is none,
+/// [`super::claim::run_alone`] keeps others from writing it.
 pub(super) async fn found(here: &mut Here<'_>) -> Result<Found, Error> {
-    lock(here).await?;
-    let ledger = read(here.place, here.connection).await?;
+    lock_and(here, "").await?;
     Ok(Found {
-        fence: ledger.fence,
-        head: ledger.head,
-        claimed: ledger.claimed.map(|row| row.version),
+        base: one_row(here.place, here.connection, here.job.base).await?,
         row: one_row(here.place, here.connection, here.job.version).await?,
     })
 }
 
-const LOCK: &str = "SELECT fence FROM lockstep_meta FOR UPDATE";
-
-async fn lock(here: &mut Here<'_>) -> Result<Fence, Error> {
-    lock_and(here, LOCK).await
+/// Locks the job's row and returns its fence. `then` is sent with it.
+async fn lock_and(here: &mut Here<'_>, then: &str) -> Result<Fence, Error> {
+    let sql = format!("SELECT fence FROM lockstep_ledger WHERE version = {} FOR UPDATE{then}", here.job.version);
+    let failed = |error| failed(here.place, &sql, &error);
+    let mut answers = here.connection.query_iter(&sql).await.map_err(failed)?;
+    let fences: Vec<u64> = answers.collect().await.map_err(failed)?;
+    answers.drop_result().await.map_err(failed)?;
+    Ok(Fence(fences.first().copied().unwrap_or(0)))
 }
 
-/// As [`lock`]; `sql` begins with that.
-async fn lock_and(here: &mut Here<'_>, sql: &str) -> Result<Fence, Error> {
-    let fence: Option<u64> =
-        here.connection.query_first(sql).await.map_err(|error| failed(here.place, sql, &error))?;
-    Ok(Fence(fence.ok_or_else(|| damaged(here.place, "lockstep_meta is empty"))?))
-}
-
-/// Refuses when a newer decision has written here. Locks the ledger until the transaction ends.
+/// Refuses when a newer decision has written the job's row. Locks it until the transaction ends.
 pub(super) async fn check_fence(here: &mut Here<'_>) -> Result<(), Error> {
-    let stored = lock(here).await?;
+    let stored = lock_and(here, "").await?;
     decision::check_fence(here.place, stored, here.job.fence)
 }
 
-/// Writes the job's row and raises the fence; refuses when a newer decision has written here. Locks the ledger until the transaction
-/// ends.
+/// Writes the job's row; refuses when a newer decision has written it. Locks it until the transaction ends.
 pub(super) async fn write(here: &mut Here<'_>, state: State, reached: &Reached) -> Result<(), Error> {
     let job = here.job;
     let changing = format!(
-        "state = '{}', kind = '{}', fence = {}, progress = {}, rows_done = {}, rows_written = {}, batches = {}, updated_at_ms = {NOW_MS}",
+        "state = '{}', kind = '{}', progress = {}, rows_done = {}, rows_written = {}, batches = {}, updated_at_ms = {NOW_MS}",
         state.name(),
         job.kind.name(),
-        job.fence.0,
         reached.cursor.as_ref().map_or("NULL".to_owned(), |cursor| literal(cursor)),
         reached.rows_done,
         reached.rows_written,
         reached.batches
     );
     let sql = format!(
-        "{LOCK}; INSERT INTO lockstep_ledger SET version = {}, hash = {}, step_name = {}, {changing}
-            ON DUPLICATE KEY UPDATE {changing}",
+        "; INSERT INTO lockstep_ledger SET version = {}, hash = {}, step_name = {}, fence = {fence}, {changing}
+            ON DUPLICATE KEY UPDATE fence = GREATEST(fence, {fence}), {changing}",
         job.version.0,
         literal(&job.hash),
-        literal(&job.step_name)
+        literal(&job.step_name),
+        fence = job.fence
     );
     // Both at once: where the fence refuses it, the row goes with the transaction.
     let stored = lock_and(here, &sql).await?;
-    decision::check_fence(here.place, stored, job.fence)?;
-    if stored < job.fence {
-        here.run(&format!("UPDATE lockstep_meta SET fence = {}", job.fence.0)).await?;
-    }
-    Ok(())
+    decision::check_fence(here.place, stored, job.fence)
 }
 
 /// Rows above a version.

@@ -113,7 +113,6 @@ impl Database for Mysql {
     }
 
     async fn raise_incarnation(&self, owner: &Owner, to: u64) -> Result<Ledger, Error> {
-        // Not the reader: the row may be locked for as long as a step takes.
         ledger::raise_incarnation(&self.server.place, &mut self.server.connect().await?.0, owner, to).await
     }
 
@@ -133,9 +132,9 @@ impl Database for Mysql {
         rows
     }
 
-    async fn forget_versions(&self, first: Version) -> Result<(), Error> {
+    async fn forget_version(&self, version: Version) -> Result<(), Error> {
         claim::check(self).await?;
-        ledger::forget(&self.server.place, &mut self.server.connect().await?.0, first).await
+        ledger::forget(&self.server.place, &mut self.server.connect().await?.0, version).await
     }
 
     async fn schema(&self) -> Result<Schema, Error> {

@@ -97,8 +97,9 @@ fn had_no_effect(sql: &str, error: &Error) -> bool {
     is_answer && statement::drop_what_is_left(sql).is_none()
 }
 
+/// Of the job's own objects: what other jobs change meanwhile must not look as if this one's statement had been done.
 async fn fingerprint(run: &Run<'_>) -> Result<String, Error> {
-    Ok(introspect::schema(run.server).await?.fingerprint().0)
+    Ok(introspect::schema(run.server).await?.hashed().within(&run.job.scope).fingerprint().0)
 }
 
 /// Runs one statement until it had its locks. One that was interrupted had no effect.

@@ -103,7 +103,7 @@ impl<'a> Run<'a> {
         control: &'a Control,
     ) -> Result<Self, Error> {
         let (mut connection, _) = server.connect().await?;
-        claim::run_alone(server, &mut connection, job.patience.deadline).await?;
+        claim::run_alone(server, &mut connection, job).await?;
         let locks_gaps = locks_gaps(server, &mut connection).await?;
         Self::on(connection, Again { server, job, progress, control, locks_gaps }).await
     }

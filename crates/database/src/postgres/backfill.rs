@@ -179,7 +179,7 @@ impl<'s> Work for OneBatch<'_, 's> {
             Some(until) => together(commit_at_leisure(here), self.update(here, until)).await?,
         };
         let turn = self.batch.turn(written).await;
-        together(ledger::check_fence(here), ledger::write(here, self.batch.state, &turn.reached)).await?;
+        ledger::write(here, self.batch.state, &turn.reached).await?;
         Ok(turn)
     }
 }

@@ -29,7 +29,7 @@ pub(super) async fn execute(
 ) -> Result<Measurement, Error> {
     let mut run = Run::new(server, job, progress, control).await?;
     if decision::may_need_nothing(job) && !run.write(&IsDue).await? {
-        return one_transaction(&mut run, &[]).await;
+        return Ok(run.measurement(0, 0));
     }
     match &job.action {
         Action::Nothing => one_transaction(&mut run, &[]).await,
@@ -45,7 +45,8 @@ pub(super) async fn execute(
     }
 }
 
-/// What the ledger says before anything is looked at; decided anew inside the transaction that writes.
+/// Whether the action has to be run. If not, the job is finished in the same transaction: a moment later, an agent that is gone may
+/// have committed what there was to revert.
 struct IsDue;
 
 #[async_trait::async_trait]
@@ -57,8 +58,17 @@ impl Work for IsDue {
     }
 
     async fn run(&self, here: &Here<'_>) -> Result<bool, Error> {
-        Ok(decide(here.place, here.job, ledger::found(here).await?)?.is_due())
+        Ok(decide_and_record(here).await?.is_due())
     }
+}
+
+/// Writes the row at once if there is nothing to run.
+async fn decide_and_record(here: &Here<'_>) -> Result<Decision, Error> {
+    let decision = decide(here.place, here.job, ledger::found(here).await?)?;
+    if decision == Decision::RecordOnly {
+        ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
+    }
+    Ok(decision)
 }
 
 /// Statements, ledger row and fence check together.
@@ -171,11 +181,7 @@ impl Work for ClaimRow {
     }
 
     async fn run(&self, here: &Here<'_>) -> Result<Option<Begin>, Error> {
-        let decision = decide(here.place, here.job, ledger::found(here).await?)?;
-        if decision == Decision::RecordOnly {
-            ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
-        }
-        let begin = decision.begin(here.job);
+        let begin = decide_and_record(here).await?.begin(here.job);
         if let Some(begin) = &begin {
             ledger::write(here, State::Claimed, &begin.reached).await?;
         }
@@ -198,7 +204,6 @@ impl Work for Confirm {
     }
 
     async fn run(&self, here: &Here<'_>) -> Result<(), Error> {
-        ledger::check_fence(here).await?;
         ledger::write(here, self.state, &self.reached).await
     }
 }

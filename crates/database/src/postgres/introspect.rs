@@ -12,21 +12,17 @@ pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeou
 /// As [`SESSION_SETTINGS`], for one transaction.
 const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'";
 
-/// How often a definition may vanish while it is read, because somebody drops it.
-const ATTEMPTS_MAX: u32 = 3;
-
 /// What is left out of `pg_class`: the system's, Lockstep's, sessions' own, and what extensions made.
 const OURS: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
     AND n.nspname NOT LIKE 'pg\\_temp\\_%' AND n.nspname NOT LIKE 'pg\\_toast\\_temp\\_%'";
 
 pub(super) async fn schema(server: &Server) -> Result<Schema, Error> {
-    let mut attempt = 1;
-    loop {
-        match read(server).await {
-            Err(Error::Statement { .. } | Error::Busy { .. }) if attempt < ATTEMPTS_MAX => attempt += 1,
-            result => return result,
-        }
-    }
+    crate::retry::introspection(|| read(server)).await
+}
+
+/// The server prints definitions from its present catalogue, not from the snapshot: there is none of what was dropped meanwhile.
+fn printed(row: &Row, column: usize) -> String {
+    row.get::<_, Option<&str>>(column).map(settled).unwrap_or_default()
 }
 
 async fn read(server: &Server) -> Result<Schema, Error> {
@@ -51,6 +47,9 @@ async fn read(server: &Server) -> Result<Schema, Error> {
     for (kind, sql) in objects() {
         catalogue.objects(&mut schema, kind, &sql).await?;
     }
+    // What was dropped meanwhile has only its number left.
+    schema.tables.retain(|name, _| name.parse::<u32>().is_err());
+    schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
     Ok(schema)
 }
 
@@ -137,7 +136,7 @@ impl Catalogue<'_> {
                 _ => ConstraintKind::Check,
             };
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
-                let constraint = Constraint { kind, definition: settled(row.get(3)), columns: row.get(4) };
+                let constraint = Constraint { kind, definition: printed(&row, 3), columns: row.get(4) };
                 table.constraints.insert(row.get(1), constraint);
             }
         }
@@ -154,7 +153,7 @@ impl Catalogue<'_> {
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
-                let index = Index { unique: row.get(2), valid: row.get(3), definition: settled(row.get(4)) };
+                let index = Index { unique: row.get(2), valid: row.get(3), definition: printed(&row, 4) };
                 table.indexes.insert(row.get(1), index);
             }
         }
@@ -170,7 +169,7 @@ impl Catalogue<'_> {
         );
         for row in self.rows(&sql).await? {
             let (relation, name, definition): (String, String, String) =
-                (row.get(0), row.get(1), settled(row.get(2)));
+                (row.get(0), row.get(1), printed(&row, 2));
             match schema.tables.get_mut(&relation) {
                 Some(table) => table.triggers.insert(name, definition),
                 // A trigger on a view belongs to no table.
@@ -195,7 +194,7 @@ impl Catalogue<'_> {
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
-                table.options.insert(format!("policy {}", row.get::<_, &str>(1)), settled(row.get(2)));
+                table.options.insert(format!("policy {}", row.get::<_, &str>(1)), printed(&row, 2));
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::transaction::Here;
-use crate::decision::{self, Found};
+use crate::decision::Found;
 use crate::error::Error;
 use crate::job::Kind;
 use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
@@ -22,7 +22,6 @@ CREATE TABLE lockstep.meta (
     cluster_id text NOT NULL,
     owner_node_id bigint,
     owner_name text NOT NULL,
-    fence bigint NOT NULL,
     incarnation bigint NOT NULL DEFAULT 0
 );
 CREATE FUNCTION lockstep.refuse_lower_fence() RETURNS trigger LANGUAGE plpgsql AS $body$
@@ -30,8 +29,6 @@ BEGIN
     RAISE EXCEPTION 'lockstep: a fence never goes down (from % to %)', OLD.fence, NEW.fence;
 END
 $body$;
-CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON lockstep.meta FOR EACH ROW
-    WHEN (NEW.fence < OLD.fence) EXECUTE FUNCTION lockstep.refuse_lower_fence();
 CREATE TABLE lockstep.ledger (
     version bigint PRIMARY KEY,
     hash text NOT NULL,
@@ -45,6 +42,9 @@ CREATE TABLE lockstep.ledger (
     batches bigint NOT NULL,
     updated_at timestamptz NOT NULL DEFAULT now()
 );
+CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON lockstep.ledger FOR EACH ROW
+    WHEN (NEW.fence < OLD.fence) EXECUTE FUNCTION lockstep.refuse_lower_fence();
+CREATE INDEX ledger_fence ON lockstep.ledger (fence);
 CREATE INDEX ledger_executed ON lockstep.ledger (version) WHERE state = 'executed';
 CREATE INDEX ledger_claimed ON lockstep.ledger (version) WHERE state = 'claimed';
 ";
@@ -130,9 +130,9 @@ pub(super) async fn raise_incarnation(
     Ok(before)
 }
 
-pub(super) async fn forget(place: &str, client: &tokio_postgres::Client, first: Version) -> Result<(), Error> {
-    let sql = "DELETE FROM lockstep.ledger WHERE version >= $1";
-    client.execute(sql, &[&signed(first.0)]).await.map_err(|error| meaning(place, sql, &error))?;
+pub(super) async fn forget(place: &str, client: &tokio_postgres::Client, version: Version) -> Result<(), Error> {
+    let sql = "DELETE FROM lockstep.ledger WHERE version = $1";
+    client.execute(sql, &[&signed(version.0)]).await.map_err(|error| meaning(place, sql, &error))?;
     Ok(())
 }
 
@@ -147,8 +147,8 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
     if !exists(place, client).await? {
         return Err(Error::NoLedger { database: place.to_owned() });
     }
-    let sql =
-        "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name, m.fence, h.version, h.hash,
+    let sql = "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
+                   (SELECT coalesce(max(fence), 0) FROM lockstep.ledger), h.version, h.hash,
                    (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), m.incarnation
                FROM lockstep.meta m LEFT JOIN LATERAL (
                    SELECT version, hash FROM lockstep.ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
@@ -178,58 +178,37 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
     })
 }
 
-/// What [`decision::decide`] needs to know. Locks the ledger until the transaction ends.
+/// What [`crate::decision::decide`] needs to know. Locks the job's version until the transaction ends.
 pub(super) async fn found(here: &Here<'_>) -> Result<Found, Error> {
-    lock(here).await?;
-    let ledger = read(here.place, here.transaction).await?;
+    let (sql, Here { place, transaction, job, .. }) = (format!("SELECT {LOCK}"), here);
+    transaction.execute(&sql, &[&signed(job.version.0)]).await.map_err(|error| here.meaning(&sql, &error))?;
     Ok(Found {
-        fence: ledger.fence,
-        head: ledger.head,
-        claimed: ledger.claimed.map(|row| row.version),
-        row: one_row(here.place, here.transaction, here.job.version).await?,
+        base: one_row(place, *transaction, job.base).await?,
+        row: one_row(place, *transaction, job.version).await?,
     })
 }
 
-/// The statements of almost every transaction, prepared once a connection.
+/// Locks version `$1`, which may have no row yet. The first key is `lock` in ASCII.
+const LOCK: &str = "pg_catalog.pg_advisory_xact_lock(1819239275, $1::bigint::integer)";
+
+/// The statement of almost every transaction, prepared once a connection.
 #[derive(Default)]
-pub(super) struct Prepared {
-    lock: OnceCell<Statement>,
-    write: OnceCell<Statement>,
+pub(super) struct Prepared(OnceCell<Statement>);
+
+/// Writes nothing under a lower fence than the row has.
+fn write_statement() -> String {
+    format!(
+        "INSERT INTO lockstep.ledger
+            SELECT $1::bigint, $2::text, $3::text, $4::text, $5::text, $6::bigint, $7::text, $8::bigint, $9::bigint, $10::bigint, now()
+            FROM {LOCK}
+        ON CONFLICT (version) DO UPDATE SET state = excluded.state, kind = excluded.kind, fence = excluded.fence,
+            cursor = excluded.cursor, rows_done = excluded.rows_done, rows_written = excluded.rows_written,
+            batches = excluded.batches, updated_at = excluded.updated_at
+        WHERE ledger.fence <= excluded.fence"
+    )
 }
 
-async fn prepared<'s>(
-    here: &'s Here<'_>,
-    cell: &'s OnceCell<Statement>,
-    sql: &str,
-) -> Result<&'s Statement, Error> {
-    let prepare = || here.transaction.prepare(sql);
-    cell.get_or_try_init(prepare).await.map_err(|error| here.meaning(sql, &error))
-}
-
-async fn lock(here: &Here<'_>) -> Result<Fence, Error> {
-    let sql = "SELECT fence FROM lockstep.meta FOR UPDATE";
-    let lock = prepared(here, &here.prepared.lock, sql).await?;
-    let row = here.transaction.query_opt(lock, &[]).await.map_err(|error| here.meaning(sql, &error))?;
-    let row = row.ok_or_else(|| damaged(here.place, "lockstep.meta is empty"))?;
-    Ok(Fence(unsigned(row.get(0))))
-}
-
-/// Refuses when a newer decision has written here. Locks the ledger until the transaction ends.
-pub(super) async fn check_fence(here: &Here<'_>) -> Result<(), Error> {
-    decision::check_fence(here.place, lock(here).await?, here.job.fence)
-}
-
-/// Raises the fence, unless it is there already: a batch need not write it again. Writes no row under a lower one.
-const WRITE: &str = "
-WITH raised AS (UPDATE lockstep.meta SET fence = $6::bigint WHERE fence < $6::bigint)
-INSERT INTO lockstep.ledger
-    SELECT $1::bigint, $2::text, $3::text, $4::text, $5::text, $6::bigint, $7::text, $8::bigint, $9::bigint, $10::bigint, now()
-    FROM lockstep.meta WHERE fence <= $6::bigint
-ON CONFLICT (version) DO UPDATE SET state = excluded.state, kind = excluded.kind, fence = excluded.fence,
-    cursor = excluded.cursor, rows_done = excluded.rows_done, rows_written = excluded.rows_written,
-    batches = excluded.batches, updated_at = excluded.updated_at";
-
-/// Writes the job's row and raises the fence. Never down: neither this statement nor the trigger lets it.
+/// Writes the job's row; refuses when a newer decision has written it. Locks the job's version until the transaction ends.
 pub(super) async fn write(here: &Here<'_>, state: State, reached: &Reached) -> Result<(), Error> {
     let job = here.job;
     let fence = signed(job.fence.0);
@@ -246,12 +225,15 @@ pub(super) async fn write(here: &Here<'_>, state: State, reached: &Reached) -> R
         &numbers[2],
         &numbers[3],
     ];
-    let write = prepared(here, &here.prepared.write, WRITE).await?;
-    let written = here.transaction.execute(write, &values).await;
-    match written.map_err(|error| here.meaning("writing the ledger", &error))? {
-        0 => check_fence(here).await,
-        _ => Ok(()),
+    let failed = |error| here.meaning("writing the ledger", &error);
+    let prepare = async || here.transaction.prepare(&write_statement()).await;
+    let write = here.prepared.0.get_or_try_init(prepare).await.map_err(failed)?;
+    if here.transaction.execute(write, &values).await.map_err(failed)? > 0 {
+        return Ok(());
     }
+    let stored =
+        one_row(here.place, here.transaction, job.version).await?.map(|row| row.fence).unwrap_or_default();
+    Err(Error::Fenced { database: here.place.to_owned(), stored, offered: job.fence })
 }
 
 /// Rows above a version.

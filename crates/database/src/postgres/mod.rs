@@ -104,7 +104,6 @@ impl Database for Postgres {
     }
 
     async fn raise_incarnation(&self, owner: &Owner, to: u64) -> Result<Ledger, Error> {
-        // Not the reader: the row may be locked for as long as a step takes.
         ledger::raise_incarnation(&self.server.place, &self.server.connect_for_own().await?, owner, to).await
     }
 
@@ -116,9 +115,9 @@ impl Database for Postgres {
         ledger::rows_after(&self.server.place, &*self.reader().await?, after, rows_max).await
     }
 
-    async fn forget_versions(&self, first: Version) -> Result<(), Error> {
+    async fn forget_version(&self, version: Version) -> Result<(), Error> {
         claim::check(self).await?;
-        ledger::forget(&self.server.place, &self.server.connect_for_own().await?, first).await
+        ledger::forget(&self.server.place, &self.server.connect_for_own().await?, version).await
     }
 
     async fn schema(&self) -> Result<Schema, Error> {

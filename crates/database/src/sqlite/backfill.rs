@@ -205,7 +205,7 @@ async fn batch(
     let backfill = Arc::clone(backfill);
     run.attempts.next_transaction();
     run.write(move |here, job| {
-        ledger::check_fence(here, job.fence)?;
+        ledger::check_fence(here, job)?;
         let (mut span, mut next, begun) = (span.clone(), reached.clone(), Instant::now());
         if let Some(end) = &end {
             next.rows_written += update(here, &backfill, &span.after, &end.key)?;

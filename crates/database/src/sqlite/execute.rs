@@ -69,8 +69,8 @@ pub(super) async fn execute(
         progress,
         cancel: &control.cancel,
     };
-    if decision::may_need_nothing(job) && !is_due(&mut run).await? {
-        return one_transaction(&mut run, Vec::new()).await;
+    if decision::may_need_nothing(job) && !run.write(decide_and_record).await?.is_due() {
+        return Ok(run.measurement(0, 0));
     }
     match &job.action {
         Action::Nothing => one_transaction(&mut run, Vec::new()).await,
@@ -86,11 +86,13 @@ pub(super) async fn execute(
     }
 }
 
-/// What the ledger says before anything is looked at; decided anew inside the transaction that writes.
-async fn is_due(run: &mut Run<'_>) -> Result<bool, Error> {
-    let job = Arc::clone(&run.job);
-    let decide = move |here: &Here<'_>| decide(here.place, &job, ledger::found(here, job.version)?);
-    Ok(run.session.read_or_cancel(run.cancel, decide).await?.is_due())
+/// Writes the row at once if there is nothing to run.
+fn decide_and_record(here: &Here<'_>, job: &Job) -> Result<Decision, Error> {
+    let decision = decide(here.place, job, ledger::found(here, job)?)?;
+    if decision == Decision::RecordOnly {
+        ledger::write(here, job, job.kind.done(), &Reached::default())?;
+    }
+    Ok(decision)
 }
 
 /// Statements, ledger row and fence check together.
@@ -102,7 +104,7 @@ async fn one_transaction(run: &mut Run<'_>, statements: Vec<String>) -> Result<M
     let cancel = run.cancel.clone();
     let rows = run
         .write(move |here, job| {
-            let decision = decide(here.place, job, ledger::found(here, job.version)?)?;
+            let decision = decide(here.place, job, ledger::found(here, job)?)?;
             let rows = match &decision {
                 Decision::AlreadyDone => return Ok(0),
                 Decision::RecordOnly => 0,
@@ -217,7 +219,7 @@ fn refuses_transactions(statement: &str) -> bool {
 }
 
 async fn run_alone(run: &mut Run<'_>, statement: String) -> Result<(), Error> {
-    run.write(|here, job| ledger::check_fence(here, job.fence)).await?;
+    run.write(ledger::check_fence).await?;
     loop {
         run.attempts.begin();
         let alone = statement.clone();
@@ -247,7 +249,7 @@ async fn confirm(
     state: State,
 ) -> Result<(), Error> {
     run.write(move |here, job| {
-        ledger::check_fence(here, job.fence)?;
+        ledger::check_fence(here, job)?;
         if let Some(Recorded { statement, undoes_unfinished_work }) = &recorded {
             run_unless_undone(here, statement, *undoes_unfinished_work)?;
         }
@@ -259,11 +261,7 @@ async fn confirm(
 /// Writes the claimed row; where earlier work in the same direction stopped. `None`: nothing is left to do.
 pub(super) async fn claim_row(run: &mut Run<'_>) -> Result<Option<Begin>, Error> {
     run.write(|here, job| {
-        let decision = decide(here.place, job, ledger::found(here, job.version)?)?;
-        if decision == Decision::RecordOnly {
-            ledger::write(here, job, job.kind.done(), &Reached::default())?;
-        }
-        let begin = decision.begin(job);
+        let begin = decide_and_record(here, job)?.begin(job);
         if let Some(begin) = &begin {
             ledger::write(here, job, State::Claimed, &begin.reached)?;
         }

@@ -22,11 +22,8 @@ CREATE TABLE lockstep_meta (
     cluster_id TEXT NOT NULL,
     owner_node_id INTEGER,
     owner_name TEXT NOT NULL,
-    fence INTEGER NOT NULL,
     incarnation INTEGER NOT NULL DEFAULT 0
 ) STRICT;
-CREATE TRIGGER lockstep_meta_fence_never_goes_down BEFORE UPDATE ON lockstep_meta WHEN NEW.fence < OLD.fence
-BEGIN SELECT RAISE(ABORT, 'lockstep: a fence never goes down'); END;
 CREATE TABLE lockstep_ledger (
     version INTEGER PRIMARY KEY,
     hash TEXT NOT NULL,
@@ -40,6 +37,9 @@ CREATE TABLE lockstep_ledger (
     batches INTEGER NOT NULL,
     updated_at_ms INTEGER NOT NULL
 ) STRICT;
+CREATE TRIGGER lockstep_ledger_fence_never_goes_down BEFORE UPDATE ON lockstep_ledger WHEN NEW.fence < OLD.fence
+BEGIN SELECT RAISE(ABORT, 'lockstep: a fence never goes down'); END;
+CREATE INDEX lockstep_ledger_fence ON lockstep_ledger (fence);
 CREATE INDEX lockstep_ledger_executed ON lockstep_ledger (version) WHERE state = 'executed';
 CREATE INDEX lockstep_ledger_claimed ON lockstep_ledger (version) WHERE state = 'claimed';
 ";
@@ -64,7 +64,7 @@ pub(super) fn take(here: &Here<'_>, owner: &Owner) -> Result<Ledger, Error> {
 fn make(here: &Here<'_>, owner: &Owner) -> Result<(), Error> {
     here.own(here.connection.execute_batch(MAKE))?;
     here.own(here.connection.execute(
-        "INSERT INTO lockstep_meta VALUES (1, ?1, ?2, ?3, NULL, ?4, 0, 0)",
+        "INSERT INTO lockstep_meta VALUES (1, ?1, ?2, ?3, NULL, ?4, 0)",
         (FORMAT, uuid::Uuid::new_v4().to_string(), &owner.cluster_id, &owner.node_name),
     ))?;
     Ok(())
@@ -79,8 +79,8 @@ pub(super) fn raise_incarnation(here: &Here<'_>, owner: &Owner, to: u64) -> Resu
     Ok(before)
 }
 
-pub(super) fn forget(here: &Here<'_>, first: Version) -> Result<(), Error> {
-    here.own(here.connection.execute("DELETE FROM lockstep_ledger WHERE version >= ?1", [signed(first.0)]))?;
+pub(super) fn forget(here: &Here<'_>, version: Version) -> Result<(), Error> {
+    here.own(here.connection.execute("DELETE FROM lockstep_ledger WHERE version = ?1", [signed(version.0)]))?;
     Ok(())
 }
 
@@ -114,7 +114,8 @@ pub(super) fn read(here: &Here<'_>) -> Result<Ledger, Error> {
     check_format(here)?;
     let (database_id, cluster_id, node_id, node_name, fence, incarnation) =
         here.own(here.connection.query_row(
-            "SELECT database_id, cluster_id, owner_node_id, owner_name, fence, incarnation FROM lockstep_meta",
+            "SELECT database_id, cluster_id, owner_node_id, owner_name,
+                 (SELECT coalesce(max(fence), 0) FROM lockstep_ledger), incarnation FROM lockstep_meta",
             (),
             |row| {
                 Ok((
@@ -149,34 +150,23 @@ fn check_format(here: &Here<'_>) -> Result<(), Error> {
 }
 
 /// What [`decision::decide`] needs to know.
-pub(super) fn found(here: &Here<'_>, version: Version) -> Result<Found, Error> {
-    let ledger = read(here)?;
-    Ok(Found {
-        fence: ledger.fence,
-        head: ledger.head,
-        claimed: ledger.claimed.map(|row| row.version),
-        row: one_row(here, "WHERE version = ?1", Some(version))?,
-    })
+pub(super) fn found(here: &Here<'_>, job: &Job) -> Result<Found, Error> {
+    Ok(Found { base: row_of(here, job.base)?, row: row_of(here, job.version)? })
 }
 
-/// Refuses when a newer decision has written here.
-pub(super) fn check_fence(here: &Here<'_>, offered: Fence) -> Result<(), Error> {
-    let stored: i64 =
-        here.own(here.connection.query_row("SELECT fence FROM lockstep_meta", (), |row| row.get(0)))?;
-    decision::check_fence(here.place, Fence(unsigned(stored)), offered)
+fn row_of(here: &Here<'_>, version: Version) -> Result<Option<Row>, Error> {
+    one_row(here, "WHERE version = ?1", Some(version))
 }
 
-/// Writes the fence. Never down: neither this condition nor the trigger lets it.
-pub(super) fn raise_fence(here: &Here<'_>, fence: Fence) -> Result<(), Error> {
-    let raised = here.own(
-        here.connection.execute("UPDATE lockstep_meta SET fence = ?1 WHERE fence <= ?1", [signed(fence.0)]),
-    )?;
-    if raised == 0 { check_fence(here, fence) } else { Ok(()) }
+/// Refuses when a newer decision has written the job's row.
+pub(super) fn check_fence(here: &Here<'_>, job: &Job) -> Result<(), Error> {
+    let stored = row_of(here, job.version)?.map(|row| row.fence);
+    decision::check_fence(here.place, stored.unwrap_or_default(), job.fence)
 }
 
-/// Writes the job's row and raises the fence.
+/// Writes the job's row; refuses when a newer decision has written it.
 pub(super) fn write(here: &Here<'_>, job: &Job, state: State, reached: &Reached) -> Result<(), Error> {
-    raise_fence(here, job.fence)?;
+    check_fence(here, job)?;
     here.own(here.connection.execute(
         "INSERT INTO lockstep_ledger VALUES (:version, :hash, :step, :state, :kind, :fence, :cursor, :done, :written,
              :batches, CAST(unixepoch('subsec') * 1000 AS INTEGER))

@@ -104,9 +104,9 @@ impl Database for Sqlite {
         self.read(move |here| ledger::rows_after(here, after, rows_max)).await
     }
 
-    async fn forget_versions(&self, first: Version) -> Result<(), Error> {
+    async fn forget_version(&self, version: Version) -> Result<(), Error> {
         claim::check(self)?;
-        claim::write(self, move |here| ledger::forget(here, first)).await
+        claim::write(self, move |here| ledger::forget(here, version)).await
     }
 
     async fn schema(&self) -> Result<Schema, Error> {

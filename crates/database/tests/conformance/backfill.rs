@@ -243,7 +243,7 @@ pub(crate) async fn a_batch_that_cannot_have_the_ledger_leaves_no_rows(stand: St
     let mut running = Running::start(&database, &forward(1, Action::Backfill(touch(10))));
     running.hold_once(|progress| progress.batches >= 2).await;
     let holder = stand.plain().await;
-    holder.batch(&format!("BEGIN; SELECT fence FROM {} FOR UPDATE", stand.meta)).await.unwrap();
+    holder.batch(&format!("BEGIN; SELECT fence FROM {} FOR UPDATE", stand.ledger)).await.unwrap();
     let before = running.progress.borrow().lock_timeouts;
     running.hold.send_replace(false);
     running.progress.wait_for(|progress| progress.lock_timeouts >= before + 2).await.unwrap();
@@ -325,7 +325,7 @@ pub(crate) async fn stops_when_a_newer_fence_has_written(stand: Stand) {
     let job = forward(1, Action::Backfill(touch(10)));
     let database = interrupt(&stand, &job).await;
     let before = one_integer(&plain, "SELECT sum(touched) FROM users").await;
-    plain.execute(&format!("UPDATE {} SET fence = 11", stand.meta), &[]).await.unwrap();
+    plain.execute(&format!("UPDATE {} SET fence = 11", stand.ledger), &[]).await.unwrap();
     let error = execute(&database, &job).await.unwrap_err();
     assert!(matches!(error, Error::Fenced { stored: Fence(11), .. }), "{error}");
     assert_eq!(one_integer(&plain, "SELECT sum(touched) FROM users").await, before);
@@ -354,4 +354,16 @@ pub(crate) async fn an_unfinished_backfill_is_reverted(stand: Stand) {
     execute(&database, &revert(1, Action::Nothing)).await.unwrap();
     let ledger = database.ledger().await.unwrap();
     assert_eq!((ledger.head, ledger.claimed, ledger.fence), (Version(0), None, Fence(11)));
+}
+
+pub(crate) async fn goes_on_beside_a_job_with_a_higher_fence(stand: Stand) {
+    let plain = stand.users(5_000).await;
+    let database = stand.claimed().await;
+    let mut running = Running::start(&database, &forward(1, Action::Backfill(touch(10))));
+    running.hold_once(|progress| progress.batches >= 2).await;
+    let other = Job { base: Version(0), ..forward(2, super::statements(&["CREATE TABLE orders (id integer)"])) };
+    execute(&database, &other).await.unwrap();
+    running.hold.send_replace(false);
+    running.result.await.unwrap().unwrap();
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched <> 1").await, 0);
 }

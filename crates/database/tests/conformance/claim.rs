@@ -59,16 +59,15 @@ pub(crate) async fn the_incarnation_never_goes_down(stand: Stand) {
     assert_eq!(database.ledger().await.unwrap().incarnation, 4);
 }
 
-pub(crate) async fn versions_are_forgotten_from_one_on(stand: Stand) {
+pub(crate) async fn a_version_is_forgotten(stand: Stand) {
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;
     for version in 1..=3 {
         execute(&database, &forward(version, Action::Nothing)).await.unwrap();
     }
-    let before = database.ledger().await.unwrap();
-    database.forget_versions(Version(2)).await.unwrap();
-    let after = database.ledger().await.unwrap();
-    assert_eq!((after.head, after.fence), (Version(1), before.fence));
+    database.forget_version(Version(2)).await.unwrap();
+    let rows = database.ledger_rows(Version(0), 9).await.unwrap();
+    assert_eq!(rows.iter().map(|row| row.version.0).collect::<Vec<_>>(), [1, 3]);
 }
 
 pub(crate) async fn the_ledger_keeps_its_identity(stand: Stand) {

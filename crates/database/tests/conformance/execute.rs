@@ -25,14 +25,14 @@ pub(crate) async fn a_stale_fence_is_refused_and_the_fence_never_goes_down(stand
     let plain = stand.users(1).await;
     let database = stand.claimed().await;
     execute(&database, &forward(1, Action::Nothing)).await.unwrap();
-    let stale = Job { fence: Fence(9), ..forward(2, statements(&[ADD_EMAIL])) };
+    let stale = Job { fence: Fence(9), ..revert(1, statements(&[ADD_EMAIL])) };
     let before = database.schema().await.unwrap();
     let error = execute(&database, &stale).await.unwrap_err();
     assert!(matches!(error, Error::Fenced { stored: Fence(10), offered: Fence(9), .. }), "{error}");
     assert!(!error.retryable());
     assert_eq!(database.schema().await.unwrap(), before);
     // Not even by hand.
-    let lowered = plain.execute(&format!("UPDATE {} SET fence = 9", stand.meta), &[]).await.unwrap_err();
+    let lowered = plain.execute(&format!("UPDATE {} SET fence = 9", stand.ledger), &[]).await.unwrap_err();
     assert!(lowered.to_string().contains("a fence never goes down"), "{lowered}");
     assert_eq!(database.ledger().await.unwrap().fence, Fence(10));
 }
@@ -41,7 +41,7 @@ pub(crate) async fn a_version_on_another_base_is_refused(stand: Stand) {
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;
     let error = execute(&database, &forward(3, statements(&[ADD_EMAIL]))).await.unwrap_err();
-    let Error::BaseMismatch { base: Version(2), head: Version(0), .. } = error else { panic!("{error}") };
+    let Error::BaseMismatch { base: Version(2), .. } = error else { panic!("{error}") };
     // A version between may have been reverted: what counts is the base, not the number before.
     let job = Job { base: Version(0), ..forward(3, statements(&[ADD_EMAIL])) };
     execute(&database, &job).await.unwrap();
@@ -126,14 +126,14 @@ pub(crate) async fn what_is_accepted_stays_as_it_is_and_is_no_version(stand: Sta
     execute(&database, &Job { base: Version(0), fence: Fence(13), ..forward(2, Action::Nothing) }).await.unwrap();
 }
 
-pub(crate) async fn a_version_under_a_newer_one_is_not_reverted(stand: Stand) {
+pub(crate) async fn a_version_is_reverted_under_a_newer_one_with_a_higher_fence(stand: Stand) {
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;
     execute(&database, &forward(1, statements(&[ADD_EMAIL]))).await.unwrap();
     execute(&database, &forward(2, Action::Nothing)).await.unwrap();
-    let job = Job { fence: Fence(50), ..revert(1, statements(&[DROP_EMAIL])) };
-    let error = execute(&database, &job).await.unwrap_err();
-    assert!(matches!(error, Error::NotHead { head: Version(2), .. }), "{error}");
+    execute(&database, &revert(1, statements(&[DROP_EMAIL]))).await.unwrap();
+    let rows = database.ledger_rows(Version(0), 9).await.unwrap();
+    assert_eq!(rows.iter().map(|row| row.state).collect::<Vec<_>>(), [State::Reverted, State::Executed]);
 }
 
 pub(crate) async fn another_step_under_the_same_version_is_refused(stand: Stand) {
@@ -199,7 +199,7 @@ pub(crate) async fn statements_outside_of_a_transaction_go_on_where_they_stopped
     assert_eq!((ledger.head, ledger.claimed), (Version(1), None));
 }
 
-pub(crate) async fn a_half_done_version_stops_others_until_it_is_reverted(stand: Stand) {
+pub(crate) async fn a_half_done_version_stops_no_other_and_is_reverted(stand: Stand) {
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;
     let before = database.schema().await.unwrap();
@@ -210,13 +210,11 @@ pub(crate) async fn a_half_done_version_stops_others_until_it_is_reverted(stand:
     let half = alone(&["CREATE INDEX users_by_name ON users (name)", "CREATE INDEX broken ON missing (a)"]);
     execute(&database, &forward(1, half)).await.unwrap_err();
     let other = Job { base: Version(0), ..forward(2, Action::Nothing) };
-    let error = execute(&database, &other).await.unwrap_err();
-    assert!(matches!(error, Error::HalfDone { claimed: Version(1), .. }), "{error}");
+    execute(&database, &other).await.unwrap();
     // The second index was never made: undoing it is nothing to do.
     let undo = alone(&[&stand.drop_index("broken"), &stand.drop_index("users_by_name")]);
     execute(&database, &revert(1, undo)).await.unwrap();
     assert_eq!(database.schema().await.unwrap().diff(&before), Vec::<String>::new());
-    execute(&database, &other).await.unwrap();
 }
 
 pub(crate) async fn transaction_control_and_joined_statements_are_refused(stand: Stand) {

@@ -20,6 +20,7 @@ pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy: false,
         prediction: None,
         approval_reason: String::new(),
     }

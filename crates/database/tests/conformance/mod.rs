@@ -23,8 +23,9 @@ use tokio_util::sync::CancellationToken;
 pub(crate) struct Stand {
     pub(crate) engine: Engine,
     pub(crate) dsn: String,
-    /// The table that holds the fence, as SQL.
+    /// The ledger's two tables, as SQL.
     pub(crate) meta: &'static str,
+    pub(crate) ledger: &'static str,
     /// A statement that does not end by itself.
     pub(crate) endless: &'static str,
     /// Begins a transaction that stands in the way of any DDL on `users`.
@@ -110,6 +111,7 @@ pub(crate) fn forward(version: u64, action: Action) -> Job {
         fence: Fence(version * 10),
         kind: Kind::Forward,
         targets: vec!["users".to_owned()],
+        scope: Default::default(),
         patience: patience(),
     }
 }
@@ -213,12 +215,12 @@ macro_rules! conformance {
             execute::forward_back_and_forward_again
             execute::reverting_what_was_never_executed_is_recorded
             execute::what_is_accepted_stays_as_it_is_and_is_no_version
-            execute::a_version_under_a_newer_one_is_not_reverted
+            execute::a_version_is_reverted_under_a_newer_one_with_a_higher_fence
             execute::another_step_under_the_same_version_is_refused
             execute::an_assertion_that_does_not_hold_is_named_and_no_row_is_shown
             execute::an_assertion_that_writes_is_refused
             execute::statements_outside_of_a_transaction_go_on_where_they_stopped
-            execute::a_half_done_version_stops_others_until_it_is_reverted
+            execute::a_half_done_version_stops_no_other_and_is_reverted
             execute::transaction_control_and_joined_statements_are_refused
             execute::hostile_names_are_only_names
             execute::the_ledger_is_read_in_pages
@@ -229,6 +231,7 @@ macro_rules! conformance {
             backfill::touches_only_the_rows_asked_for
             backfill::what_is_done_stays_done_when_its_table_has_gone
             backfill::stops_when_a_newer_fence_has_written
+            backfill::goes_on_beside_a_job_with_a_higher_fence
             backfill::refuses_keys_that_are_none
             backfill::an_unfinished_backfill_is_reverted
             claim::a_second_agent_is_refused_by_name
@@ -237,7 +240,7 @@ macro_rules! conformance {
             claim::nothing_is_executed_without_a_claim
             claim::the_ledger_keeps_its_identity
             claim::the_incarnation_never_goes_down
-            claim::versions_are_forgotten_from_one_on
+            claim::a_version_is_forgotten
             locks::a_held_lock_is_named_and_outlasted
             locks::a_lock_that_stays_held_ends_in_busy
             locks::a_running_statement_is_cancelled

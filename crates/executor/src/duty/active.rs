@@ -1,88 +1,96 @@
-//! What a node owes that counts, or that the cluster waits for to revert.
+//! What an active node owes.
 
-use super::work::Work;
-use super::{Duty, Place, stop};
+use super::{Duty, Pace, Place, job, stop};
 use lockstep_core::in_flight::{InFlight, Stage};
+use lockstep_core::version::Entry;
 use lockstep_core::{Fence, LogIndex, Version};
 
 impl Place<'_> {
-    pub(super) fn active(&self, flight: Option<&InFlight>) -> Duty {
-        let Some(flight) = flight else {
-            return self.keep(self.state.version(), "no step is in flight");
+    /// Apart from the steps in flight: the database must stay what the node has reported.
+    pub(super) fn active(&self) -> Duty {
+        let pace = match self.node.drift {
+            None => Pace::Routine,
+            Some(_) if self.state.drift_blocks_a_change(self.node) => Pace::Blocking,
+            Some(_) => Pace::Drifted,
         };
+        self.lost(|_| true).unwrap_or(Duty::CompareSchema(pace))
+    }
+
+    /// For one step in flight. Steps on other tables come and go meanwhile, and must not change the answer.
+    pub(super) fn step(&self, flight: &InFlight, entry: &Entry) -> Duty {
+        let (state, version) = (self.state, flight.version);
+        let scope = state.scope_of(flight.change);
+        let is_related = |other: &Entry| {
+            other.version <= entry.base
+                || other.change == entry.change
+                || state.scope_of(other.change).overlaps(&scope)
+        };
+        if let Some(duty) = self.lost(is_related) {
+            return duty;
+        }
         match &flight.stage {
-            Stage::Preparing { .. } if self.holds(flight.base) => self.preflight(flight),
-            Stage::Preparing { .. } => self.keep(flight.base, ""),
+            Stage::Preparing { .. } if self.has_drift(entry) || state.contender(flight).is_some() => Duty::Idle,
+            Stage::Preparing { .. } => Duty::Preflight { version, step: state.step_of(flight).clone() },
             Stage::Executing { confirm, executed, .. } => {
-                self.execute(flight, *confirm, executed.contains_key(&self.node.id))
+                let soaking = state.trial(version).filter(|trial| executed.contains_key(&trial.node));
+                match soaking
+                    .filter(|trial| self.node.is_primary() && !trial.observations.contains_key(&self.node.id))
+                {
+                    Some(trial) => Duty::Observe { version, canary: trial.node },
+                    None if executed.contains_key(&self.node.id) => Duty::Idle,
+                    None => self.execute(entry, *confirm),
+                }
             }
-            Stage::Settling { .. } => {
-                self.keep(flight.version, "executed; clients have yet to acknowledge the version")
+            // Clients step back first.
+            Stage::Reverting { fence, owing, reverted, .. }
+                if owing.is_empty() && !reverted.contains(&self.node.id) =>
+            {
+                self.revert(entry, Fence(fence.0))
             }
-            Stage::Reverting { .. } => self.keep(flight.base, "reverted; waiting for the others"),
+            Stage::Settling { .. } | Stage::Reverting { .. } => Duty::Idle,
         }
     }
 
-    /// What the node reported must be in the database still.
-    fn keep(&self, version: Version, why: &'static str) -> Duty {
-        if self.holds(version) && self.ledger.claimed.is_none() {
-            return Duty::Idle { why };
-        }
-        let reason = format!(
-            "its database is at version {}, and the node had reported version {version}: the database was restored, or its \
-             ledger was changed by hand; the agent brings it up to date",
-            self.ledger.head
-        );
-        Duty::ReportDrift { reason }
+    /// The first of some versions that the database lacks although the node has reported it, or holds although it was reverted.
+    fn lost(&self, matters: impl Fn(&Entry) -> bool) -> Option<Duty> {
+        let void = self.ledger.present().filter_map(|(version, _)| self.state.entry(version));
+        let void = void.filter(|entry| !entry.is_effective()).map(|entry| ("holds the reverted", entry));
+        let (has, entry) =
+            self.missing().map(|entry| ("lacks", entry)).chain(void).find(|(_, entry)| matters(entry))?;
+        Some(mismatch(has, entry.version))
     }
 
-    fn preflight(&self, flight: &InFlight) -> Duty {
-        match self.state.entry(flight.version) {
-            Some(entry) => Duty::Preflight {
-                version: flight.version,
-                base: flight.base,
-                step: self.state.record_of(entry).step.clone(),
-            },
-            None => stop(no_entry(flight.version)),
-        }
+    fn has_drift(&self, entry: &Entry) -> bool {
+        self.state.is_blocked_by_drift(entry.change, self.node)
     }
 
-    fn execute(&self, flight: &InFlight, confirm: LogIndex, is_reported: bool) -> Duty {
-        let is_done = self.holds(flight.version) && self.ledger.claimed.is_none();
-        match (is_done, is_reported) {
-            (true, true) => Duty::Idle { why: "executed; waiting for the others" },
-            (true, false) => Duty::ReportExecuted { version: flight.version },
-            (false, true) => self.keep(flight.version, ""),
-            (false, false) if self.holds(flight.base) => match self.state.entry(flight.version) {
-                Some(entry) => Duty::Execute(Work::forward(self.state, entry, confirm)),
-                None => stop(no_entry(flight.version)),
-            },
-            (false, false) => self.keep(flight.base, ""),
+    fn execute(&self, entry: &Entry, confirm: LogIndex) -> Duty {
+        let version = entry.version;
+        if self.ledger.holds(version) {
+            return Duty::ReportExecuted { version };
         }
+        let awaits_canary = self.state.trial(version).is_some_and(|trial| trial.node != self.node.id);
+        if awaits_canary || self.has_drift(entry) {
+            return Duty::Idle;
+        }
+        Duty::Execute(job::forward(self.state, entry, confirm))
     }
 
-    /// Clients step back first. Then even a node that never began writes the version down as reverted, with the fence of this
-    /// decision: nothing that was begun under the confirmation can take effect afterwards.
-    pub(super) fn revert(&self, flight: &InFlight) -> Duty {
-        let Stage::Reverting { fence, owing, .. } = &flight.stage else {
-            return Duty::Idle { why: "the step in flight is not being reverted" };
-        };
-        if !owing.is_empty() {
-            return Duty::Idle { why: "clients have yet to step back from the version that is being reverted" };
+    /// Even a node that never began writes the version down as reverted, with the fence of this decision: nothing that was begun
+    /// under the confirmation can take effect afterwards. Only the version's own row says that this was done.
+    fn revert(&self, entry: &Entry, fence: Fence) -> Duty {
+        let version = entry.version;
+        let is_written = self.ledger.rows.get(&version).is_some_and(|row| row.fence >= fence);
+        if is_written && !self.ledger.has_begun(version) && !self.ledger.holds(version) {
+            return Duty::ReportReverted { version };
         }
-        let fence = Fence(fence.0);
-        if self.holds(flight.base) && self.ledger.claimed.is_none() && self.ledger.fence >= fence {
-            return Duty::ReportReverted { version: flight.version, base: flight.base };
-        }
-        match self.state.entry(flight.version) {
-            Some(entry) => Work::revert(self.state, entry, fence).map_or_else(stop, Duty::Revert),
-            None => stop(no_entry(flight.version)),
-        }
+        job::revert(self.state, entry, fence).map_or_else(stop, Duty::Revert)
     }
 }
 
-fn no_entry(version: Version) -> String {
-    format!(
-        "version {version} is in flight and not in the version log: the state is damaged; remove the node and let it join anew"
-    )
+fn mismatch(has: &str, version: Version) -> Duty {
+    let reason = format!(
+        "its database {has} version {version}: it was restored, or its ledger was changed by hand; the agent brings it up to date"
+    );
+    Duty::ReportLedgerMismatch { reason }
 }

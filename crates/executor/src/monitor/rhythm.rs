@@ -23,17 +23,20 @@ impl Monitor {
     }
 
     async fn read_health(&self, kept: &Mutex<Kept>) -> Infallible {
-        let mut applied = self.source.applied();
+        let mut applied = self.parts.source.applied();
         loop {
             applied.borrow_and_update();
-            let version = self.asked().version;
+            let version = self.newest();
             self.look_at_health(kept).await;
-            let is_busy = version.is_some() || self.doing.borrow().is_some();
-            let interval =
-                if is_busy { self.settings.health_interval } else { self.settings.health_interval_idle };
+            let is_busy = version.is_some() || !self.shared.doing.borrow().is_empty();
+            let interval = if is_busy {
+                self.parts.settings.health_interval
+            } else {
+                self.parts.settings.health_interval_idle
+            };
             // Work that begins is not kept waiting for a reading of idle times.
             let another_step = async {
-                while self.asked().version == version {
+                while self.newest() == version {
                     if applied.changed().await.is_err() {
                         std::future::pending::<()>().await;
                     }
@@ -44,24 +47,22 @@ impl Monitor {
     }
 
     async fn look_at_health(&self, kept: &Mutex<Kept>) {
-        let health = tokio::time::timeout(HEALTH_TIME_LIMIT, self.database.health()).await;
+        let health = tokio::time::timeout(HEALTH_TIME_LIMIT, self.parts.database.health()).await;
         let health = health.unwrap_or_else(|_| Health {
             problem: Some(format!("it did not tell how it does within {} s", HEALTH_TIME_LIMIT.as_secs())),
             ..Health::default()
         });
-        self.sink.health(&health);
-        let machine = machine::readings(self.settings.data_dir.as_deref());
-        let replicas = of_replicas(&self.neighbours.replicas(), self.settings.reading_age_max);
-        let clients = of_clients(self.neighbours.client_failures());
-        let doing = self.doing.borrow().clone();
+        self.parts.sink.health(&health);
+        let machine = machine::readings(self.parts.settings.data_dir.as_deref());
+        let replicas = of_replicas(&self.parts.neighbours.replicas(), self.parts.settings.reading_age_max);
+        let clients = of_clients(self.parts.neighbours.client_failures());
         self.take(kept, |kept, now| {
             kept.machine.told(machine.clone(), now);
             kept.replicas.told(replicas.clone(), now);
-            let mut readings =
-                [machine, replicas, clients, doing.map(|doing| doing.readings(now)).unwrap_or_default()].concat();
+            let mut readings = [machine, replicas, clients].concat();
             let others = health.sessions_lately.filter(|_| health.reachable);
             let room = kept.room.observe(others, machine::cores(), now);
-            self.room.send_if_modified(|told| std::mem::replace(told, room) != room);
+            self.shared.room.send_if_modified(|told| std::mem::replace(told, room) != room);
             if health.reachable {
                 let own = of_health(&health);
                 kept.health.told(own.clone(), now);
@@ -76,11 +77,11 @@ impl Monitor {
 
     /// Only while a step is in flight: nobody would look at it.
     async fn read_probe(&self, kept: &Mutex<Kept>) -> Infallible {
-        let Some(probing) = &self.settings.probe else { return std::future::pending().await };
-        let mut applied = self.source.applied();
+        let Some(probing) = &self.parts.settings.probe else { return std::future::pending().await };
+        let mut applied = self.parts.source.applied();
         loop {
             applied.borrow_and_update();
-            if self.asked().version.is_none() {
+            if self.newest().is_none() {
                 if applied.changed().await.is_err() {
                     std::future::pending::<()>().await;
                 }
@@ -93,10 +94,11 @@ impl Monitor {
     }
 
     async fn probe_once(&self, kept: &Mutex<Kept>, probing: &Probing) {
-        let answer = self.database.probe(&probing.probe).await;
+        let answer = self.parts.database.probe(&probing.probe).await;
         self.take(kept, |kept, now| match answer {
             Err(error) => {
                 kept.probe.failed(error.to_string());
+                self.shared.observed.send_modify(|observed| observed.probe_failures += 1);
                 Vec::new()
             }
             Ok(took) => {

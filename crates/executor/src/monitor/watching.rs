@@ -1,16 +1,17 @@
 //! What is kept between two readings, and what follows from a new one.
 
-use super::Monitor;
 use super::debounce::Debounce;
 use super::readings::{Reading, Source};
 use super::room::Room;
 use super::window::Window;
+use super::{Monitor, Stops};
+use crate::duty::Lane;
 use crate::settings::Settings;
 use crate::surroundings::{ReportError, look};
-use lockstep_core::change::Change;
-use lockstep_core::in_flight::Stage;
+use lockstep_core::in_flight::{InFlight, Stage};
 use lockstep_core::limits::{Breach, Kind, Limits, Stop, Table};
 use lockstep_core::{Command, Version};
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
@@ -26,9 +27,8 @@ pub(super) struct Kept {
     pub(super) probe: Source,
     pub(super) window: Window,
     pub(super) room: Room,
-    debounce: Debounce,
-    /// The version in flight when they were taken.
-    watched: Option<Version>,
+    /// One for each version that was in flight when they were taken.
+    debounces: BTreeMap<Version, Debounce>,
 }
 
 impl Kept {
@@ -40,16 +40,14 @@ impl Kept {
             probe: Source::new(PROBE),
             window: Window::default(),
             room: Room::default(),
-            debounce: Debounce::default(),
-            watched: None,
+            debounces: BTreeMap::new(),
         }
     }
 
-    /// With another step, what was read before says nothing against it.
-    fn begin(&mut self, version: Option<Version>) {
-        if self.watched != version {
-            self.watched = version;
-            self.debounce = Debounce::default();
+    /// What was read during steps that have all ended says nothing against the next one.
+    fn begin(&mut self, asked: &[Asked]) {
+        self.debounces.retain(|version, _| asked.iter().any(|asked| asked.version == *version));
+        if self.debounces.is_empty() {
             self.window = Window::default();
             self.probe = Source::new(PROBE);
         }
@@ -69,8 +67,9 @@ impl Kept {
 }
 
 /// Why work must wait until there are readings.
-pub(crate) fn before_any_reading(settings: &Settings) -> Vec<Stop> {
-    Kept::new().stops(&settings.load.throttle, settings, settings.probe.is_some(), Instant::now())
+pub(crate) fn before_any_reading(settings: &Settings) -> Stops {
+    let stops = Kept::new().stops(&settings.load.throttle, settings, settings.probe.is_some(), Instant::now());
+    Stops([(Lane::Node, stops)].into())
 }
 
 /// Never held while anything is awaited.
@@ -78,71 +77,93 @@ pub(super) fn lock(kept: &Mutex<Kept>) -> MutexGuard<'_, Kept> {
     kept.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// What the state asks of the monitor.
-pub(super) struct Asked {
-    /// The version in flight.
-    pub(super) version: Option<Version>,
+/// What a step in flight asks of the monitor.
+struct Asked {
+    version: Version,
     /// True while a breach would be believed.
     is_breakable: bool,
     limits: Limits,
 }
 
 impl Monitor {
-    pub(super) fn asked(&self) -> Asked {
-        look(self.source.as_ref(), |state| {
-            let flight = state.in_flight();
-            let change = flight.and_then(|flight| state.changes().get(&flight.change));
-            let own = change.map(|change: &Change| &change.limits);
-            let is_active = state.nodes().get(&self.node).is_some_and(|node| node.is_active());
-            let stage = flight.map(|flight| &flight.stage);
-            Asked {
-                version: flight.map(|flight| flight.version),
-                is_breakable: is_active && matches!(stage, Some(Stage::Executing { .. } | Stage::Settling { .. })),
-                limits: own.map_or_else(|| self.settings.load.clone(), |own| own.over(&self.settings.load)),
-            }
+    fn asked(&self) -> Vec<Asked> {
+        look(self.parts.source.as_ref(), |state| {
+            let is_active = state.nodes().get(&self.parts.node).is_some_and(|node| node.is_active());
+            let of = |flight: &InFlight| Asked {
+                version: flight.version,
+                is_breakable: is_active
+                    && matches!(flight.stage, Stage::Executing { .. } | Stage::Settling { .. }),
+                limits: state.changes()[&flight.change].limits.over(&self.parts.settings.load),
+            };
+            state.flights().map(of).collect()
         })
+    }
+
+    /// The newest version in flight.
+    pub(super) fn newest(&self) -> Option<Version> {
+        look(self.parts.source.as_ref(), |state| state.flights().map(|flight| flight.version).max())
     }
 
     /// What follows from new readings: reasons to wait are told, and a breach that lasts is reported for as long as it would be
     /// believed.
     pub(super) async fn take(&self, kept: &Mutex<Kept>, store: impl FnOnce(&mut Kept, Instant) -> Vec<Reading>) {
         let asked = self.asked();
-        let breach = {
+        let mut breaches = Vec::new();
+        {
             let mut kept = lock(kept);
-            kept.begin(asked.version);
+            kept.begin(&asked);
             let now = Instant::now();
             let readings = store(&mut kept, now);
             self.tell_stops(&kept, &asked, now);
-            if !asked.is_breakable {
-                kept.debounce = Debounce::default();
-                return;
+            self.tell_readings(&readings);
+            for Asked { version, is_breakable, limits } in &asked {
+                let own = self.shared.doing.borrow().get(&Lane::Step(*version)).map(|doing| doing.readings(now));
+                let readings = [readings.clone(), own.unwrap_or_default()].concat();
+                let debounce = kept.debounces.entry(*version).or_default();
+                let breach =
+                    debounce.observe(&readings, &limits.thresholds, self.parts.settings.breach_sustained, now);
+                if breach.is_some() || !is_breakable {
+                    *debounce = Debounce::default();
+                }
+                breaches.extend(breach.filter(|_| *is_breakable).map(|breach| (*version, breach)));
             }
-            let sustained = self.settings.breach_sustained;
-            kept.debounce.observe(&readings, &asked.limits.thresholds, sustained, now)
-        };
-        if let (Some(version), Some(breach)) = (asked.version, breach) {
-            self.report(version, breach).await;
-            lock(kept).debounce = Debounce::default();
         }
+        for (version, breach) in breaches {
+            self.report(version, breach).await;
+        }
+    }
+
+    /// The worst value of each kind, for the comparison with a canary.
+    fn tell_readings(&self, readings: &[Reading]) {
+        let mut worst = BTreeMap::new();
+        for (kind, value) in readings.iter().filter_map(|reading| Some((reading.kind, reading.value?))) {
+            worst.entry(kind).and_modify(|known| *known = kind.worse(*known, value)).or_insert(value);
+        }
+        self.shared.observed.send_modify(|observed| observed.means.extend(worst));
     }
 
     async fn report(&self, version: Version, breach: Breach) {
-        tracing::warn!(node = %self.node, %version, %breach, "a threshold is breached");
-        match self.reporter.report(Command::ReportBreach { node: self.node, version, breach }).await {
+        tracing::warn!(node = %self.parts.node, %version, %breach, "a threshold is breached");
+        match self.parts.reporter.report(Command::ReportBreach { node: self.parts.node, version, breach }).await {
             Ok(()) => {}
             Err(ReportError::Refused(refusal)) => {
-                tracing::debug!(node = %self.node, %refusal, "the cluster refused a report");
+                tracing::debug!(node = %self.parts.node, %refusal, "the cluster refused a report");
             }
             Err(ReportError::Unavailable(problem)) => {
-                tracing::warn!(node = %self.node, problem, "the breach is reported again if it lasts");
+                tracing::warn!(node = %self.parts.node, problem, "the breach is reported again if it lasts");
             }
         }
     }
 
-    fn tell_stops(&self, kept: &Kept, asked: &Asked, now: Instant) {
-        let is_probed = self.settings.probe.is_some() && asked.version.is_some();
-        let stops = kept.stops(&asked.limits.throttle, &self.settings, is_probed, now);
-        self.stops.send_if_modified(|told| {
+    fn tell_stops(&self, kept: &Kept, asked: &[Asked], now: Instant) {
+        let settings = &self.parts.settings;
+        let is_probed = settings.probe.is_some() && !asked.is_empty();
+        let steps = asked.iter().map(|asked| (Lane::Step(asked.version), &asked.limits));
+        let lanes = steps.chain([(Lane::Node, &settings.load)]);
+        let stops = Stops(
+            lanes.map(|(lane, limits)| (lane, kept.stops(&limits.throttle, settings, is_probed, now))).collect(),
+        );
+        self.shared.stops.send_if_modified(|told| {
             let is_new = *told != stops;
             *told = stops;
             is_new

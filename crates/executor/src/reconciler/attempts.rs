@@ -1,15 +1,15 @@
 //! Attempts at one piece of work, and the pauses between them.
 
-use crate::duty::Work;
 use crate::repeated::Repeated;
 use crate::settings::Settings;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
+use lockstep_database::Job;
 use std::time::{Duration, Instant};
 
 /// Attempts at one piece of work. Starts anew with other work.
 pub(super) struct Attempts {
     /// At what.
-    pub(super) work: Work,
+    pub(super) job: Job,
     /// How many, the present one included.
     pub(super) count: u32,
     /// When the first began.
@@ -22,9 +22,9 @@ pub(super) struct Attempts {
 }
 
 impl Attempts {
-    pub(super) fn new(work: Work, settings: &Settings) -> Self {
+    pub(super) fn new(job: Job, settings: &Settings) -> Self {
         Self {
-            work,
+            job,
             count: 0,
             first: Instant::now(),
             waited: Duration::ZERO,
@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     fn time_spent_waiting_for_a_leave_does_not_count_against_the_deadline() {
-        let work = Work {
+        let job = Job {
             version: Version(1),
             base: Version(0),
             hash: String::new(),
@@ -85,9 +85,11 @@ mod tests {
             kind: Kind::Forward,
             action: Action::Nothing,
             targets: Vec::new(),
+            scope: Default::default(),
+            patience: Default::default(),
             fence: Fence(1),
         };
-        let mut attempts = Attempts::new(work, &Settings::default());
+        let mut attempts = Attempts::new(job, &Settings::default());
         assert!(attempts.is_over(Duration::ZERO));
         attempts.waited = Duration::from_secs(3600);
         assert!(!attempts.is_over(Duration::from_nanos(1)));

@@ -2,12 +2,14 @@
 
 use super::pause::Held;
 use super::running::Running;
-use crate::duty::Work;
+use crate::duty::Lane;
 use crate::failpoint::{self, Failpoint};
+use crate::progress::Rate;
 use lockstep_core::in_flight::Measurement;
-use lockstep_database::{Control, Error, Progress, Volume};
+use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_database::{Control, Error, Job, Progress, Volume};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -19,25 +21,35 @@ impl Running {
     /// Runs the job to its end. When the state stops asking for it (an operator cancels, the node is removed), or the agent shuts
     /// down, it is told to stop, and its answer awaited: what it has committed by then, the ledger says. While a reading is over
     /// its limit, or the change is held, it is told to wait.
-    pub(super) async fn run_job(&mut self, work: &Work) -> Result<Measurement, Error> {
-        let job = work.job(&self.parts.settings.patience);
-        let database = Arc::clone(&self.parts.database);
+    pub(super) async fn run_job(&mut self, job: &Job) -> Result<Measurement, Error> {
+        let mut patience = self.parts.settings.patience.clone();
+        if matches!(&job.action, Action::Backfill(Backfill { write: RowWrite::Insert { .. }, .. })) {
+            // Rows that are copied are only read: nobody waits for them who does not write them.
+            patience.batch_target_crowded = patience.batch_target / 2;
+        }
+        let configured = Job { patience, ..job.clone() };
+        let (database, shared) = (Arc::clone(&self.parts.database), Arc::clone(&self.shared));
+        let _turn = match self.lane {
+            Lane::Node => (Some(shared.jobs.write().await), None),
+            Lane::Step(_) => (None, Some(shared.jobs.read().await)),
+        };
+        let mut rate = Rate::default();
         let (progress, mut seen) = watch::channel(Progress::default());
         let cancel = CancellationToken::new();
         let (mut held, hold) = Held::new();
-        let control = Control { cancel: cancel.clone(), hold, room: self.room.clone() };
+        let control = Control { cancel: cancel.clone(), hold, room: shared.room.subscribe() };
         let shutdown = self.shutdown.clone();
         let mut executing = std::pin::pin!(async {
             // Whoever cannot tell what it took has still done it.
             let volume = async || timeout(VOLUME_TIMEOUT, database.volume()).await.ok()?.ok();
             let before = volume().await;
-            let measurement = database.execute(&job, &progress, &control).await?;
+            let measurement = database.execute(&configured, &progress, &control).await?;
             let taken = before.zip(volume().await).map(|(before, after)| after.since(before));
             let Volume { log, disk } = taken.unwrap_or_default();
             Ok(Measurement { log_bytes: log, disk_bytes: disk, ..measurement })
         });
         loop {
-            self.hold_if_needed(&mut held, work);
+            self.hold_if_needed(&mut held, job);
             tokio::select! {
                 done = &mut executing => {
                     self.count_waiting(held.let_go());
@@ -45,39 +57,35 @@ impl Running {
                 }
                 () = shutdown.cancelled(), if !cancel.is_cancelled() => cancel.cancel(),
                 () = self.state_or_stops_moved() => {
-                    if self.owed().work() != Some(work) {
+                    if self.owed().job() != Some(job) {
                         cancel.cancel();
                     }
                 }
                 Ok(()) = seen.changed() => {
                     let reached = seen.borrow_and_update().clone();
-                    self.show_reached(&reached);
+                    self.show_reached(job, &reached, rate.observe(reached.rows_done, Instant::now()));
                 }
             }
         }
     }
 
-    fn hold_if_needed(&mut self, held: &mut Held, work: &Work) {
-        if self.must_wait(work) {
+    fn hold_if_needed(&mut self, held: &mut Held, job: &Job) {
+        if self.must_wait(job) {
             held.hold();
             self.tell_waiting();
         } else {
             self.count_waiting(held.let_go());
         }
-        self.show_stops(work);
+        self.show_stops(job);
     }
 
-    fn show_reached(&mut self, reached: &Progress) {
+    fn show_reached(&mut self, job: &Job, reached: &Progress, rows_per_second: u64) {
         let mut is_batch = false;
         self.update_progress(|progress| {
-            is_batch = reached.batches > progress.batches;
-            progress.rows_done = reached.rows_done;
-            progress.rows_total_estimate = reached.rows_total_estimate;
-            progress.batches = reached.batches;
-            progress.helpers = reached.helpers;
-            progress.blockers.clone_from(&reached.blockers);
+            is_batch = reached.batches > progress.job.batches;
+            (progress.job, progress.rows_per_second) = (reached.clone(), rows_per_second);
         });
-        self.count_rows(reached);
+        self.count_rows(job, reached);
         if is_batch {
             failpoint::reach(Failpoint::AfterBackfillBatch);
         }

@@ -1,121 +1,135 @@
-//! Looking at the schema: is it what it must be?
+//! Looking at the schema: which objects are not what they must be?
 
+use super::attempts::jittered;
 use super::running::{Next, Running};
-use crate::duty::Duty;
+use crate::duty::{Duty, Pace, mismatch};
 use crate::progress::Activity;
-use lockstep_core::node::{Fingerprint, Status};
-use lockstep_core::{Drift, Schema, Version};
+use lockstep_core::objects::Delta;
+use lockstep_core::schema::Definition;
+use lockstep_core::{Command, Drift, Objects, Schema, drift};
 use lockstep_database::Error;
-use std::fmt::Write as _;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Instant;
 
-/// Differences to name; more help nobody.
-const DIFFERENCES_SHOWN_MAX: usize = 5;
-
-/// Schemas that fitted and are kept: that of the version in flight, and that from before, which counts again if the step is not done.
-const SCHEMAS_KEPT: usize = 2;
-
-/// A schema that is not what it must be.
-pub(super) struct Misfit {
-    /// In one sentence.
-    pub(super) reason: String,
-    pub(super) drift: Drift,
-}
-
-impl Misfit {
-    fn of(drift: Drift, required: &Fingerprint) -> Self {
-        let Drift { version, fingerprint, differences, left_out } = &drift;
-        let mut reason = format!("at version {version} its schema is {fingerprint}, and must be {required}");
-        let shown = differences.iter().take(DIFFERENCES_SHOWN_MAX);
-        let facts: Vec<String> = shown.map(ToString::to_string).collect();
-        if !facts.is_empty() {
-            let _ = write!(reason, ": {}", facts.join("; "));
-        }
-        let more = differences.len() - facts.len() + *left_out as usize;
-        if more > 0 {
-            let _ = write!(reason, "; and {more} more");
-        }
-        Self { reason, drift }
-    }
-}
+/// Drift that blocks no change may stay for days: it is looked at so many times less often.
+const DRIFTED_PACE: u32 = 5;
 
 impl Running {
-    /// The schema as it is; `None` when the duty is another one by now.
-    pub(super) async fn schema(&mut self, duty: &Duty) -> Option<Result<Schema, Error>> {
-        let database = std::sync::Arc::clone(&self.parts.database);
-        let schema = self.while_owed(duty, database.schema()).await?;
-        Some(schema.map(|schema| self.parts.settings.ignored.strip(schema)))
+    /// The schema as it is, and its hashes; `None` when the duty is another one by now.
+    pub(super) async fn schema(&mut self, duty: &Duty) -> Option<Result<(Schema, Objects), Error>> {
+        let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
+        let read = async {
+            let _permit = shared.introspections.acquire().await;
+            parts.database.schema().await
+        };
+        Some(self.while_owed(duty, read).await?.map(|schema| {
+            let schema = parts.settings.ignored.strip(schema);
+            let objects = self.remember(&schema);
+            (schema, objects)
+        }))
     }
 
-    /// What the log says of the schema at a version. For the version in flight, as far as that is known.
-    pub(super) fn required(&self, version: Version) -> Option<Fingerprint> {
-        self.look(|state| state.required_fingerprint(version))
+    /// The schema, and what the ledger does not explain of it. Other lanes go on meanwhile, so the ledger is read before and after.
+    pub(super) async fn inspect(&mut self, duty: &Duty) -> Option<Result<(Schema, Drift), Error>> {
+        let before = self.ledger.clone()?;
+        let (schema, objects) = match self.schema(duty).await? {
+            Ok(found) => found,
+            Err(error) => return Some(Err(error)),
+        };
+        let after = match self.ledger_above(before.floor).await {
+            Ok(after) => after,
+            Err(error) => return Some(Err(error)),
+        };
+        let (delta, expected) = self.look(|state| {
+            let position = after.position(state);
+            let delta = state.unexplained(&objects, &position, &after.unsteady_since(&before));
+            let expected = if delta.is_empty() { Objects::default() } else { state.objects_at(&position) };
+            // A replica's ledger can be ahead of its agent's log.
+            mismatch::between(state, &after).is_none().then_some((delta, expected))
+        })?;
+        let drift = self.explain(delta, &schema, &expected);
+        Some(Ok((schema, drift)))
     }
 
-    /// What is wrong with a schema at a version; `None` if nothing is. Remembers one that fits, to name differences later.
-    pub(super) fn misfit(&mut self, version: Version, schema: Schema, required: &Fingerprint) -> Option<Misfit> {
-        if schema.fingerprint() == *required {
-            self.remember(schema);
-            return None;
+    /// Hashes a schema, and keeps its definitions and the expected ones: to name what differs later.
+    fn remember(&self, schema: &Schema) -> Objects {
+        let mut wanted: BTreeSet<_> = self.look(|state| {
+            let patches = state.flights().filter_map(|flight| state.patch(flight.version));
+            state
+                .objects()
+                .0
+                .values()
+                .chain(patches.flat_map(|patch| patch.after.values().flatten()))
+                .cloned()
+                .collect()
+        });
+        let (mut known, mut objects, mut is_new) = (self.shared.definitions(), Objects::default(), false);
+        for (name, definition) in schema.by_owner() {
+            let hash = definition.fingerprint();
+            is_new |= known.insert(hash.clone(), definition).is_none();
+            wanted.insert(hash.clone());
+            objects.0.insert(name, hash);
         }
-        let fitting = self.fitting_schemas.iter().find(|kept| kept.fingerprint() == *required);
-        Some(Misfit::of(Drift::of(version, &schema, fitting), required))
-    }
-
-    /// Keeps a schema that fits.
-    pub(super) fn remember(&mut self, schema: Schema) {
-        if self.fitting_schemas.first() != Some(&schema) {
-            self.fitting_schemas.retain(|kept| *kept != schema);
-            self.fitting_schemas.insert(0, schema);
-            self.fitting_schemas.truncate(SCHEMAS_KEPT);
-            self.parts.memory.keep(&self.fitting_schemas);
+        if is_new {
+            known.retain(|hash, _| wanted.contains(hash));
+            self.parts.memory.keep(&known);
         }
+        objects
     }
 
-    /// True when the log has this node as quarantined with another schema than this one, which it must learn of.
-    pub(super) fn is_news(&self, misfit: &Misfit) -> bool {
-        let known = self.member().map(|node| node.status);
-        let Some(Status::Quarantined { drift, .. }) = known else { return true };
-        drift.is_none_or(|known| {
-            let is_same = known.fingerprint == misfit.drift.fingerprint && known.version == misfit.drift.version;
-            !is_same || known.differences.is_empty() && !misfit.drift.differences.is_empty()
-        })
+    fn explain(&self, delta: Delta, schema: &Schema, expected: &Objects) -> Drift {
+        if delta.is_empty() {
+            return Drift::default();
+        }
+        let (known, found, none) = (self.shared.definitions(), schema.by_owner(), Definition::default());
+        let differences = delta.keys().filter_map(|name| {
+            let expected = expected.0.get(name).map_or(Some(&none), |hash| known.get(hash))?;
+            Some(found.get(name).unwrap_or(&none).differences(name, expected))
+        });
+        let differences = differences.flatten().collect();
+        let is_adoptable =
+            |name: &&String| self.parts.settings.adopted.iter().any(|pattern| drift::matches(pattern, name));
+        Drift { adoptable: delta.keys().filter(is_adoptable).cloned().collect(), ..Drift::new(delta, differences) }
     }
 
-    /// Nothing is owed: from time to time, is the schema still what it must be?
-    pub(super) async fn idle(&mut self, duty: &Duty) -> Next {
+    /// Reports drift, or that there is none, unless the log knows.
+    pub(super) async fn report_drift(&mut self, duty: &Duty, drift: &Drift) -> Result<(), Next> {
+        let known = self.member().and_then(|node| node.drift).unwrap_or_default();
+        let is_same = known.objects == drift.objects && drift.adoptable.is_subset(&known.adoptable);
+        if is_same && known.differences.len() >= drift.differences.len() {
+            return Ok(());
+        }
+        if !drift.objects.is_empty() {
+            self.log_misfit(&drift.to_string());
+        }
+        self.report(duty, Command::ReportDrift { node: self.parts.node, drift: drift.clone() }).await
+    }
+
+    /// From time to time: is the schema still what it must be?
+    pub(super) async fn compare_schema(&mut self, duty: &Duty, pace: Pace) -> Next {
         self.show(Activity::Idle, None);
         self.show_error(None);
-        let interval = self.parts.settings.drift_interval;
+        let settings = &self.parts.settings;
+        let interval = settings.drift_interval.min(match pace {
+            Pace::Routine => settings.drift_interval,
+            Pace::Drifted => settings.recheck_interval * DRIFTED_PACE,
+            Pace::Blocking => jittered(settings.recheck_interval),
+        });
         let since = self.drift_checked.map(|checked| checked.elapsed());
         if let Some(since) = since.filter(|since| *since < interval) {
             return Next::After(interval - since);
         }
-        self.drift_checked = Some(Instant::now());
-        let Some((version, required)) = self.must_have() else {
-            return Next::After(interval);
-        };
-        match self.schema(duty).await {
-            None => {
-                // It was not looked at.
-                self.drift_checked = None;
-                Next::AtOnce
+        match self.inspect(duty).await {
+            None => return Next::AtOnce,
+            Some(Err(error)) => self.show_error(Some(error.to_string())),
+            Some(Ok((_, drift))) => {
+                if let Err(next) = self.report_drift(duty, &drift).await {
+                    return next;
+                }
             }
-            Some(Err(error)) => {
-                self.show_error(Some(error.to_string()));
-                Next::After(interval)
-            }
-            Some(Ok(schema)) => match self.misfit(version, schema, &required) {
-                None => Next::After(interval),
-                Some(misfit) => self.report_misfit(duty, misfit).await,
-            },
         }
-    }
-
-    /// The version of an active node that is idle, and the schema that goes with it.
-    fn must_have(&self) -> Option<(Version, Fingerprint)> {
-        let version = self.ledger.as_ref()?.head;
-        let node = self.member().filter(|node| node.is_active() && node.version == version)?;
-        Some((version, self.required(version).unwrap_or(node.fingerprint)))
+        self.drift_checked = Some(Instant::now());
+        Next::After(interval)
     }
 }

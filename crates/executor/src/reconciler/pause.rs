@@ -3,22 +3,22 @@
 //! Only what moves forward waits. A revert is the way out of trouble, and does not.
 
 use super::running::Running;
-use crate::duty::{Duty, Work};
+use crate::duty::Duty;
 use crate::monitor::Doing;
 use lockstep_core::limits::Stop;
-use lockstep_database::{Kind, Progress};
+use lockstep_database::{Job, Kind, Progress};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 impl Running {
     /// Returns once the work may go on; false when it is not owed any more, or the loop is to end.
-    pub(super) async fn may_begin(&mut self, duty: &Duty, work: &Work) -> bool {
+    pub(super) async fn may_begin(&mut self, duty: &Duty, job: &Job) -> bool {
         let since = Instant::now();
         let may_begin = loop {
-            if !self.must_wait(work) {
+            if !self.must_wait(job) {
                 break true;
             }
-            self.show_stops(work);
+            self.show_stops(job);
             self.tell_waiting();
             let shutdown = self.shutdown.clone();
             tokio::select! {
@@ -29,28 +29,27 @@ impl Running {
                 break false;
             }
         };
-        self.show_stops(work);
+        self.show_stops(job);
         self.count_waiting(since.elapsed());
         may_begin
     }
 
     /// True while the work must not go on.
-    pub(super) fn must_wait(&self, work: &Work) -> bool {
-        work.kind == Kind::Forward && (self.is_held(work) || !self.stops.borrow().is_empty())
+    pub(super) fn must_wait(&self, job: &Job) -> bool {
+        job.kind == Kind::Forward && (self.is_held(job) || !self.stops.borrow().of(self.lane).is_empty())
     }
 
     /// True when somebody holds the change of the step in flight.
-    fn is_held(&self, work: &Work) -> bool {
+    fn is_held(&self, job: &Job) -> bool {
         self.look(|state| {
-            let flight = state.in_flight().filter(|flight| flight.version == work.version);
-            flight.is_some_and(|flight| state.changes()[&flight.change].is_held())
+            state.flight(job.version).is_some_and(|flight| state.changes()[&flight.change].is_held())
         })
     }
 
     /// Shows why the work waits, or that it does not.
-    pub(super) fn show_stops(&mut self, work: &Work) {
-        let stops: Vec<Stop> = match work.kind {
-            Kind::Forward => self.stops.borrow_and_update().clone(),
+    pub(super) fn show_stops(&mut self, job: &Job) {
+        let stops: Vec<Stop> = match job.kind {
+            Kind::Forward => self.stops.borrow_and_update().of(self.lane).to_vec(),
             Kind::Revert | Kind::Accept => Vec::new(),
         };
         self.update_progress(|progress| progress.stop_reasons = stops);
@@ -78,17 +77,13 @@ impl Running {
     }
 
     fn change_doing(&mut self, change: impl FnOnce(&mut Doing)) {
-        self.doing.send_if_modified(|doing| doing.as_mut().map(change).is_some());
+        self.shared.doing.send_if_modified(|doing| doing.get_mut(&self.lane).map(change).is_some());
     }
 
     /// What was predicted from a sample of this node's rows is closer than the engine's estimate.
-    pub(super) fn count_rows(&mut self, reached: &Progress) {
-        let node = self.parts.owner.node_name.clone();
-        let version = self.doing.borrow().as_ref().map(|doing| doing.version);
-        let sampled = version.and_then(|version| {
-            self.look(|state| state.record_of(state.entry(version)?).step.prediction.clone())
-                .filter(|prediction| prediction.node == node)
-        });
+    pub(super) fn count_rows(&mut self, job: &Job, reached: &Progress) {
+        let sampled = self.look(|state| state.record_of(state.entry(job.version)?).step.prediction.clone());
+        let sampled = sampled.filter(|prediction| prediction.node == self.parts.owner.node_name);
         self.change_doing(|doing| {
             doing.rows_done = reached.rows_done;
             doing.rows_predicted = sampled.map(|prediction| prediction.rows).or(reached.rows_total_estimate);
@@ -96,17 +91,11 @@ impl Running {
     }
 
     /// Tells the monitor what is being executed.
-    pub(super) fn tell_doing(&mut self, work: &Work) {
-        if work.kind != Kind::Forward {
-            self.doing.send_replace(None);
-            return;
-        }
-        self.doing.send_if_modified(|doing| {
-            let is_new = doing.as_ref().is_none_or(|doing| doing.version != work.version);
-            if is_new {
-                *doing = Some(Doing::begin(work.version));
-            }
-            is_new
+    pub(super) fn tell_doing(&mut self, job: Option<&Job>) {
+        let version = job.filter(|job| job.kind == Kind::Forward).map(|job| job.version);
+        self.shared.doing.send_modify(|doing| {
+            let before = doing.remove(&self.lane).filter(|doing| Some(doing.version) == version);
+            doing.extend(before.or(version.map(Doing::begin)).map(|now| (self.lane, now)));
         });
     }
 }

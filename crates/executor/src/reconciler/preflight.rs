@@ -2,46 +2,46 @@
 
 use super::attempts;
 use super::running::{Next, Running};
-use crate::duty::Duty;
+use crate::duty::{Duty, Lane};
 use crate::failpoint::{self, Failpoint};
 use crate::progress::Activity;
 use lockstep_core::in_flight::{Obstacle, Preparation, Stage};
 use lockstep_core::node::Role;
 use lockstep_core::{Command, Schema, Step, Timestamp, Version, text};
 use lockstep_database::Error;
+use std::sync::Arc;
 
 impl Running {
-    pub(super) async fn preflight(&mut self, duty: &Duty, version: Version, base: Version, step: &Step) -> Next {
+    pub(super) async fn preflight(&mut self, duty: &Duty, version: Version, step: &Step) -> Next {
         self.show(Activity::Preflight, Some(version));
         let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
-        let fingerprint = match self.schema(duty).await {
+        match self.inspect(duty).await {
             None => return Next::AtOnce,
-            Some(Ok(schema)) => {
-                let fingerprint = schema.fingerprint();
-                obstacles.extend(self.outdated(&schema));
-                let misfit = self.required(base).and_then(|required| self.misfit(base, schema, &required));
-                if let Some(misfit) = misfit {
-                    return self.report_misfit(duty, misfit).await;
+            Some(Ok((schema, drift))) => {
+                if let Err(next) = self.report_drift(duty, &drift).await {
+                    return next;
                 }
-                fingerprint
+                if self.look(|state| {
+                    state.flight(version).is_some_and(|flight| drift.touches(&state.scope_of(flight.change)))
+                }) {
+                    return Next::After(attempts::jittered(self.parts.settings.recheck_interval));
+                }
+                obstacles.extend(self.outdated(version, &schema));
             }
-            Some(Err(error)) => {
-                obstacles.push(out_of_reach(&error));
-                Default::default()
-            }
-        };
+            Some(Err(error)) => obstacles.push(out_of_reach(&error)),
+        }
         self.show_error(obstacles.first().map(|obstacle| obstacle.message.clone()));
         if obstacles.is_empty() {
             failpoint::reach(Failpoint::BeforeReportReady);
-            return self.answer(duty, version, Preparation::Ready { fingerprint }).await;
+            return self.answer(duty, version, Preparation::Ready).await;
         }
         self.answer(duty, version, Preparation::NotReady { obstacles, since: Timestamp(0) }).await
     }
 
     /// What the change in flight was planned on, and is another thing by now. Once it has begun, it is the change that moves things.
-    fn outdated(&self, schema: &Schema) -> Option<Obstacle> {
+    fn outdated(&self, version: Version, schema: &Schema) -> Option<Obstacle> {
         self.look(|state| {
-            let change = state.changes().get(&state.in_flight()?.change)?;
+            let change = state.changes().get(&state.flight(version)?.change)?;
             let footprint = change.footprint.as_ref().filter(|_| !change.is_in_effect())?;
             let outdated = footprint.outdated(schema).into_iter();
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
@@ -63,16 +63,19 @@ impl Running {
         if self.member().is_some_and(|node| node.role == Role::Replica) {
             return Some(Vec::new());
         }
-        let database = std::sync::Arc::clone(&self.parts.database);
-        let limits = self.parts.settings.limits.clone();
-        self.while_owed(duty, database.preflight(step, &limits)).await
+        let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
+        let preflight = async {
+            let _permit = shared.preflights.acquire().await;
+            parts.database.preflight(step, &parts.settings.limits).await
+        };
+        self.while_owed(duty, preflight).await
     }
 
     /// Tells the answer if it is news.
     async fn answer(&mut self, duty: &Duty, version: Version, answer: Preparation) -> Next {
         let settings = &self.parts.settings;
         let pause = match answer {
-            Preparation::Ready { .. } => settings.ready_recheck_interval,
+            Preparation::Ready => settings.ready_recheck_interval,
             Preparation::NotReady { .. } => settings.recheck_interval,
         };
         // As the log will have it: otherwise it would always be news.
@@ -92,12 +95,9 @@ impl Running {
 
     fn reported_preparation(&self, version: Version) -> Option<Preparation> {
         let node = self.parts.node;
-        self.look(|state| {
-            let flight = state.in_flight().filter(|flight| flight.version == version)?;
-            match &flight.stage {
-                Stage::Preparing { reports } => reports.get(&node).cloned(),
-                _ => None,
-            }
+        self.look(|state| match &state.flight(version)?.stage {
+            Stage::Preparing { reports } => reports.get(&node).cloned(),
+            _ => None,
         })
     }
 
@@ -114,9 +114,10 @@ impl Running {
         if !self.member().is_some_and(|node| node.is_active()) {
             return None;
         }
+        let Lane::Step(version) = self.lane else { return None };
         self.look(|state| {
-            let flight = state.in_flight()?;
-            matches!(flight.stage, Stage::Preparing { .. }).then_some(flight.version)
+            let flight = state.flight(version)?;
+            (!flight.stage.is_confirmed() && state.contender(flight).is_none()).then_some(version)
         })
     }
 }

@@ -1,7 +1,6 @@
 //! Reports: what the log must know, told once.
 
 use super::attempts;
-use super::look::Misfit;
 use super::running::{Next, Running};
 use crate::duty::Duty;
 use crate::failpoint::{self, Failpoint};
@@ -11,8 +10,8 @@ use crate::settings::Settings;
 use crate::surroundings::ReportError;
 use backon::ExponentialBackoff;
 use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation};
-use lockstep_core::node::Fingerprint;
-use lockstep_core::{Command, Drift, Version};
+use lockstep_core::objects::Delta;
+use lockstep_core::{Command, Position, Version};
 use lockstep_database::Error;
 use std::time::{Duration, Instant};
 
@@ -33,6 +32,7 @@ impl Told {
     pub(super) fn forget_unless(&mut self, owed: &Duty) {
         if self.report.as_ref().is_some_and(|(duty, _, _)| duty != owed) {
             self.report = None;
+            self.preparation = None;
         }
     }
 
@@ -60,9 +60,7 @@ impl Told {
             told.filter(|told| told.2.elapsed() < settings.report_repeat_interval).map(|told| &told.1).or(known);
         match (answer, newest) {
             (_, None) => true,
-            (Preparation::Ready { fingerprint }, Some(Preparation::Ready { fingerprint: told })) => {
-                fingerprint != told
-            }
+            (Preparation::Ready, Some(Preparation::Ready)) => false,
             (Preparation::NotReady { obstacles, .. }, Some(Preparation::NotReady { obstacles: known, .. })) => {
                 let is_recent = told.is_some_and(|told| told.2.elapsed() < settings.wording_interval);
                 kinds(obstacles) != kinds(known) || (obstacles != known && !is_recent)
@@ -119,7 +117,7 @@ impl Running {
     }
 
     /// Reports; afterwards waits for the local state to show it.
-    async fn report_and_wait(&mut self, duty: &Duty, report: Command) -> Next {
+    pub(super) async fn report_and_wait(&mut self, duty: &Duty, report: Command) -> Next {
         match self.report(duty, report).await {
             Ok(()) => Next::After(attempts::jittered(self.parts.settings.recheck_interval)),
             Err(next) => next,
@@ -128,18 +126,13 @@ impl Running {
 
     pub(super) async fn report_executed(&mut self, duty: &Duty, version: Version) -> Next {
         self.show(Activity::Reporting, Some(version));
-        let schema = match self.schema_or_next(duty).await {
-            Ok(schema) => schema,
+        let changed = match self.changed(duty, version).await {
+            Ok(changed) => changed,
             Err(next) => return next,
         };
-        let fingerprint = schema.fingerprint();
-        // What it got is what it must have, unless the others got something else.
-        if self.required(version).is_none_or(|required| required == fingerprint) {
-            self.remember(schema);
-        }
         let Some(measurement) = self.measurement(duty, version).await else { return Next::AtOnce };
         failpoint::reach(Failpoint::BeforeReportExecuted);
-        let execution = Execution { fingerprint, measurement };
+        let execution = Execution { changed, measurement };
         let next = self
             .report_and_wait(duty, Command::ReportExecuted { node: self.parts.node, version, execution })
             .await;
@@ -168,78 +161,71 @@ impl Running {
 
     pub(super) async fn report_reverted(&mut self, duty: &Duty, version: Version) -> Next {
         self.show(Activity::Reporting, Some(version));
-        match self.fingerprint(duty).await {
-            Ok(fingerprint) => {
-                let report = Command::ReportReverted { node: self.parts.node, version, fingerprint };
-                self.report_and_wait(duty, report).await
+        match self.changed(duty, version).await {
+            Ok(changed) => {
+                self.report_and_wait(duty, Command::ReportReverted { node: self.parts.node, version, changed })
+                    .await
             }
             Err(next) => next,
         }
     }
 
-    /// A node that catches up tells what it has, and is quarantined if that does not fit; a quarantined one tells only once it fits.
-    pub(super) async fn report_caught_up(&mut self, duty: &Duty, version: Version) -> Next {
-        let schema = match self.schema_or_next(duty).await {
-            Ok(schema) => schema,
+    /// The objects of a step in flight that are not what they were before it. It has them to itself, so that is its doing.
+    async fn changed(&mut self, duty: &Duty, version: Version) -> Result<Delta, Next> {
+        let before = self.look(|state| {
+            let flight = state.flight(version)?;
+            let scope = state.scope_of(flight.change);
+            let may_differ = state.step_of(flight).changes_schema() || flight.stage.is_accepting();
+            may_differ.then(|| (state.objects().within(&scope), scope))
+        });
+        let Some((before, scope)) = before else { return Ok(Delta::new()) };
+        let found = self.schema(duty).await;
+        let (_, objects) = self.or_next(found)?;
+        Ok(objects.within(&scope).delta_from(&before))
+    }
+
+    pub(super) async fn report_caught_up(&mut self, duty: &Duty, position: &Position) -> Next {
+        let found = self.inspect(duty).await;
+        let drift = match self.or_next(found) {
+            Ok((_, drift)) => drift,
             Err(next) => return next,
         };
-        let fingerprint = schema.fingerprint();
-        let misfit = self.required(version).and_then(|required| self.misfit(version, schema, &required));
-        if let Some(misfit) = misfit {
-            return self.misfits(duty, version, misfit).await;
-        }
-        self.show(Activity::Reporting, Some(version));
-        self.report_and_wait(duty, Command::ReportCaughtUp { node: self.parts.node, version, fingerprint }).await
+        self.show(Activity::Reporting, Some(position.version));
+        self.report_and_wait(
+            duty,
+            Command::ReportCaughtUp { node: self.parts.node, position: position.clone(), drift },
+        )
+        .await
     }
 
-    /// Quarantined already, with this schema: waits until somebody fixes it.
-    pub(super) async fn misfits(&mut self, duty: &Duty, version: Version, misfit: Misfit) -> Next {
-        if self.is_news(&misfit) {
-            return self.report_misfit(duty, misfit).await;
-        }
-        self.show(Activity::Quarantined, Some(version));
-        self.show_error(Some(misfit.reason));
-        Next::After(attempts::jittered(self.parts.settings.recheck_interval))
-    }
-
-    pub(super) async fn report_misfit(&mut self, duty: &Duty, misfit: Misfit) -> Next {
-        self.report_quarantine(duty, misfit.reason, Some(misfit.drift)).await
-    }
-
-    /// What does not fit is the ledger.
-    pub(super) async fn report_drift(&mut self, duty: &Duty, reason: String) -> Next {
-        self.report_quarantine(duty, reason, None).await
-    }
-
-    async fn report_quarantine(&mut self, duty: &Duty, reason: String, drift: Option<Drift>) -> Next {
+    pub(super) async fn report_mismatch(&mut self, duty: &Duty, reason: &str) -> Next {
         if !matches!(duty, Duty::Stop { .. } | Duty::ForgetVersions { .. }) {
             self.show(Activity::Reporting, None);
         }
-        self.show_error(Some(reason.clone()));
+        self.show_error(Some(reason.to_owned()));
+        self.log_misfit(reason);
+        self.report_and_wait(
+            duty,
+            Command::ReportLedgerMismatch { node: self.parts.node, reason: reason.to_owned() },
+        )
+        .await
+    }
+
+    pub(super) fn log_misfit(&mut self, reason: &str) {
         if self.misfit_logged.0 != reason {
-            self.misfit_logged = (reason.clone(), Repeated::default());
+            self.misfit_logged = (reason.to_owned(), Repeated::default());
         }
         if self.misfit_logged.1.is_due(Instant::now()) {
             tracing::warn!(node = %self.parts.owner.node_name, reason, "the database is not what it must be");
         }
-        self.report_and_wait(duty, Command::ReportDrift { node: self.parts.node, reason, drift }).await
     }
 
-    async fn fingerprint(&mut self, duty: &Duty) -> Result<Fingerprint, Next> {
-        self.schema_or_next(duty).await.map(|schema| schema.fingerprint())
-    }
-
-    async fn schema_or_next(&mut self, duty: &Duty) -> Result<lockstep_core::Schema, Next> {
-        match self.schema(duty).await {
-            None => Err(Next::AtOnce),
-            Some(Ok(schema)) => Ok(schema),
-            Some(Err(error)) => Err(self.cannot_look(&error)),
-        }
-    }
-
-    fn cannot_look(&mut self, error: &Error) -> Next {
-        self.show_error(Some(error.to_string()));
-        Next::After(attempts::jittered(self.parts.settings.recheck_interval))
+    /// What a look at the schema found, or when to look again.
+    fn or_next<T>(&mut self, found: Option<Result<T, Error>>) -> Result<T, Next> {
+        found.ok_or(Next::AtOnce)?.map_err(|error| {
+            self.show_error(Some(error.to_string()));
+            Next::After(attempts::jittered(self.parts.settings.recheck_interval))
+        })
     }
 }
 
@@ -262,7 +248,6 @@ mod tests {
 
     #[test]
     fn only_what_changed_is_news_and_wording_alone_can_wait() {
-        let ready = |fingerprint: &str| Preparation::Ready { fingerprint: Fingerprint(fingerprint.into()) };
         let (long, none) = (Duration::from_secs(3600), Duration::ZERO);
         let young = not_ready("lock_held", "for 5 s");
         let old = not_ready("lock_held", "for 9 s");
@@ -270,8 +255,7 @@ mod tests {
         assert!(!is_news(young.clone(), &old, long), "another wording, a moment ago");
         assert!(is_news(young.clone(), &old, none), "another wording, long ago");
         assert!(is_news(young.clone(), &not_ready("violations", "for 5 s"), long), "another obstacle");
-        assert!(is_news(young, &ready("a"), long), "the obstacle is gone");
-        assert!(!is_news(ready("a"), &ready("a"), none), "still ready");
-        assert!(is_news(ready("a"), &ready("b"), long), "ready with another schema");
+        assert!(is_news(young, &Preparation::Ready, long), "the obstacle is gone");
+        assert!(!is_news(Preparation::Ready, &Preparation::Ready, none), "still ready");
     }
 }

@@ -3,35 +3,32 @@
 use super::attempts::{self, Attempts};
 use super::preflight::out_of_reach;
 use super::report::Told;
-use super::{Ended, Reconciler};
-use crate::duty::{Duty, duty};
+use super::{Reconciler, Shared};
+use crate::duty::{Duty, Lane, duty};
 use crate::ledger_view::LedgerView;
-use crate::monitor::Doing;
+use crate::monitor::Stops;
 use crate::progress::{Activity, Progress};
 use crate::repeated::Repeated;
 use crate::surroundings::look;
-use lockstep_core::Schema;
+use lockstep_core::canary::Observation;
 use lockstep_core::in_flight::{Measurement, Obstacle};
-use lockstep_core::limits::Stop;
 use lockstep_core::node::{Node, Role};
 use lockstep_core::{LogIndex, State, Version};
-use lockstep_database::{Database, Error};
+use lockstep_database::{Database, Error, Ledger};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// The loop with what it keeps between two turns. None of it counts: a loop that starts anew comes to the same end.
+/// The loop of one lane, with what it keeps between two turns. None of it counts: a loop that restarts comes to the same end.
 pub(super) struct Running {
-    pub(super) parts: Reconciler,
+    pub(super) parts: Arc<Reconciler>,
+    pub(super) shared: Arc<Shared>,
+    pub(super) lane: Lane,
     pub(super) shutdown: CancellationToken,
     applied: watch::Receiver<LogIndex>,
-    /// What is being executed, for the monitor.
-    pub(super) doing: watch::Sender<Option<Doing>>,
     /// Why forward work waits.
-    pub(super) stops: watch::Receiver<Vec<Stop>>,
-    /// How many sessions a backfill may work with.
-    pub(super) room: watch::Receiver<u32>,
-    is_claimed: bool,
+    pub(super) stops: watch::Receiver<Stops>,
     /// The ledger when it was last read.
     pub(super) ledger: Option<LedgerView>,
     /// The same duty is not begun again before the moment.
@@ -46,8 +43,8 @@ pub(super) struct Running {
     /// What the newest execution cost.
     pub(super) measured: Option<(Version, Measurement)>,
     pub(super) told: Told,
-    /// The newest schemas that were as they must be, newest first: to name what differs when one is not.
-    pub(super) fitting_schemas: Vec<Schema>,
+    /// What was observed during a soak.
+    pub(super) observed: Option<(Duty, Observation)>,
     /// When an idle node last compared its schema; `None`: that is due.
     pub(super) drift_checked: Option<Instant>,
     progress: Progress,
@@ -71,28 +68,26 @@ pub(super) enum Next {
     AtOnce,
     /// Unless the state asks for something else, ask again after this time.
     After(Duration),
-    /// The loop is over.
-    End(Ended),
+    /// The loop ends.
+    End,
 }
 
 impl Running {
     pub(super) fn new(
-        parts: Reconciler,
+        parts: Arc<Reconciler>,
+        shared: Arc<Shared>,
+        lane: Lane,
         shutdown: CancellationToken,
-        doing: watch::Sender<Option<Doing>>,
-        stops: watch::Receiver<Vec<Stop>>,
-        room: watch::Receiver<u32>,
     ) -> Self {
         Self {
             applied: parts.source.applied(),
             told: Told::new(&parts.settings),
-            fitting_schemas: parts.memory.recall(),
+            stops: shared.stops.subscribe(),
             parts,
+            shared,
+            lane,
             shutdown,
-            doing,
-            stops,
-            room,
-            is_claimed: false,
+            observed: None,
             ledger: None,
             held: None,
             hurried_at: LogIndex::default(),
@@ -101,26 +96,36 @@ impl Running {
             misfit_logged: Default::default(),
             measured: None,
             drift_checked: Some(Instant::now()),
-            progress: Progress::new(Activity::Idle, None),
+            progress: Progress::default(),
         }
     }
 
-    pub(super) async fn run(mut self) -> Ended {
-        self.parts.sink.progress(&self.progress);
+    /// Returns its lane when it has ended.
+    pub(super) async fn run(mut self) -> Lane {
         while !self.shutdown.is_cancelled() {
             self.applied.borrow_and_update();
             match self.turn().await {
                 Next::AtOnce => {}
                 Next::After(pause) => self.wait(pause).await,
-                Next::End(ended) => return ended,
+                Next::End => break,
             }
         }
-        Ended::Shutdown
+        self.tell_doing(None);
+        self.update_progress(|progress| *progress = Progress::default());
+        self.lane
+    }
+
+    /// Log index of an operator's newest order not to wait that concerns this lane.
+    fn ordered_at(&self) -> LogIndex {
+        self.look(|state| match self.lane {
+            Lane::Node => state.schemas_asked_at(),
+            Lane::Step(version) => state.flight(version).map(|flight| flight.hurried_at).unwrap_or_default(),
+        })
     }
 
     async fn wait(&mut self, pause: Duration) {
         // An order may have come while something else was awaited, and have woken only that.
-        if self.look(State::hurried_at) > self.hurried_at {
+        if self.ordered_at() > self.hurried_at {
             return;
         }
         let shutdown = self.shutdown.clone();
@@ -141,7 +146,7 @@ impl Running {
 
     /// An operator does not want to wait for the next attempt, or the next look at the schema: what is held back is begun at once.
     fn hurry(&mut self) {
-        let ordered = self.look(State::hurried_at);
+        let ordered = self.ordered_at();
         if ordered > self.hurried_at {
             self.hurried_at = ordered;
             self.held = None;
@@ -167,10 +172,14 @@ impl Running {
 
     async fn turn(&mut self) -> Next {
         self.hurry();
+        let before = self.owed();
+        if before == Duty::End {
+            return Next::End;
+        }
         if let Some(next) = self.still_out_of_reach().await {
             return next;
         }
-        if let Some(rest) = self.held_for() {
+        if let Some(rest) = self.held_for(&before) {
             return Next::After(rest);
         }
         if let Err(error) = self.read_ledger().await {
@@ -178,8 +187,11 @@ impl Running {
         }
         self.out_of_reach = None;
         let duty = self.owed();
-        // What was held is another duty now that the ledger is read.
-        if let Some(rest) = self.held_for() {
+        // Another lane may have executed and reported a version since the ledger was read. It is lost only if it was due before, too.
+        if matches!(duty, Duty::ReportLedgerMismatch { .. }) && duty != before {
+            return Next::AtOnce;
+        }
+        if let Some(rest) = self.held_for(&duty) {
             return Next::After(rest);
         }
         // What was held before says nothing any more: it is to be shown anew, even if it is owed again at once.
@@ -192,22 +204,20 @@ impl Running {
     }
 
     /// How long the present duty is held back, by the ledger as last read.
-    fn held_for(&mut self) -> Option<Duration> {
-        self.ledger.as_ref()?;
+    fn held_for(&mut self, owed: &Duty) -> Option<Duration> {
         let now = Instant::now();
-        let owed = self.owed();
-        self.told.forget_unless(&owed);
+        self.told.forget_unless(owed);
         match &self.held {
-            Some((held, until)) if *held == owed && *until > now => Some(*until - now),
+            Some((held, until)) if held == owed && *until > now => Some(*until - now),
             _ => None,
         }
     }
 
     /// What is owed, by the ledger as last read.
     pub(super) fn owed(&self) -> Duty {
-        let ledger = self.ledger.clone().unwrap_or_default();
-        let node = self.parts.node;
-        self.look(|state| duty(state, node, &ledger))
+        self.look(|state| {
+            duty(state, self.parts.node, self.lane, self.ledger.as_ref().unwrap_or(&LedgerView::default()))
+        })
     }
 
     pub(super) fn look<T>(&self, at: impl FnOnce(&State) -> T) -> T {
@@ -219,26 +229,42 @@ impl Running {
         self.look(|state| state.nodes().get(&self.parts.node).cloned())
     }
 
+    /// Reads only the rows that can matter: who holds a version holds all up to its base.
     async fn read_ledger(&mut self) -> Result<(), Error> {
-        let (database, owner) = (&self.parts.database, &self.parts.owner);
-        let ledger = match self.member().map(|node| node.role) {
-            // Each time: a replica that somebody made a primary must not be believed any more.
-            Some(Role::Replica) => database.follow(owner).await?,
-            Some(Role::Primary) if !self.is_claimed => {
-                let ledger = database.claim(owner).await?;
-                self.is_claimed = true;
-                tell_missing_rights(database.as_ref(), &owner.node_name).await;
-                ledger
-            }
-            _ => database.ledger().await?,
-        };
-        self.ledger = Some(LedgerView::from(&ledger));
+        let Ledger { head, head_hash, claimed, .. } = self.claim().await?;
+        let floor = self.look(|state| {
+            let base = |version, hash: &str| {
+                state.entry(version).filter(|entry| entry.hash == hash).map(|entry| entry.base)
+            };
+            let oldest =
+                claimed.map(|row| base(row.version, &row.hash)).into_iter().fold(base(head, &head_hash), Ord::min);
+            oldest.unwrap_or(Version::BASELINE)
+        });
+        self.ledger = Some(self.ledger_above(floor).await?);
         Ok(())
     }
 
-    /// The claim is gone: it is taken again before anything else is done.
-    pub(super) fn lost_the_claim(&mut self) {
-        self.is_claimed = false;
+    pub(super) async fn ledger_above(&self, floor: Version) -> Result<LedgerView, Error> {
+        Ok(LedgerView::new(floor, self.parts.database.ledger_rows(floor, u32::MAX).await?))
+    }
+
+    /// The head of the ledger, of a database that this agent has claimed.
+    async fn claim(&self) -> Result<Ledger, Error> {
+        let (database, owner) = (&self.parts.database, &self.parts.owner);
+        match self.member().map(|node| node.role) {
+            // Each time: a replica that somebody made a primary must not be believed any more.
+            Some(Role::Replica) => return database.follow(owner).await,
+            Some(Role::Primary) => {
+                let mut is_claimed = self.shared.is_claimed.lock().await;
+                if !*is_claimed {
+                    database.claim(owner).await?;
+                    *is_claimed = true;
+                    tell_missing_rights(database.as_ref(), &owner.node_name).await;
+                }
+            }
+            None => {}
+        }
+        database.ledger().await
     }
 
     async fn still_out_of_reach(&mut self) -> Option<Next> {
@@ -250,11 +276,6 @@ impl Running {
 
     pub(super) async fn lost_the_database(&mut self, error: &Error) -> Next {
         let text = error.to_string();
-        if self.look(|state| state.cluster().is_some() && state.applied().0 >= self.parts.node.0)
-            && self.member().is_none()
-        {
-            return Next::End(Ended::Removed);
-        }
         if self.progress.activity != Activity::Unreachable {
             tracing::warn!(node = %self.parts.owner.node_name, %error, "cannot use the database");
         }
@@ -272,38 +293,43 @@ impl Running {
     }
 
     async fn could_not_begin(&mut self, duty: &Duty, error: &Error, pause: Duration) -> Next {
-        if let Some(work) = duty.work() {
-            self.count_attempt(work);
-            self.failed(duty, work, error).await;
+        if let Some(job) = duty.job() {
+            self.count_attempt(job);
+            self.failed(duty, job, error).await;
         }
         Next::After(pause)
     }
 
     async fn perform(&mut self, duty: &Duty) -> Next {
-        if duty.work().is_none() {
-            self.doing.send_if_modified(|doing| doing.take().is_some());
+        if duty.job().is_none() {
+            self.tell_doing(None);
         }
         match duty {
-            Duty::Preflight { version, base, step } => self.preflight(duty, *version, *base, step).await,
-            Duty::Execute(work) | Duty::Revert(work) | Duty::CatchUp(work) => self.work(duty, work).await,
+            Duty::Preflight { version, step } => self.preflight(duty, *version, step).await,
+            Duty::Observe { version, .. } => self.observe(duty, *version).await,
+            Duty::Execute(job) | Duty::Revert(job) | Duty::CatchUp(job) => self.work(duty, job).await,
             Duty::AwaitReplication { version, .. } => {
                 self.show(Activity::AwaitingReplication, Some(*version));
                 Next::After(attempts::jittered(self.parts.settings.replication_interval))
             }
             Duty::ReportExecuted { version } => self.report_executed(duty, *version).await,
-            Duty::ReportReverted { version, .. } => self.report_reverted(duty, *version).await,
-            Duty::ReportCaughtUp { version } => self.report_caught_up(duty, *version).await,
-            Duty::ReportDrift { reason } => self.report_drift(duty, reason.clone()).await,
+            Duty::ReportReverted { version } => self.report_reverted(duty, *version).await,
+            Duty::ReportCaughtUp { position } => self.report_caught_up(duty, position).await,
+            Duty::CompareSchema(pace) => self.compare_schema(duty, *pace).await,
+            Duty::ReportLedgerMismatch { reason } => self.report_mismatch(duty, reason).await,
             Duty::ForgetVersions { reason } => self.forget_versions(duty, reason).await,
             Duty::Stop { reason } => self.stop(duty, reason).await,
-            Duty::Removed => Next::End(Ended::Removed),
-            Duty::Idle { .. } => self.idle(duty).await,
+            Duty::End => Next::End,
+            Duty::Idle => {
+                self.update_progress(|progress| *progress = Progress::default());
+                Next::After(self.parts.settings.drift_interval)
+            }
         }
     }
 
     /// Believes that the ledger contradicts the log only once the log is complete here.
     pub(super) async fn stop(&mut self, duty: &Duty, reason: &str) -> Next {
-        let source = std::sync::Arc::clone(&self.parts.source);
+        let source = Arc::clone(&self.parts.source);
         let pause = attempts::jittered(self.parts.settings.recheck_interval);
         match self.while_owed(duty, source.catch_up()).await {
             None => return Next::AtOnce,
@@ -320,7 +346,7 @@ impl Running {
         }
         self.show_error(Some(reason.to_owned()));
         if self.member().is_some_and(|node| node.is_active()) {
-            return self.report_drift(duty, reason.to_owned()).await;
+            return self.report_mismatch(duty, reason).await;
         }
         Next::After(pause)
     }
@@ -345,8 +371,7 @@ impl Running {
     pub(super) fn show(&mut self, activity: Activity, version: Option<Version>) -> bool {
         let is_new = self.progress.activity != activity || self.progress.version != version;
         if is_new {
-            self.progress = Progress::new(activity, version);
-            self.parts.sink.progress(&self.progress);
+            self.update_progress(|progress| *progress = Progress { activity, version, ..Progress::default() });
         }
         is_new
     }
@@ -359,7 +384,7 @@ impl Running {
         let before = self.progress.clone();
         update(&mut self.progress);
         if self.progress != before {
-            self.parts.sink.progress(&self.progress);
+            self.shared.show(self.parts.sink.as_ref(), self.lane, &self.progress);
         }
     }
 }

@@ -2,12 +2,12 @@
 
 use super::attempts::Attempts;
 use super::running::{Next, Running};
-use crate::duty::{Duty, Work};
+use crate::duty::Duty;
 use crate::failpoint::{self, Failpoint};
 use crate::progress::Activity;
 use lockstep_core::in_flight::{Failure, Measurement, Stage};
 use lockstep_core::{Command, Step, Version};
-use lockstep_database::{Error, Kind};
+use lockstep_database::{Error, Job, Kind};
 use std::time::Instant;
 
 /// Obstacles that do not go away by themselves: executing would fail, or do harm.
@@ -57,51 +57,49 @@ fn may_pass(error: &Error) -> bool {
             Error::Fenced { .. }
                 | Error::AlreadyReverted { .. }
                 | Error::BaseMismatch { .. }
-                | Error::HalfDone { .. }
-                | Error::NotHead { .. }
                 | Error::NotClaimed { .. }
         )
 }
 
 impl Running {
-    pub(super) async fn work(&mut self, duty: &Duty, work: &Work) -> Next {
-        self.show(activity(duty), Some(work.version));
-        self.tell_doing(work);
-        if !self.may_begin(duty, work).await {
+    pub(super) async fn work(&mut self, duty: &Duty, job: &Job) -> Next {
+        self.show(activity(duty), Some(job.version));
+        self.tell_doing(Some(job));
+        if !self.may_begin(duty, job).await {
             return Next::AtOnce;
         }
-        self.count_attempt(work);
-        match self.last_look(duty, work).await {
+        self.count_attempt(job);
+        match self.last_look(duty, job).await {
             Ok(None) => {}
             Ok(Some(next)) => return next,
-            Err(problem) => return self.failed_by(duty, work, problem).await,
+            Err(problem) => return self.failed_by(duty, job, problem).await,
         }
         failpoint::reach(before(duty));
         let node = self.parts.owner.node_name.clone();
         if self.attempts.as_ref().is_none_or(|attempts| attempts.count == 1) {
-            tracing::info!(%node, version = %work.version, step = %work.step_name, does = activity(duty).name(), "begins");
+            tracing::info!(%node, version = %job.version, step = %job.step_name, does = activity(duty).name(), "begins");
         }
-        match self.run_job(work).await {
+        match self.run_job(job).await {
             Ok(measurement) => {
                 let Measurement { duration_ms, lock_wait_ms, attempts, rows, batches, .. } = measurement;
                 tracing::info!(
-                    %node, version = %work.version, step = %work.step_name, does = activity(duty).name(),
+                    %node, version = %job.version, step = %job.step_name, does = activity(duty).name(),
                     duration_ms, lock_wait_ms, attempts, rows, batches, "done"
                 );
-                self.measured = (work.kind == Kind::Forward).then_some((work.version, measurement));
+                self.measured = (job.kind == Kind::Forward).then_some((job.version, measurement));
                 self.attempts = None;
                 self.show_error(None);
                 failpoint::reach(after(duty));
                 Next::AtOnce
             }
             Err(Error::Cancelled { .. }) => Next::AtOnce,
-            Err(error) => self.failed(duty, work, &error).await,
+            Err(error) => self.failed(duty, job, &error).await,
         }
     }
 
-    pub(super) fn count_attempt(&mut self, work: &Work) {
-        if self.attempts.as_ref().is_none_or(|attempts| attempts.work != *work) {
-            self.attempts = Some(Attempts::new(work.clone(), &self.parts.settings));
+    pub(super) fn count_attempt(&mut self, job: &Job) {
+        if self.attempts.as_ref().is_none_or(|attempts| attempts.job != *job) {
+            self.attempts = Some(Attempts::new(job.clone(), &self.parts.settings));
         }
         if let Some(attempts) = &mut self.attempts {
             attempts.count += 1;
@@ -111,21 +109,21 @@ impl Running {
     }
 
     /// Right before executing: is the schema as it must be, and nothing in the way? Work that was begun is only finished.
-    async fn last_look(&mut self, duty: &Duty, work: &Work) -> Result<Option<Next>, Problem> {
-        let is_begun = self.ledger.as_ref().is_some_and(|ledger| ledger.claimed.is_some());
-        if work.kind != Kind::Forward || is_begun {
+    async fn last_look(&mut self, duty: &Duty, job: &Job) -> Result<Option<Next>, Problem> {
+        let is_begun = self.ledger.as_ref().is_some_and(|ledger| ledger.has_begun(job.version));
+        if job.kind != Kind::Forward || is_begun {
             return Ok(None);
         }
-        if let Some(required) = self.required(work.base) {
-            let schema = match self.schema(duty).await {
-                None => return Ok(Some(Next::AtOnce)),
-                Some(schema) => schema.map_err(Problem::Database)?,
-            };
-            if let Some(misfit) = self.misfit(work.base, schema, &required) {
-                return Ok(Some(self.misfits(duty, work.version, misfit).await));
-            }
+        let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
+        let (_, drift) = found.map_err(Problem::Database)?;
+        if drift.touches(&job.scope) {
+            // Waiting for a repair is no attempt.
+            self.attempts = None;
+            self.show_error(Some(drift.to_string()));
+            let later = Next::After(self.parts.settings.recheck_interval);
+            return Ok(Some(self.report_drift(duty, &drift).await.err().unwrap_or(later)));
         }
-        let Some(step) = self.step(work.version) else { return Ok(None) };
+        let Some(step) = self.step(job.version) else { return Ok(None) };
         let Some(obstacles) = self.obstacles(duty, &step).await else { return Ok(Some(Next::AtOnce)) };
         let is_lasting = |kind: &str| LASTING.contains(&kind);
         let worst = obstacles
@@ -144,51 +142,52 @@ impl Running {
         self.look(|state| state.entry(version).map(|entry| state.record_of(entry).step.clone()))
     }
 
-    pub(super) async fn failed(&mut self, duty: &Duty, work: &Work, error: &Error) -> Next {
+    pub(super) async fn failed(&mut self, duty: &Duty, job: &Job, error: &Error) -> Next {
         if matches!(error, Error::NotClaimed { .. }) {
-            self.lost_the_claim();
+            // It is claimed again before anything else is done.
+            *self.shared.is_claimed.lock().await = false;
         }
-        self.settle_failure(duty, work, error.to_string(), may_pass(error)).await
+        self.settle_failure(duty, job, error.to_string(), may_pass(error)).await
     }
 
-    async fn failed_by(&mut self, duty: &Duty, work: &Work, problem: Problem) -> Next {
-        self.settle_failure(duty, work, problem.text(), problem.may_pass()).await
+    async fn failed_by(&mut self, duty: &Duty, job: &Job, problem: Problem) -> Next {
+        self.settle_failure(duty, job, problem.text(), problem.may_pass()).await
     }
 
     /// Tries again after a pause; and tells the cluster when that does not help, or has not helped for long.
-    async fn settle_failure(&mut self, duty: &Duty, work: &Work, message: String, may_pass: bool) -> Next {
+    async fn settle_failure(&mut self, duty: &Duty, job: &Job, message: String, may_pass: bool) -> Next {
         let settings = self.parts.settings.clone();
         if self.attempts.as_mut().is_none_or(|attempts| attempts.failures.is_due(Instant::now())) {
             tracing::warn!(
-                node = %self.parts.owner.node_name, version = %work.version, step = %work.step_name,
+                node = %self.parts.owner.node_name, version = %job.version, step = %job.step_name,
                 error = message, "an attempt failed; it is tried again"
             );
         }
         self.show_error(Some(message.clone()));
         let deadline = settings.execute_deadline;
         // Nobody waits to see whether a revert works out: after a few attempts the others are told what it waits for.
-        let is_slow = |attempts: &Attempts| work.kind != Kind::Forward && attempts.count >= REVERT_ATTEMPTS_UNTOLD;
+        let is_slow = |attempts: &Attempts| job.kind != Kind::Forward && attempts.count >= REVERT_ATTEMPTS_UNTOLD;
         let is_over =
             self.attempts.as_ref().is_some_and(|attempts| attempts.is_over(deadline) || is_slow(attempts));
         let pause = self.attempts.as_mut().map_or(settings.retry_pause_max, |attempts| attempts.pause(&settings));
         if may_pass && !is_over {
             return Next::After(pause);
         }
-        match self.tell_failure(duty, work, message).await {
+        match self.tell_failure(duty, job, message).await {
             Ok(()) => Next::After(pause),
             Err(next) => next,
         }
     }
 
-    async fn tell_failure(&mut self, duty: &Duty, work: &Work, message: String) -> Result<(), Next> {
-        let (node, version) = (self.parts.node, work.version);
+    async fn tell_failure(&mut self, duty: &Duty, job: &Job, message: String) -> Result<(), Next> {
+        let (node, version) = (self.parts.node, job.version);
         let report = match duty {
             Duty::Execute(_) => Command::ReportExecuteFailed { node, version, message: message.clone() },
             Duty::Revert(_) => Command::ReportRevertFailed { node, version, message: message.clone() },
             // The cluster waits for nothing of a node that catches up; its progress says why it does not.
             _ => return Ok(()),
         };
-        let is_known = self.reported_failure().is_some_and(|failure| failure.message == message);
+        let is_known = self.reported_failure(version).is_some_and(|failure| failure.message == message);
         if is_known || !self.told.is_new_failure(version, &message, self.parts.settings.wording_interval) {
             return Ok(());
         }
@@ -197,9 +196,9 @@ impl Running {
         Ok(())
     }
 
-    fn reported_failure(&self) -> Option<Failure> {
+    fn reported_failure(&self, version: Version) -> Option<Failure> {
         let node = self.parts.node;
-        self.look(|state| match state.in_flight().map(|flight| &flight.stage) {
+        self.look(|state| match state.flight(version).map(|flight| &flight.stage) {
             Some(Stage::Executing { failures, .. } | Stage::Reverting { failures, .. }) => {
                 failures.get(&node).cloned()
             }

@@ -2,10 +2,10 @@
 
 use crate::cluster::Cluster;
 use crate::commands::{statements, step};
+use crate::fixing::drift as differences;
 use crate::life::leave_a_trace;
 use lockstep_core::change::Status;
 use lockstep_core::in_flight::Stage;
-use lockstep_core::node::Status as NodeStatus;
 use lockstep_core::step::Phase;
 use lockstep_core::{Command, State, Step, Version};
 use lockstep_database::ledger;
@@ -24,15 +24,6 @@ fn is_accepted(state: &State) -> bool {
     state.change_named("email").is_some_and(|change| change.status(false) == Status::Accepted)
 }
 
-fn differences(state: &State, name: &str) -> Vec<String> {
-    match &state.node_named(name).expect("it is a member").status {
-        NodeStatus::Quarantined { drift: Some(drift), .. } => {
-            drift.differences.iter().map(ToString::to_string).collect()
-        }
-        _ => Vec::new(),
-    }
-}
-
 /// Node 0 has executed, node 1 could not, and no node can revert.
 async fn stuck() -> Cluster {
     let cluster = Cluster::running(2).await;
@@ -41,12 +32,12 @@ async fn stuck() -> Cluster {
     // Nobody hears of the failure: an operator cancels.
     cluster.swallow(move |report| matches!(report, Command::ReportExecuteFailed { .. }));
     cluster.submit("email", vec![with_a_typo_in_its_revert()]);
-    cluster.until("node-0 has executed", |state| state.nodes()[&first].version == Version(1)).await;
+    cluster.until("node-0 has executed", |state| state.nodes()[&first].position.version == Version(1)).await;
     cluster.cancel("email");
     cluster.deliver();
     cluster
         .until("node-0 cannot revert", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage),
+            matches!(state.flights().next().map(|flight| &flight.stage),
                 Some(Stage::Reverting { failures, .. }) if failures.contains_key(&first))
         })
         .await;
@@ -83,7 +74,7 @@ async fn an_agent_that_was_down_when_a_step_was_accepted_ends_it_too() {
     let second = cluster.nodes[1].id;
     cluster
         .until("node-1 has written its ledger", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage),
+            matches!(state.flights().next().map(|flight| &flight.stage),
                 Some(Stage::Reverting { reverted, .. }) if reverted.contains(&second))
         })
         .await;

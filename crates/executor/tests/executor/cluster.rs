@@ -4,13 +4,13 @@ use crate::commands;
 use crate::database::{Watched, Wires};
 use lockstep_core::command::{Actor, Role as ActorRole};
 use lockstep_core::node::{Candidate, Role, Status};
-use lockstep_core::{Command, Engine, LogIndex, NodeId, Schema, Stamped, State, Step, Timestamp, Version};
+use lockstep_core::{Command, Engine, LogIndex, NodeId, Stamped, State, Step, Timestamp, Version};
 use lockstep_database::ledger::Row;
 use lockstep_database::plain::{self, Value};
 use lockstep_database::{Database, Health, Ledger, Owner};
 use lockstep_executor::{
-    Activity, Ended, Neighbours, Progress, ProgressSink, Reconciler, Replica, ReportError, Reporter, Settings,
-    StateSource,
+    Activity, Definitions, Ended, Neighbours, Progress, ProgressSink, Reconciler, Replica, ReportError, Reporter,
+    Settings, StateSource,
 };
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -111,9 +111,11 @@ pub(crate) struct Shown {
 }
 
 impl ProgressSink for Shown {
-    fn progress(&self, progress: &Progress) {
+    fn progress(&self, mut progress: Vec<Progress>) {
+        // That of the newest step.
+        let progress = progress.pop().unwrap_or_default();
         if progress.activity == Activity::Executing {
-            self.batches_executed.fetch_max(progress.batches, Ordering::SeqCst);
+            self.batches_executed.fetch_max(progress.job.batches, Ordering::SeqCst);
         }
         self.errors.lock().unwrap().extend(progress.last_error.clone());
         self.newest.send_replace(Some(progress.clone()));
@@ -136,15 +138,15 @@ impl Neighbours for Shown {
 
 /// What an agent keeps of the schemas that fitted. Outlives its reconciler.
 #[derive(Default)]
-struct Memory(Mutex<Vec<Schema>>);
+struct Memory(Mutex<Definitions>);
 
 impl lockstep_executor::SchemaMemory for Memory {
-    fn recall(&self) -> Vec<Schema> {
+    fn recall(&self) -> Definitions {
         self.0.lock().unwrap().clone()
     }
 
-    fn keep(&self, schemas: &[Schema]) {
-        *self.0.lock().unwrap() = schemas.to_vec();
+    fn keep(&self, definitions: &Definitions) {
+        *self.0.lock().unwrap() = definitions.clone();
     }
 }
 
@@ -178,10 +180,7 @@ impl Cluster {
         for _ in 0..count {
             let index = cluster.add(Role::Primary).await;
             let id = cluster.nodes[index].id;
-            let fingerprint = cluster.schema(index).await.fingerprint();
-            let version = Version::BASELINE;
-            let report = Command::ReportCaughtUp { node: id, version, fingerprint };
-            cluster.log.change(|state| commands::apply(state, report)).unwrap();
+            cluster.log.change(|state| commands::caught_up(state, id));
         }
         cluster
     }
@@ -201,12 +200,12 @@ impl Cluster {
         let database = open(&file);
         let owner = Owner { cluster_id: "cluster".to_owned(), node_id: None, node_name: name.clone() };
         let ledger = database.claim(&owner).await.unwrap();
-        let fingerprint = database.schema().await.unwrap().fingerprint();
+        let objects = database.schema().await.unwrap().hashed();
         let followed = self.look(|state| state.nodes().values().next().map(|node| node.database_id.clone()));
         let candidate = Candidate {
             database_id: followed.filter(|_| role == Role::Replica).unwrap_or(ledger.database_id),
             version: ledger.head,
-            ..commands::candidate(&name, role, fingerprint)
+            ..commands::candidate(&name, role, objects)
         };
         let id = self.log.change(|state| match state.cluster() {
             None => commands::bootstrap(state, candidate),
@@ -309,7 +308,7 @@ impl Cluster {
             }
         };
         if tokio::time::timeout(GIVE_UP, reached).await.is_err() {
-            let (gate, nodes) = self.look(|state| (state.gate(), state.nodes().clone()));
+            let (gate, nodes) = self.look(|state| (state.gates(), state.nodes().clone()));
             let shown: Vec<_> = self.nodes.iter().map(|node| node.shown.newest.borrow().clone()).collect();
             panic!("waited in vain until {what}; gate {gate:#?}; nodes {nodes:#?}; progress {shown:#?}");
         }

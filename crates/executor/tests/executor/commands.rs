@@ -2,8 +2,9 @@
 
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role as ActorRole};
+use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::in_flight::{Execution, Measurement, Preparation};
-use lockstep_core::node::{Addresses, Candidate, Fingerprint, Role};
+use lockstep_core::node::{Addresses, Candidate, Role};
 use lockstep_core::session::Compatibility;
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use lockstep_core::{
@@ -20,6 +21,9 @@ pub(crate) fn apply(state: &mut State, command: Command) -> Result<Reply, Refusa
     let role = match command {
         Command::ReportCaughtUp { .. }
         | Command::ReportDrift { .. }
+        | Command::ReportLedgerMismatch { .. }
+        | Command::ReportObservation { .. }
+        | Command::ExpireSession { .. }
         | Command::ReportPreparation { .. }
         | Command::ReportExecuted { .. }
         | Command::ReportExecuteFailed { .. }
@@ -54,7 +58,7 @@ pub(crate) fn join(state: &mut State, candidate: Candidate) -> NodeId {
     }
 }
 
-pub(crate) fn candidate(name: &str, role: Role, fingerprint: Fingerprint) -> Candidate {
+pub(crate) fn candidate(name: &str, role: Role, objects: lockstep_core::Objects) -> Candidate {
     Candidate {
         name: name.to_owned(),
         engine: Engine::Sqlite,
@@ -63,7 +67,9 @@ pub(crate) fn candidate(name: &str, role: Role, fingerprint: Fingerprint) -> Can
         database_id: format!("database of {name}"),
         version: Version::BASELINE,
         version_hash: String::new(),
-        fingerprint,
+        gaps: [].into(),
+        claimed: Vec::new(),
+        objects,
         command_format: command::FORMAT,
     }
 }
@@ -80,11 +86,12 @@ pub(crate) fn spec(name: &str, steps: Vec<Step>) -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 
 pub(crate) fn submit(state: &mut State, name: &str, steps: Vec<Step>) {
-    apply(state, Command::SubmitChange { spec: spec(name, steps), retention_default_ms: 0 }).unwrap();
+    apply(state, Command::SubmitChange { spec: spec(name, steps), defaults: Default::default() }).unwrap();
 }
 
 pub(crate) fn cancel(state: &mut State, name: &str) {
@@ -103,6 +110,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_heavy: false,
         prediction: None,
         approval_reason: String::new(),
     }
@@ -112,20 +120,18 @@ pub(crate) fn statements(statements: &[&str]) -> Action {
     Action::Statements { statements: statements.iter().map(|&sql| sql.to_owned()).collect(), transactional: true }
 }
 
-pub(crate) fn ready(state: &mut State, node: NodeId, version: u64, fingerprint: &str) {
-    let preparation = Preparation::Ready { fingerprint: Fingerprint(fingerprint.to_owned()) };
+pub(crate) fn ready(state: &mut State, node: NodeId, version: u64) {
+    let preparation = Preparation::Ready;
     apply(state, Command::ReportPreparation { node, version: Version(version), preparation }).unwrap();
 }
 
-pub(crate) fn executed(state: &mut State, node: NodeId, version: u64, fingerprint: &str) {
-    let execution =
-        Execution { fingerprint: Fingerprint(fingerprint.to_owned()), measurement: Measurement::default() };
+pub(crate) fn executed(state: &mut State, node: NodeId, version: u64) {
+    let execution = Execution { changed: [].into(), measurement: Measurement::default() };
     apply(state, Command::ReportExecuted { node, version: Version(version), execution }).unwrap();
 }
 
-pub(crate) fn reverted(state: &mut State, node: NodeId, version: u64, fingerprint: &str) {
-    let fingerprint = Fingerprint(fingerprint.to_owned());
-    apply(state, Command::ReportReverted { node, version: Version(version), fingerprint }).unwrap();
+pub(crate) fn reverted(state: &mut State, node: NodeId, version: u64) {
+    apply(state, Command::ReportReverted { node, version: Version(version), changed: [].into() }).unwrap();
 }
 
 pub(crate) fn open_session(state: &mut State) -> SessionId {
@@ -142,6 +148,21 @@ pub(crate) fn open_session(state: &mut State) -> SessionId {
     }
 }
 
-pub(crate) fn acknowledge(state: &mut State, session: SessionId, version: u64) {
-    apply(state, Command::Acknowledge { session, version: Version(version) }).unwrap();
+pub(crate) fn acknowledge(state: &mut State, session: SessionId) {
+    apply(state, Command::Acknowledge { session, revision: state.announced_at() }).unwrap();
+}
+
+pub(crate) fn caught_up(state: &mut State, node: NodeId) {
+    apply(state, Command::ReportCaughtUp { node, position: Default::default(), drift: Default::default() })
+        .unwrap();
+}
+
+/// A change of one column.
+pub(crate) fn spec_on(table: &str, column: &str, steps: Vec<Step>) -> Spec {
+    let footprint = Footprint::of([Object::part("column", table, column)].into(), [].into());
+    Spec { footprint: Some(footprint), ..spec(column, steps) }
+}
+
+pub(crate) fn submission(spec: Spec) -> Command {
+    Command::SubmitChange { spec, defaults: Default::default() }
 }

@@ -46,11 +46,11 @@ async fn crash_between_revert_and_report_reverts_once() {
     });
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.swallowed().await;
-    cluster.until("node-1 has executed", |state| state.nodes()[&crashing].version == Version(1)).await;
+    cluster.until("node-1 has executed", |state| state.nodes()[&crashing].position.version == Version(1)).await;
     cluster.cancel("email");
     cluster
         .until("node-0 has reverted", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage),
+            matches!(state.flights().next().map(|flight| &flight.stage),
                 Some(Stage::Reverting { reverted, .. }) if reverted.contains(&slow))
         })
         .await;
@@ -84,7 +84,7 @@ async fn cancel_in_a_backfill_reverts_it() {
     // One row a batch: 2,000 batches, of which most must never be run.
     let undo = Some(backfill("email = NULL", 1000));
     cluster.submit("two", vec![step("fill", Phase::Backfill, backfill("email = lower(name)", 1), undo)]);
-    cluster.shows(0, "a few batches", |progress| progress.batches >= 3).await;
+    cluster.shows(0, "a few batches", |progress| progress.job.batches >= 3).await;
     cluster.cancel("two");
     cluster.until("the step is reverted", |state| is_reverted(state, "two", 0)).await;
     for index in 0..2 {
@@ -109,7 +109,7 @@ async fn crash_in_a_backfill_goes_on_where_it_stopped() {
     let add = "email = coalesce(email, '') || 'x'";
     let undo = Some(backfill("email = NULL", 1000));
     cluster.submit("two", vec![step("fill", Phase::Backfill, backfill(add, 20), undo)]);
-    cluster.shows(0, "a few batches", |progress| progress.batches >= 3).await;
+    cluster.shows(0, "a few batches", |progress| progress.job.batches >= 3).await;
     cluster.crash(0).await;
     cluster.start(0);
     cluster.settled(2).await;
@@ -126,7 +126,7 @@ async fn stale_agent_on_a_reverted_step(decisions_since: usize) -> (Cluster, Str
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.swallowed().await;
     let mut stale = cluster.look(State::clone);
-    assert!(matches!(stale.in_flight().map(|flight| &flight.stage), Some(Stage::Executing { .. })));
+    assert!(matches!(stale.flights().next().map(|flight| &flight.stage), Some(Stage::Executing { .. })));
     cluster.deliver();
     cluster.cancel("email");
     cluster.until("the step is reverted", |state| is_reverted(state, "email", 0)).await;

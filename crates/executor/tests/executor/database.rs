@@ -92,8 +92,8 @@ impl Database for Watched {
         self.database.ledger_rows(after, rows_max).await
     }
 
-    async fn forget_versions(&self, first: Version) -> Result<(), Error> {
-        self.database.forget_versions(first).await
+    async fn forget_version(&self, version: Version) -> Result<(), Error> {
+        self.database.forget_version(version).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

@@ -1,22 +1,22 @@
 //! What a node owes: every stage, every status of the node, every state of its ledger.
 //!
-//! Version 1 has settled (schema `one`); version 2 is where the stage says (schema `two`). A ledger is written as its head, `+2f`
+//! Version 1 has settled and version 2 is where the stage says. A ledger is written as its head, `+2f`
 //! or `+2r` for a version that is half executed or half reverted, and `@N` for a fence other than that of the head.
 
 use crate::commands::*;
 use lockstep_core::in_flight::Stage;
-use lockstep_core::node::{Candidate, Fingerprint, Role};
+use lockstep_core::node::{Candidate, Role};
 use lockstep_core::step::Phase;
 use lockstep_core::{Command, Fence, NodeId, SessionId, State, Step, Version};
-use lockstep_database::Kind;
-use lockstep_executor::{Claimed, Duty, LedgerView, Work, duty};
+use lockstep_database::{Job, Kind, ledger};
+use lockstep_executor::{Duty, Lane, LedgerView, Record, duty};
 use std::collections::BTreeMap;
 
 const TABLE: &str = "
 stage               | node        | ledger  | duty
 nothing             | active      | 1       | idle
-nothing             | active      | 0       | drift
-nothing             | active      | 0+1f    | drift
+nothing             | active      | 0       | mismatch
+nothing             | active      | 0+1f    | mismatch
 nothing             | catching up | 0       | catch up forward 1 confirm1
 nothing             | catching up | 0+1f    | catch up forward 1 confirm1
 nothing             | catching up | 1       | report caught up 1
@@ -29,24 +29,24 @@ nothing             | active      | 1x      | stop: another cluster's
 nothing             | active      | 0+1r    | stop: no log leads there
 nothing             | removed     | 1       | removed
 
-preparing           | active      | 1       | preflight 2 on 1
-preparing           | active      | 0       | drift
+preparing           | active      | 1       | preflight 2
+preparing           | active      | 0       | mismatch
 preparing           | active      | 2       | stop: has not confirmed it
 preparing           | active      | 1+2f    | stop: has not confirmed it
 preparing           | catching up | 0       | catch up forward 1 confirm1
 preparing           | catching up | 1       | report caught up 1
 preparing           | quarantined | 1       | report caught up 1
 preparing           | replica     | 1       | report caught up 1
-preparing           | own replica | 1       | preflight 2 on 1
-prepared            | active      | 1       | preflight 2 on 1
+preparing           | own replica | 1       | preflight 2
+prepared            | active      | 1       | preflight 2
 
 executing           | active      | 1       | execute forward 2 confirm2
 executing           | active      | 1+2f    | execute forward 2 confirm2
 executing           | active      | 2       | report executed 2
-executing           | active      | 0       | drift
+executing           | active      | 0       | mismatch
 executing           | catching up | 0       | catch up forward 1 confirm1
 executing           | catching up | 1       | report caught up 1
-executing           | catching up | 1+2f    | catch up forward 2 confirm2
+executing           | catching up | 1+2f    | report caught up 1
 executing           | catching up | 2       | report caught up 2
 executing           | quarantined | 1       | report caught up 1
 executing           | quarantined | 2       | report caught up 2
@@ -54,12 +54,12 @@ executing           | replica     | 0       | await forward 1
 executing           | own replica | 1       | await forward 2
 executing           | own replica | 2       | report executed 2
 executed            | active      | 2       | idle
-executed            | active      | 1       | drift
+executed            | active      | 1       | mismatch
 executed            | quarantined | 1       | catch up forward 2 confirm2
 executed            | quarantined | 2       | report caught up 2
 
 settling            | active      | 2       | idle
-settling            | active      | 1       | drift
+settling            | active      | 1       | mismatch
 settling            | catching up | 0       | catch up forward 1 confirm1
 settling            | catching up | 1       | catch up forward 2 confirm2
 settling            | catching up | 1+2f    | catch up forward 2 confirm2
@@ -75,10 +75,11 @@ reverting           | active      | 1       | revert back 2 reverting
 reverting           | active      | 1+2f    | revert back 2 reverting
 reverting           | active      | 1+2r    | revert back 2 reverting
 reverting           | active      | 1@R     | report reverted 2
+reverting           | active      | 1@other | revert back 2 reverting
 reverting           | active      | 1+2r@R  | revert back 2 reverting
-reverting           | active      | 0       | drift
-reverting           | quarantined | 2       | revert back 2 reverting
-reverting           | quarantined | 1@R     | report reverted 2
+reverting           | active      | 0       | mismatch
+reverting           | quarantined | 2       | catch up back 2 reverting
+reverting           | quarantined | 1@R     | report caught up 1
 reverting           | quarantined | 0       | catch up forward 1 confirm1
 reverting           | catching up | 0       | catch up forward 1 confirm1
 reverting           | catching up | 1       | report caught up 1
@@ -92,8 +93,8 @@ reverted here       | active      | 1@R     | idle
 reverted here       | quarantined | 1@R     | report caught up 1
 
 reverted            | active      | 1@R     | idle
-reverted            | active      | 2       | catch up back 2 confirm2
-reverted            | active      | 1+2f    | catch up back 2 confirm2
+reverted            | active      | 2       | mismatch
+reverted            | active      | 1+2f    | mismatch
 reverted            | catching up | 2       | catch up back 2 confirm2
 reverted            | catching up | 1+2r@R  | catch up back 2 reverting
 reverted            | catching up | 1       | report caught up 1
@@ -109,7 +110,7 @@ accepting           | active      | 1       | revert accept 2 accepting
 accepting           | active      | 1+2r@R  | revert accept 2 accepting
 accepting           | active      | 1@R     | revert accept 2 accepting
 accepting           | active      | 1@A     | report reverted 2
-accepting           | quarantined | 1+2f    | revert accept 2 accepting
+accepting           | quarantined | 1+2f    | catch up accept 2 accepting
 accepting           | catching up | 2       | catch up accept 2 accepting
 accepting           | catching up | 1       | report caught up 1
 accepting           | own replica | 2       | await accept 2
@@ -130,7 +131,7 @@ fn every_stage_status_and_ledger() {
         let columns: Vec<&str> = row.split('|').map(str::trim).collect();
         let [stage, node, ledger, wanted] = columns[..] else { panic!("not four columns: {row}") };
         let cluster = Cluster::at(stage, node);
-        let found = cluster.describe(&duty(&cluster.state, cluster.node, &cluster.ledger(ledger)));
+        let found = cluster.describe(&cluster.owed(ledger));
         let fits = match wanted.strip_prefix("stop: ") {
             Some(part) => found.starts_with("stop: ") && found.contains(part),
             None => found == wanted,
@@ -145,15 +146,15 @@ fn every_stage_status_and_ledger() {
 #[test]
 fn rolling_back_executes_the_undoing_actions() {
     let cluster = Cluster::at("rolling back", "active");
-    let owed = duty(&cluster.state, cluster.node, &cluster.ledger("1"));
-    assert_eq!(owed.work().map(|work| work.action.clone()), Some(statements(&["undo one"])));
+    let owed = cluster.owed("1");
+    assert_eq!(owed.job().map(|work| work.action.clone()), Some(statements(&["undo one"])));
 }
 
 #[test]
 fn reverting_runs_the_revert_actions() {
     let cluster = Cluster::at("reverting", "active");
-    let owed = duty(&cluster.state, cluster.node, &cluster.ledger("2"));
-    assert_eq!(owed.work().map(|work| work.action.clone()), Some(statements(&["undo two"])));
+    let owed = cluster.owed("2");
+    assert_eq!(owed.job().map(|work| work.action.clone()), Some(statements(&["undo two"])));
 }
 
 struct Cluster {
@@ -165,6 +166,12 @@ struct Cluster {
 }
 
 impl Cluster {
+    /// In the lane of the step in flight, unless there is nothing to do there.
+    fn owed(&self, ledger: &str) -> Duty {
+        let of = |lane| duty(&self.state, self.node, lane, &self.ledger(ledger));
+        let mut steps = self.state.flights().map(|flight| of(Lane::Step(flight.version)));
+        steps.find(|owed| *owed != Duty::Idle).unwrap_or_else(|| of(Lane::Node))
+    }
     /// Two active nodes and, if that is another one, the node in question.
     fn at(stage: &str, kind: &str) -> Self {
         let mut cluster =
@@ -175,8 +182,8 @@ impl Cluster {
         let first = bootstrap(&mut cluster.state, newcomer("first", Role::Primary));
         let role = if kind == "own replica" { Role::Replica } else { Role::Primary };
         let second = join(&mut cluster.state, newcomer("second", role));
-        cluster.caught_up(second);
-        cluster.settle("one", 1, "zero", [first, second]);
+        caught_up(&mut cluster.state, second);
+        cluster.settle("one", 1, [first, second]);
         cluster.bring_to(stage, [first, second]);
         cluster.node = cluster.in_question(kind, second);
         cluster
@@ -189,20 +196,20 @@ impl Cluster {
             "preparing" => submit(&mut self.state, "two", vec![two_way("two")]),
             "prepared" => {
                 self.bring_to("preparing", both);
-                ready(&mut self.state, second, 2, "one");
+                ready(&mut self.state, second, 2);
             }
             "executing" => {
                 self.bring_to("preparing", both);
-                self.confirm(2, "one", both);
+                self.confirm(2, both);
             }
             "executed" => {
                 self.bring_to("executing", both);
-                executed(&mut self.state, second, 2, "two");
+                executed(&mut self.state, second, 2);
             }
             "settling" => {
                 self.session = Some(open_session(&mut self.state));
                 self.bring_to("executing", both);
-                both.iter().for_each(|node| executed(&mut self.state, *node, 2, "two"));
+                both.iter().for_each(|node| executed(&mut self.state, *node, 2));
             }
             "reverting, owing" => {
                 self.bring_to("settling", both);
@@ -211,7 +218,7 @@ impl Cluster {
             "reverting, back" => {
                 self.bring_to("reverting, owing", both);
                 let session = self.session.expect("settling opened it");
-                acknowledge(&mut self.state, session, 1);
+                acknowledge(&mut self.state, session);
             }
             "reverting" => {
                 self.bring_to("executing", both);
@@ -227,25 +234,25 @@ impl Cluster {
             }
             "accepted" => {
                 self.bring_to("accepting", both);
-                both.iter().for_each(|node| reverted(&mut self.state, *node, 2, "one"));
+                both.iter().for_each(|node| reverted(&mut self.state, *node, 2));
             }
             "reverted here" => {
                 self.bring_to("reverting", both);
-                reverted(&mut self.state, second, 2, "one");
+                reverted(&mut self.state, second, 2);
             }
             "reverted" => {
                 self.bring_to("reverting", both);
-                both.iter().for_each(|node| reverted(&mut self.state, *node, 2, "one"));
+                both.iter().for_each(|node| reverted(&mut self.state, *node, 2));
             }
             "reverted, 3 settled" => {
                 self.bring_to("reverted", both);
-                self.settle("three", 3, "one", both);
+                self.settle("three", 3, both);
             }
             "rolling back" => {
                 let rollback =
                     Command::RollbackChange { change: "one".into(), reason: "test".into(), force: false };
                 apply(&mut self.state, rollback).unwrap();
-                self.confirm(2, "one", both);
+                self.confirm(2, both);
             }
             other => panic!("there is no stage `{other}`"),
         }
@@ -261,7 +268,7 @@ impl Cluster {
                 second
             }
             "quarantined" => {
-                apply(&mut self.state, Command::ReportDrift { node: second, reason: "test".into(), drift: None })
+                apply(&mut self.state, Command::ReportLedgerMismatch { node: second, reason: "test".into() })
                     .unwrap();
                 second
             }
@@ -270,21 +277,15 @@ impl Cluster {
         }
     }
 
-    fn caught_up(&mut self, node: NodeId) {
-        let fingerprint = Fingerprint("zero".to_owned());
-        let report = Command::ReportCaughtUp { node, version: Version::BASELINE, fingerprint };
-        apply(&mut self.state, report).unwrap();
-    }
-
-    fn settle(&mut self, name: &str, version: u64, before: &str, both: [NodeId; 2]) {
+    fn settle(&mut self, name: &str, version: u64, both: [NodeId; 2]) {
         submit(&mut self.state, name, vec![two_way(name)]);
-        self.confirm(version, before, both);
-        both.iter().for_each(|node| executed(&mut self.state, *node, version, name));
+        self.confirm(version, both);
+        both.iter().for_each(|node| executed(&mut self.state, *node, version));
         assert_eq!(self.state.version(), Version(version));
     }
 
-    fn confirm(&mut self, version: u64, before: &str, both: [NodeId; 2]) {
-        both.iter().for_each(|node| ready(&mut self.state, *node, version, before));
+    fn confirm(&mut self, version: u64, both: [NodeId; 2]) {
+        both.iter().for_each(|node| ready(&mut self.state, *node, version));
         let Some(Stage::Executing { confirm, .. }) = self.stage() else { panic!("not confirmed") };
         self.fences.insert(format!("confirm{version}"), Fence(confirm.0));
     }
@@ -305,52 +306,63 @@ impl Cluster {
     }
 
     fn stage(&self) -> Option<Stage> {
-        self.state.in_flight().map(|flight| flight.stage.clone())
+        self.state.flights().next().map(|flight| flight.stage.clone())
     }
 
     fn ledger(&self, text: &str) -> LedgerView {
         let (text, fence) = text.split_once('@').map_or((text, None), |(text, fence)| (text, Some(fence)));
         let (head, claimed) = text.split_once('+').map_or((text, None), |(head, rest)| (head, Some(rest)));
-        let hash =
-            |version| self.state.entry(Version(version)).map_or_else(String::new, |entry| entry.hash.clone());
-        let (head, head_hash) = match head.strip_suffix('x') {
-            Some(head) => (number(head), "foreign".to_owned()),
-            None => (number(head), hash(number(head))),
+        let row = |version: u64, state, kind| {
+            let hash = self
+                .state
+                .entry(Version(version))
+                .filter(|_| !head.ends_with('x'))
+                .map(|entry| entry.hash.clone());
+            let fence = self.fences.get(&format!("confirm{version}")).copied().unwrap_or_default();
+            (Version(version), Record { hash: hash.unwrap_or_default(), state, kind, fence })
         };
-        let claimed = claimed.map(|claimed| {
-            let (version, kind) = claimed.split_at(1);
-            let kind = if kind == "f" { Kind::Forward } else { Kind::Revert };
-            Claimed { version: Version(number(version)), hash: hash(number(version)), kind }
-        });
-        let newest = claimed.as_ref().map_or(head, |claimed| claimed.version.0);
-        let fence = match fence {
-            Some("R") => self.fences["reverting"],
-            Some("A") => self.fences["accepting"],
-            Some(fence) => Fence(number(fence)),
-            None => self.fences.get(&format!("confirm{newest}")).copied().unwrap_or_default(),
-        };
-        LedgerView { head: Version(head), head_hash, fence, claimed }
+        let newest = number(head.trim_end_matches('x'));
+        let held = [1, newest].into_iter().filter(|version| (1..=newest).contains(version));
+        let mut rows: BTreeMap<_, _> =
+            held.map(|version| row(version, ledger::State::Executed, Kind::Forward)).collect();
+        match (claimed.map(|claimed| claimed.split_at(1)), fence) {
+            (Some((version, "f")), _) => {
+                rows.extend([row(number(version), ledger::State::Claimed, Kind::Forward)])
+            }
+            (Some((version, _)), _) => rows.extend([row(number(version), ledger::State::Claimed, Kind::Revert)]),
+            (None, Some("R" | "A")) => rows.extend([row(2, ledger::State::Reverted, Kind::Revert)]),
+            (None, _) => {}
+        }
+        if let (Some(fence), Some(newest)) = (fence, rows.values_mut().next_back()) {
+            newest.fence = match fence {
+                "R" | "other" => self.fences["reverting"],
+                "A" => self.fences["accepting"],
+                fence => Fence(number(fence)),
+            };
+        }
+        LedgerView { floor: Version::BASELINE, rows }
     }
 
     fn describe(&self, duty: &Duty) -> String {
         match duty {
-            Duty::Preflight { version, base, .. } => format!("preflight {version} on {base}"),
+            Duty::Preflight { version, .. } => format!("preflight {version}"),
+            Duty::Observe { version, .. } => format!("observe {version}"),
             Duty::Execute(work) => format!("execute {}", self.describe_work(work)),
             Duty::Revert(work) => format!("revert {}", self.describe_work(work)),
             Duty::CatchUp(work) => format!("catch up {}", self.describe_work(work)),
             Duty::AwaitReplication { version, kind } => format!("await {} {version}", direction(*kind)),
             Duty::ReportExecuted { version } => format!("report executed {version}"),
             Duty::ReportReverted { version, .. } => format!("report reverted {version}"),
-            Duty::ReportCaughtUp { version } => format!("report caught up {version}"),
-            Duty::ReportDrift { .. } => "drift".to_owned(),
+            Duty::ReportCaughtUp { position } => format!("report caught up {position}"),
+            Duty::ReportLedgerMismatch { .. } => "mismatch".to_owned(),
             Duty::ForgetVersions { reason } => format!("forget versions: {reason}"),
             Duty::Stop { reason } => format!("stop: {reason}"),
-            Duty::Removed => "removed".to_owned(),
-            Duty::Idle { .. } => "idle".to_owned(),
+            Duty::End => "removed".to_owned(),
+            Duty::Idle | Duty::CompareSchema(_) => "idle".to_owned(),
         }
     }
 
-    fn describe_work(&self, work: &Work) -> String {
+    fn describe_work(&self, work: &Job) -> String {
         let is_it = |(_, fence): &(&String, &Fence)| **fence == work.fence;
         let fence = self.fences.iter().find(is_it).map_or_else(|| work.fence.to_string(), |found| found.0.clone());
         format!("{} {} {fence}", direction(work.kind), work.version)
@@ -370,7 +382,7 @@ fn number(text: &str) -> u64 {
 }
 
 fn newcomer(name: &str, role: Role) -> Candidate {
-    let candidate = candidate(name, role, Fingerprint("zero".to_owned()));
+    let candidate = candidate(name, role, Default::default());
     match role {
         Role::Primary => candidate,
         // All replicas follow the first node.

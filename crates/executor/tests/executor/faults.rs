@@ -19,12 +19,12 @@ async fn forgetful(count: usize) -> Cluster {
 }
 
 fn obstacles(state: &State) -> Vec<String> {
-    match state.in_flight().map(|flight| &flight.stage) {
+    match state.flights().next().map(|flight| &flight.stage) {
         Some(Stage::Preparing { reports }) => reports
             .values()
             .filter_map(|report| match report {
                 Preparation::NotReady { obstacles, .. } => Some(obstacles),
-                Preparation::Ready { .. } => None,
+                Preparation::Ready => None,
             })
             .flatten()
             .map(|obstacle| format!("{}: {}", obstacle.kind, obstacle.message))
@@ -116,7 +116,7 @@ async fn failure_of_a_step_without_revert_is_tried_again_until_it_works() {
     cluster.submit("unique", vec![step("unique", Phase::Expand, unique, None)]);
     cluster
         .until("node-1 says why it cannot", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage),
+            matches!(state.flights().next().map(|flight| &flight.stage),
                 Some(Stage::Executing { failures, .. }) if failures.len() == 1)
         })
         .await;

@@ -19,7 +19,7 @@ fn quarantine(state: &State, name: &str) -> Option<String> {
 }
 
 fn is_active(state: &State, name: &str) -> bool {
-    state.node_named(name).is_some_and(|node| node.is_active())
+    state.node_named(name).is_some_and(|node| node.is_active() && node.drift.is_none())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -35,7 +35,7 @@ async fn ledger_ahead_of_the_log_stops_the_node() {
     assert!(reason.contains("the ledger is ahead of the log"), "{reason}");
     assert!(reason.contains("restore the database"), "{reason}");
     cluster.submit("email", vec![leave_a_trace("email")]);
-    let holdouts = cluster.look(|state| state.gate().map(|gate| gate.holdouts)).expect("the step waits");
+    let holdouts = cluster.look(|state| state.gates().pop().map(|gate| gate.holdouts)).expect("the step waits");
     assert!(holdouts.iter().any(|holdout| holdout.name == "node-1"), "{holdouts:?}");
     assert_eq!(*cluster.nodes[1].wires.executions.borrow(), 0);
 }
@@ -54,6 +54,7 @@ async fn execute_behind_the_clusters_back(cluster: &Cluster, index: usize) {
         fence: Fence(1),
         kind: Kind::Forward,
         targets: vec![],
+        scope: Default::default(),
         patience: Patience::default(),
     };
     let progress = watch::channel(Progress::default()).0;
@@ -61,7 +62,7 @@ async fn execute_behind_the_clusters_back(cluster: &Cluster, index: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn drift_is_found_named_and_forgiven_when_mended() {
+async fn drift_is_found_named_and_forgiven_when_fixed() {
     let mut cluster = Cluster::of(2).await;
     cluster.settings.drift_interval = Duration::from_millis(20);
     cluster.start(0);
@@ -69,18 +70,17 @@ async fn drift_is_found_named_and_forgiven_when_mended() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.settled(1).await;
     cluster.sql(1, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
-    cluster.until("node-1 is quarantined", |state| quarantine(state, "node-1").is_some()).await;
-    let reason = cluster.look(|state| quarantine(state, "node-1")).unwrap();
-    assert!(reason.contains("at version 1 its schema is"), "{reason}");
-    cluster.shows(1, "that it waits", |progress| progress.activity == Activity::Quarantined).await;
+    cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
+    let reason = cluster.look(|state| described_drift(state, "node-1")).unwrap();
+    assert!(reason.contains("drift in users: column users.by_hand is not expected"), "{reason}");
     cluster.sql(1, "ALTER TABLE users DROP COLUMN by_hand").await;
-    cluster.until("node-1 counts again", |state| is_active(state, "node-1")).await;
+    cluster.until("node-1 has no drift", |state| is_active(state, "node-1")).await;
     cluster.submit("two", vec![leave_a_trace("two")]);
     cluster.settled(2).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_ignored_quarantines_nobody() {
+async fn what_is_ignored_is_no_drift() {
     let mut cluster = Cluster::of(2).await;
     cluster.settings.drift_interval = Duration::from_millis(20);
     cluster.settings.ignored.patterns = vec!["events_p*".to_owned(), "users.try_*".to_owned()];
@@ -103,13 +103,13 @@ async fn what_is_ignored_quarantines_nobody() {
         .await;
 }
 
-fn drift(state: &State, name: &str) -> Vec<String> {
-    match &state.node_named(name).unwrap().status {
-        Status::Quarantined { drift: Some(drift), .. } => {
-            drift.differences.iter().map(ToString::to_string).collect()
-        }
-        _ => Vec::new(),
-    }
+pub(crate) fn drift(state: &State, name: &str) -> Vec<String> {
+    let drift = state.node_named(name).unwrap().drift.iter();
+    drift.flat_map(|drift| &drift.differences).map(ToString::to_string).collect()
+}
+
+fn described_drift(state: &State, name: &str) -> Option<String> {
+    state.node_named(name)?.drift.as_ref().map(ToString::to_string)
 }
 
 fn operate(cluster: &Cluster, command: Command) -> Result<Reply, Refusal> {
@@ -134,12 +134,12 @@ async fn drift_is_named_by_object_also_after_a_restart_and_accepted_once_all_hav
 
     let accept = || Command::AcceptNode { node: "node-1".to_owned(), reason: "a hotfix".to_owned() };
     let refused = operate(&cluster, accept()).unwrap_err().to_string();
-    assert!(refused.contains("node-0 has schema"), "{refused}");
+    assert!(refused.contains("users is not the same on node-0"), "{refused}");
     cluster.sql(0, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.sql(0, "CREATE INDEX found_later ON users (by_hand)").await;
     cluster.until("the other one has the same", |state| drift(state, "node-0").len() == 2).await;
     operate(&cluster, accept()).unwrap();
-    cluster.until("both count again", |state| is_active(state, "node-0") && is_active(state, "node-1")).await;
+    cluster.until("both has no drift", |state| is_active(state, "node-0") && is_active(state, "node-1")).await;
     cluster.submit("two", vec![leave_a_trace("two")]);
     cluster.settled(2).await;
 }
@@ -154,25 +154,27 @@ async fn an_order_to_try_again_has_every_schema_compared_at_once() {
 
     cluster.sql(1, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.submit("one", vec![leave_a_trace("one")]);
-    cluster.until("node-1 is quarantined", |state| quarantine(state, "node-1").is_some()).await;
-    cluster.until("node-0 is ready", |state| state.gate().is_some_and(|gate| gate.holdouts.len() == 1)).await;
+    cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
+    cluster
+        .until("node-0 is ready", |state| state.gates().pop().is_some_and(|gate| gate.holdouts.len() == 1))
+        .await;
     cluster.sql(0, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.retry("one");
-    cluster.until("node-0 has looked", |state| quarantine(state, "node-0").is_some()).await;
+    cluster.until("node-0 has looked", |state| described_drift(state, "node-0").is_some()).await;
     operate(&cluster, accept()).unwrap();
     cluster.settled(1).await;
 
     // Nothing is in flight: only the look of idle times could find it.
     cluster.sql(1, "ALTER TABLE users ADD COLUMN too TEXT").await;
     cluster.submit("two", vec![leave_a_trace("two")]);
-    cluster.until("node-1 is quarantined", |state| quarantine(state, "node-1").is_some()).await;
+    cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
     cluster.cancel("two");
     cluster.submit("three", vec![leave_a_trace("three")]);
-    cluster.until("nothing is in flight", |state| state.in_flight().is_none()).await;
+    cluster.until("nothing is in flight", |state| state.flights().next().is_none()).await;
     cluster.shows(0, "that it is idle", |progress| progress.activity == Activity::Idle).await;
     cluster.sql(0, "ALTER TABLE users ADD COLUMN too TEXT").await;
     cluster.retry("three");
-    cluster.until("node-0 has looked", |state| quarantine(state, "node-0").is_some()).await;
+    cluster.until("node-0 has looked", |state| described_drift(state, "node-0").is_some()).await;
     operate(&cluster, accept()).unwrap();
     // Its version depends on whether the one before had begun when it was cancelled.
     cluster.until("the change settles", |state| all_settled(state, "three")).await;
@@ -187,10 +189,10 @@ async fn an_order_to_try_again_that_comes_during_a_look_has_another_one_made() {
     cluster.start(1);
     cluster.sql(1, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.submit("one", vec![leave_a_trace("one")]);
-    cluster.until("node-1 is quarantined", |state| quarantine(state, "node-1").is_some()).await;
+    cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
     cluster.cancel("one");
     cluster.submit("two", vec![leave_a_trace("two")]);
-    cluster.until("nothing is in flight", |state| state.in_flight().is_none()).await;
+    cluster.until("nothing is in flight", |state| state.flights().next().is_none()).await;
     cluster.shows(0, "that it is idle", |progress| progress.activity == Activity::Idle).await;
 
     let wires = std::sync::Arc::clone(&cluster.nodes[0].wires);
@@ -201,7 +203,7 @@ async fn an_order_to_try_again_that_comes_during_a_look_has_another_one_made() {
     cluster.retry("two");
     cluster.sql(0, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     wires.tells_looks.send_replace(true);
-    cluster.until("node-0 has looked again", |state| quarantine(state, "node-0").is_some()).await;
+    cluster.until("node-0 has looked again", |state| described_drift(state, "node-0").is_some()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -210,16 +212,20 @@ async fn drift_between_preflight_and_execution_is_not_built_upon() {
     cluster.start(1);
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.shows(1, "that it is ready", |progress| progress.activity == Activity::Preflight).await;
-    cluster.until("node-1 is ready", |state| state.gate().is_some_and(|gate| gate.holdouts.len() == 1)).await;
+    cluster
+        .until("node-1 is ready", |state| state.gates().pop().is_some_and(|gate| gate.holdouts.len() == 1))
+        .await;
     cluster.settings.ready_recheck_interval = Duration::from_secs(3600);
     cluster.crash(1).await;
     cluster.sql(1, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.start(0);
     cluster
-        .until("the step is confirmed", |state| state.nodes().values().any(|node| node.version == Version(1)))
+        .until("the step is confirmed", |state| {
+            state.nodes().values().any(|node| node.position.version == Version(1))
+        })
         .await;
     cluster.start(1);
-    cluster.until("node-1 is quarantined", |state| quarantine(state, "node-1").is_some()).await;
+    cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
     assert_eq!(cluster.ledger(1).await.head, Version::BASELINE);
     cluster.sql(1, "ALTER TABLE users DROP COLUMN by_hand").await;
     cluster.settled(1).await;
@@ -268,7 +274,9 @@ async fn replica_reports_what_replication_brings() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.shows(replica, "that it waits", |p| p.activity == Activity::AwaitingReplication).await;
     cluster
-        .until("the primary has executed", |state| state.nodes()[&lockstep_core::NodeId(1)].version == Version(1))
+        .until("the primary has executed", |state| {
+            state.nodes()[&lockstep_core::NodeId(1)].position.version == Version(1)
+        })
         .await;
     let copy = cluster.nodes[0].file.with_extension("copy");
     cluster.sql(0, &format!("VACUUM INTO '{}'", copy.display())).await;
@@ -292,9 +300,9 @@ async fn a_replica_that_was_made_a_primary_is_not_believed_any_more() {
     cluster.nodes[replica].wires.is_promoted.store(true, std::sync::atomic::Ordering::SeqCst);
     cluster.submit("email", vec![leave_a_trace("email")]);
     let is_named = |state: &State| {
-        let holdouts = state.gate().map(|gate| gate.holdouts).unwrap_or_default();
+        let holdouts = state.gates().pop().map(|gate| gate.holdouts).unwrap_or_default();
         holdouts.iter().any(|holdout| holdout.name == "node-1" && holdout.reason.contains("is no replica"))
     };
     cluster.until("it says that it follows nobody", is_named).await;
-    assert!(cluster.look(|state| state.in_flight().is_some_and(|flight| flight.stage.name() == "preparing")));
+    assert!(cluster.look(|state| state.flights().next().is_some_and(|flight| flight.stage.name() == "preparing")));
 }

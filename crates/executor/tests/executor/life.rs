@@ -97,7 +97,7 @@ async fn nothing_is_executed_before_the_confirmation() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster
         .until("the running node is ready", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage), Some(Stage::Preparing { reports }) if reports.len() == 1)
+            matches!(state.flights().next().map(|flight| &flight.stage), Some(Stage::Preparing { reports }) if reports.len() == 1)
         })
         .await;
     // It looks again and again, and still must not execute.
@@ -124,7 +124,7 @@ async fn node_joins_in_the_middle_of_a_step_and_catches_up() {
     let id = cluster.nodes[late].id;
     cluster
         .until("the late node has executed what is in flight", |state| {
-            matches!(state.in_flight().map(|flight| &flight.stage),
+            matches!(state.flights().next().map(|flight| &flight.stage),
                 Some(Stage::Executing { executed, .. }) if executed.contains_key(&id))
         })
         .await;

@@ -42,12 +42,12 @@ impl Cluster {
     }
 
     fn batches(&self, index: usize) -> u64 {
-        self.nodes[index].shown.newest.borrow().as_ref().map_or(0, |progress| progress.batches)
+        self.nodes[index].shown.newest.borrow().as_ref().map_or(0, |progress| progress.job.batches)
     }
 
     async fn in_the_middle(&self, index: usize) {
         self.shows(index, "a backfill in its middle", |progress| {
-            progress.activity == Activity::Executing && progress.batches > 5
+            progress.activity == Activity::Executing && progress.job.batches > 5
         })
         .await;
     }
@@ -119,7 +119,7 @@ async fn a_change_has_its_own_limits() {
     cluster.looks(0, 2).await;
     let mut spec = commands::spec("add", vec![add_column()]);
     spec.limits.throttle = [(Kind::SessionsRunning, None)].into();
-    cluster.apply(Command::SubmitChange { spec, retention_default_ms: 0 });
+    cluster.apply(Command::SubmitChange { spec, defaults: Default::default() });
     cluster.settled(1).await;
 }
 
@@ -215,13 +215,14 @@ async fn a_breach_while_clients_switch_undoes_the_switch_too() {
     let session = cluster.log.change(open_session);
     cluster.submit("switch", vec![step("reads", Phase::SwitchReads, Action::Nothing, Some(Action::Nothing))]);
     let settling =
-        |state: &State| matches!(state.in_flight().map(|flight| &flight.stage), Some(Stage::Settling { .. }));
+        |state: &State| matches!(state.flights().next().map(|flight| &flight.stage), Some(Stage::Settling { .. }));
     cluster.until("clients are told", settling).await;
     *cluster.nodes[0].wires.probe.lock().unwrap() = Duration::from_millis(512);
-    let reverting =
-        |state: &State| matches!(state.in_flight().map(|flight| &flight.stage), Some(Stage::Reverting { .. }));
+    let reverting = |state: &State| {
+        matches!(state.flights().next().map(|flight| &flight.stage), Some(Stage::Reverting { .. }))
+    };
     cluster.until("clients are told to step back", reverting).await;
-    cluster.log.change(|state| commands::acknowledge(state, session, 0));
+    cluster.log.change(|state| commands::acknowledge(state, session));
     cluster.until("the step is reverted", |state| reason(state, "switch").is_some()).await;
 }
 
@@ -254,7 +255,7 @@ async fn what_takes_too_long_or_too_many_rows_is_undone() {
         cluster.start(0);
         let mut spec = commands::spec("fill", vec![slow_backfill()]);
         spec.limits.thresholds = [(kind, Some(limit))].into();
-        cluster.apply(Command::SubmitChange { spec, retention_default_ms: 0 });
+        cluster.apply(Command::SubmitChange { spec, defaults: Default::default() });
         cluster.until("the step is reverted", |state| reason(state, "fill").is_some()).await;
         let reason = cluster.look(|state| reason(state, "fill")).unwrap_or_default();
         assert!(reason.starts_with(&format!("on node-0, {kind} was")), "{reason}");

@@ -8,6 +8,8 @@ mod database;
 mod duty;
 mod faults;
 mod fixing;
+mod flights;
 mod life;
 mod load;
+mod model;
 mod outdated;

@@ -15,7 +15,7 @@ async fn a_step_does_not_begin_on_a_plan_that_another_change_has_outdated() {
         footprint.claims[0].seen = Some(seen);
         let spec = commands::spec(name, vec![leave_a_trace(column)]);
         let spec = lockstep_core::change::Spec { footprint: Some(footprint), ..spec };
-        cluster.apply(Command::SubmitChange { spec, retention_default_ms: 0 });
+        cluster.apply(Command::SubmitChange { spec, defaults: Default::default() });
     };
     submit("fits", "mail", Seen::Absent);
     cluster.settled(1).await;

@@ -2,6 +2,7 @@
 
 use super::{Error, enumeration, list, map, optional, position, present, required, same_variants, unmap};
 use crate::{v1, view};
+use lockstep_core::canary::Canary;
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::footprint::{Claim, Footprint, Object, Seen};
 use lockstep_core::in_flight::RevertReason;
@@ -37,6 +38,7 @@ impl From<Spec> for v1::ChangeSpec {
             limits: (!spec.limits.is_empty()).then(|| spec.limits.into()),
             footprint: spec.footprint.map(Into::into),
             is_urgent: spec.is_urgent,
+            canary: spec.canary.map(Into::into),
         }
     }
 }
@@ -56,6 +58,7 @@ impl TryFrom<v1::ChangeSpec> for Spec {
             limits: optional("limits", spec.limits)?.unwrap_or_default(),
             footprint: spec.footprint.map(Into::into),
             is_urgent: spec.is_urgent,
+            canary: spec.canary.map(Into::into),
         })
     }
 }
@@ -87,6 +90,18 @@ impl From<v1::Footprint> for Footprint {
     }
 }
 
+impl From<Canary> for v1::Canary {
+    fn from(Canary { node, soak_ms, pauses }: Canary) -> Self {
+        Self { node, soak_ms, pauses }
+    }
+}
+
+impl From<v1::Canary> for Canary {
+    fn from(v1::Canary { node, soak_ms, pauses }: v1::Canary) -> Self {
+        Self { node, soak_ms, pauses }
+    }
+}
+
 impl From<Source> for v1::ChangeSource {
     fn from(source: Source) -> Self {
         Self { file: source.file, sha256: source.sha256 }
@@ -112,6 +127,8 @@ impl From<view::Change> for v1::Change {
             limits: (!change.limits.is_empty()).then(|| change.limits.into()),
             footprint: change.footprint.map(Into::into),
             is_urgent: change.is_urgent,
+            canary: change.canary.map(Into::into),
+            heavy_steps_max: change.heavy_steps_max,
             submitted_by: change.submitted_by,
             submitted_at_ms: change.submitted_at.0,
             steps: change.steps.into_iter().map(Into::into).collect(),
@@ -124,6 +141,7 @@ impl From<view::Change> for v1::Change {
             session_titles: unmap(view.session_titles, |id| id.0),
             retry_problem: view.retry_problem,
             rollback_problem: view.rollback_problem,
+            dependents: view.dependents,
             revision: view.revision.0,
         }
     }
@@ -143,6 +161,8 @@ impl TryFrom<v1::Change> for view::Change {
             limits: optional("limits", message.limits)?.unwrap_or_default(),
             footprint: message.footprint.map(Into::into),
             is_urgent: message.is_urgent,
+            canary: message.canary.map(Into::into),
+            heavy_steps_max: message.heavy_steps_max,
             submitted_by: message.submitted_by,
             submitted_at: Timestamp(message.submitted_at_ms),
             steps: list("steps", message.steps)?,
@@ -158,6 +178,7 @@ impl TryFrom<v1::Change> for view::Change {
             session_titles: unmap(message.session_titles, SessionId),
             retry_problem: message.retry_problem,
             rollback_problem: message.rollback_problem,
+            dependents: message.dependents,
             revision: LogIndex(message.revision),
         })
     }

@@ -4,21 +4,23 @@ use super::{Error, enumeration, list, optional, present, required, same_variants
 use crate::{v1, view};
 use lockstep_core::audit::Record;
 use lockstep_core::node::{Addresses, Fingerprint, Node, Role, Status};
-use lockstep_core::{Difference, Drift, LogIndex, NodeId, Timestamp, Version};
+use lockstep_core::{Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
 
 same_variants!(v1::NodeRole, Role, Primary, Replica);
 same_variants!(v1::Health, view::Health, Healthy, Degraded, Unreachable, Unknown);
 same_variants!(v1::RaftRole, view::RaftRole, Voter, Learner);
 
+fn position(version: u64, beyond: Vec<u64>) -> Position {
+    Position { version: Version(version), beyond: beyond.into_iter().map(Version).collect() }
+}
+
 impl From<Node> for v1::Node {
     fn from(node: Node) -> Self {
         let holds_gates = matches!(node.status, Status::CatchingUp { holds_gates: true, .. });
-        let (state, reason, since, drift) = match node.status {
-            Status::CatchingUp { since, .. } => (v1::NodeState::CatchingUp, String::new(), Some(since), None),
-            Status::Active => (v1::NodeState::Active, String::new(), None, None),
-            Status::Quarantined { reason, since, drift } => {
-                (v1::NodeState::Quarantined, reason, Some(since), drift)
-            }
+        let (state, reason, since) = match node.status {
+            Status::CatchingUp { since, .. } => (v1::NodeState::CatchingUp, String::new(), Some(since)),
+            Status::Active => (v1::NodeState::Active, String::new(), None),
+            Status::Quarantined { reason, since } => (v1::NodeState::Quarantined, reason, Some(since)),
         };
         Self {
             id: node.id.0,
@@ -30,11 +32,12 @@ impl From<Node> for v1::Node {
             state: state.into(),
             state_reason: reason,
             state_since_ms: since.map(|at| at.0),
-            version: node.version.0,
+            version: node.position.version.0,
             fingerprint: node.fingerprint.0,
             joined_at_ms: node.joined_at.0,
             holds_gates,
-            drift: drift.map(Into::into),
+            drift: node.drift.map(Into::into),
+            versions_beyond: node.position.beyond.iter().map(|version| version.0).collect(),
         }
     }
 }
@@ -48,11 +51,7 @@ impl TryFrom<v1::Node> for Node {
             v1::NodeState::Unspecified => return Err(Error::new("state", "is not set")),
             v1::NodeState::CatchingUp => Status::CatchingUp { since: since()?, holds_gates: node.holds_gates },
             v1::NodeState::Active => Status::Active,
-            v1::NodeState::Quarantined => Status::Quarantined {
-                since: since()?,
-                reason: node.state_reason,
-                drift: optional("drift", node.drift)?,
-            },
+            v1::NodeState::Quarantined => Status::Quarantined { since: since()?, reason: node.state_reason },
         };
         Ok(Self {
             id: NodeId(node.id),
@@ -61,7 +60,8 @@ impl TryFrom<v1::Node> for Node {
             addresses: Addresses { peer: node.peer_address, client: node.client_address },
             database_id: node.database_id,
             status,
-            version: Version(node.version),
+            position: position(node.version, node.versions_beyond),
+            drift: optional("drift", node.drift)?,
             fingerprint: Fingerprint(node.fingerprint),
             joined_at: Timestamp(node.joined_at_ms),
         })
@@ -71,8 +71,9 @@ impl TryFrom<v1::Node> for Node {
 impl From<Drift> for v1::SchemaDrift {
     fn from(drift: Drift) -> Self {
         Self {
-            version: drift.version.0,
-            fingerprint: drift.fingerprint.0,
+            objects: drift.objects.into_iter().map(|(name, hash)| (name, hash.unwrap_or_default().0)).collect(),
+            since_ms: drift.since.0,
+            adoptable: drift.adoptable.into_iter().collect(),
             differences: drift.differences.into_iter().map(Into::into).collect(),
             differences_left_out: drift.left_out,
         }
@@ -83,9 +84,11 @@ impl TryFrom<v1::SchemaDrift> for Drift {
     type Error = Error;
 
     fn try_from(drift: v1::SchemaDrift) -> Result<Self, Error> {
+        let found = |(name, hash): (String, String)| (name, (!hash.is_empty()).then_some(Fingerprint(hash)));
         Ok(Self {
-            version: Version(drift.version),
-            fingerprint: Fingerprint(drift.fingerprint),
+            objects: drift.objects.into_iter().map(found).collect(),
+            since: Timestamp(drift.since_ms),
+            adoptable: drift.adoptable.into_iter().collect(),
             differences: list("differences", drift.differences)?,
             left_out: drift.differences_left_out,
         })
@@ -94,8 +97,8 @@ impl TryFrom<v1::SchemaDrift> for Drift {
 
 impl From<Difference> for v1::SchemaDifference {
     fn from(difference: Difference) -> Self {
-        let Difference { object, found, expected } = difference;
-        Self { object, found, expected }
+        let Difference { owner, object, found, expected } = difference;
+        Self { owner, object, found, expected }
     }
 }
 
@@ -103,8 +106,8 @@ impl TryFrom<v1::SchemaDifference> for Difference {
     type Error = Error;
 
     fn try_from(difference: v1::SchemaDifference) -> Result<Self, Error> {
-        let v1::SchemaDifference { object, found, expected } = difference;
-        Ok(Self { object, found, expected })
+        let v1::SchemaDifference { owner, object, found, expected } = difference;
+        Ok(Self { owner, object, found, expected })
     }
 }
 
@@ -119,7 +122,7 @@ impl From<view::Member> for v1::Member {
             health_message: member.health_message,
             last_seen_age_ms: member.last_seen_age_ms,
             matched_index: member.matched_index.map(|index| index.0),
-            progress: member.progress.map(Into::into),
+            progress: member.progress.into_iter().map(Into::into).collect(),
             replication_lag_ms: member.replication_lag_ms,
         }
     }
@@ -141,7 +144,7 @@ impl TryFrom<v1::Member> for view::Member {
             health_message: member.health_message,
             last_seen_age_ms: member.last_seen_age_ms,
             matched_index: member.matched_index.map(LogIndex),
-            progress: optional("progress", member.progress)?,
+            progress: list("progress", member.progress)?,
             replication_lag_ms: member.replication_lag_ms,
         })
     }
@@ -157,13 +160,14 @@ impl From<view::ClusterStatus> for v1::ClusterStatus {
             this_node_id: status.this_node.0,
             this_program_version: status.this_program_version,
             members: status.members.into_iter().map(Into::into).collect(),
-            settled_version: status.settled_version.0,
+            settled_version: status.settled.version.0,
+            settled_beyond: status.settled.beyond.iter().map(|version| version.0).collect(),
             announced_version: status.announced_version.0,
             history_digest: status.history_digest,
             revision: status.revision.0,
             sessions: status.sessions,
             version_spread: status.version_spread,
-            gate: status.gate.map(Into::into),
+            gates: status.gates.into_iter().map(Into::into).collect(),
             warnings: status.warnings.into_iter().map(Into::into).collect(),
         }
     }
@@ -181,13 +185,13 @@ impl TryFrom<v1::ClusterStatus> for view::ClusterStatus {
             this_node: NodeId(status.this_node_id),
             this_program_version: status.this_program_version,
             members: list("members", status.members)?,
-            settled_version: Version(status.settled_version),
+            settled: position(status.settled_version, status.settled_beyond),
             announced_version: Version(status.announced_version),
             history_digest: status.history_digest,
             revision: LogIndex(status.revision),
             sessions: status.sessions,
             version_spread: status.version_spread,
-            gate: optional("gate", status.gate)?,
+            gates: list("gates", status.gates)?,
             warnings: list("warnings", status.warnings)?,
         })
     }

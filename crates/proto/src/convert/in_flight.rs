@@ -5,10 +5,7 @@ use crate::v1;
 use crate::v1::in_flight::Stage as MessageStage;
 use crate::v1::preparation::Answer;
 use crate::v1::revert_reason::Kind as ReasonKind;
-use lockstep_core::in_flight::{
-    Execution, Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage,
-};
-use lockstep_core::node::Fingerprint;
+use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
 use lockstep_core::{ChangeId, LogIndex, NodeId, SessionId, Timestamp, Version};
 
 impl From<InFlight> for v1::InFlight {
@@ -21,6 +18,7 @@ impl From<InFlight> for v1::InFlight {
             since_ms: in_flight.since.0,
             stage: Some(in_flight.stage.into()),
             hurried_at_index: in_flight.hurried_at.0,
+            announced_revision: in_flight.announced_at.0,
         }
     }
 }
@@ -37,6 +35,7 @@ impl TryFrom<v1::InFlight> for InFlight {
             since: Timestamp(in_flight.since_ms),
             stage: required("stage", in_flight.stage)?,
             hurried_at: LogIndex(in_flight.hurried_at_index),
+            announced_at: LogIndex(in_flight.announced_revision),
         })
     }
 }
@@ -96,7 +95,7 @@ impl TryFrom<MessageStage> for Stage {
 impl From<Preparation> for v1::Preparation {
     fn from(preparation: Preparation) -> Self {
         let answer = match preparation {
-            Preparation::Ready { fingerprint } => Answer::Ready(v1::Ready { fingerprint: fingerprint.0 }),
+            Preparation::Ready => Answer::Ready(v1::Ready {}),
             Preparation::NotReady { obstacles, since } => Answer::NotReady(v1::NotReady {
                 obstacles: obstacles.into_iter().map(Into::into).collect(),
                 since_ms: since.0,
@@ -111,7 +110,7 @@ impl TryFrom<v1::Preparation> for Preparation {
 
     fn try_from(preparation: v1::Preparation) -> Result<Self, Error> {
         Ok(match present("answer", preparation.answer)? {
-            Answer::Ready(ready) => Self::Ready { fingerprint: Fingerprint(ready.fingerprint) },
+            Answer::Ready(_) => Self::Ready,
             Answer::NotReady(answer) => Self::NotReady {
                 obstacles: list("not_ready.obstacles", answer.obstacles)?,
                 since: Timestamp(answer.since_ms),
@@ -131,23 +130,6 @@ impl TryFrom<v1::Obstacle> for Obstacle {
 
     fn try_from(obstacle: v1::Obstacle) -> Result<Self, Error> {
         Ok(Self { kind: obstacle.kind, message: obstacle.message, remedy: obstacle.remedy })
-    }
-}
-
-impl From<Execution> for v1::Execution {
-    fn from(execution: Execution) -> Self {
-        Self { fingerprint: execution.fingerprint.0, measurement: Some(execution.measurement.into()) }
-    }
-}
-
-impl TryFrom<v1::Execution> for Execution {
-    type Error = Error;
-
-    fn try_from(execution: v1::Execution) -> Result<Self, Error> {
-        Ok(Self {
-            fingerprint: Fingerprint(execution.fingerprint),
-            measurement: required("measurement", execution.measurement)?,
-        })
     }
 }
 
@@ -205,11 +187,9 @@ impl From<RevertReason> for v1::RevertReason {
             RevertReason::Failed { node, message } => {
                 ReasonKind::Failed(v1::FailedReason { node_name: node, message })
             }
-            RevertReason::Diverged { node, fingerprint, expected } => ReasonKind::Diverged(v1::DivergedReason {
-                node_name: node,
-                fingerprint: fingerprint.0,
-                expected_fingerprint: expected.0,
-            }),
+            RevertReason::Diverged { node, objects } => {
+                ReasonKind::Diverged(v1::DivergedReason { node_name: node, objects })
+            }
             RevertReason::Breached { node, breach } => {
                 ReasonKind::Breached(v1::BreachedReason { node_name: node, breach: Some(breach.into()) })
             }
@@ -226,11 +206,7 @@ impl TryFrom<v1::RevertReason> for RevertReason {
             ReasonKind::Cancelled(reason) => Self::Cancelled { by: reason.by, reason: reason.reason },
             ReasonKind::Accepted(reason) => Self::Accepted { by: reason.by, reason: reason.reason },
             ReasonKind::Failed(reason) => Self::Failed { node: reason.node_name, message: reason.message },
-            ReasonKind::Diverged(reason) => Self::Diverged {
-                node: reason.node_name,
-                fingerprint: Fingerprint(reason.fingerprint),
-                expected: Fingerprint(reason.expected_fingerprint),
-            },
+            ReasonKind::Diverged(reason) => Self::Diverged { node: reason.node_name, objects: reason.objects },
             ReasonKind::Breached(reason) => {
                 Self::Breached { node: reason.node_name, breach: required("breach", reason.breach)? }
             }

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 impl From<Compatibility> for v1::Compatibility {
     fn from(compatibility: Compatibility) -> Self {
         Self {
-            version_min: compatibility.version_min.0,
-            version_max: compatibility.version_max.map(|version| version.0),
+            needs: compatibility.needs.into_iter().collect(),
+            knows_up_to: compatibility.knows_up_to,
             understands: compatibility.understands.into_iter().collect(),
         }
     }
@@ -22,8 +22,8 @@ impl TryFrom<v1::Compatibility> for Compatibility {
 
     fn try_from(compatibility: v1::Compatibility) -> Result<Self, Error> {
         Ok(Self {
-            version_min: Version(compatibility.version_min),
-            version_max: compatibility.version_max.map(Version),
+            needs: compatibility.needs.into_iter().collect(),
+            knows_up_to: compatibility.knows_up_to,
             understands: compatibility.understands.into_iter().collect(),
         })
     }

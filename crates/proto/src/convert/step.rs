@@ -43,6 +43,7 @@ impl From<Step> for v1::Step {
             needs_approval: step.needs_approval,
             is_scaffolding: step.is_scaffolding,
             restores_at_once: step.restores_at_once,
+            is_heavy: step.is_heavy,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
         }
@@ -75,6 +76,7 @@ impl TryFrom<v1::Step> for Step {
             requires: enumeration::<v1::ClientRequirement, _>("client_requirement", step.client_requirement)?,
             is_scaffolding: step.is_scaffolding,
             restores_at_once: step.restores_at_once,
+            is_heavy: step.is_heavy,
             needs_approval: step.needs_approval,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),

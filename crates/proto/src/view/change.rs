@@ -31,6 +31,8 @@ pub struct Change {
     pub retry_problem: Option<String>,
     /// Why a rollback would be refused now, of a change that failed or was cancelled; `None` when it would not.
     pub rollback_problem: Option<String>,
+    /// Names of the changes that must be rolled back before this one, in that order.
+    pub dependents: Vec<String>,
     /// Log index up to which the answering agent had applied.
     pub revision: LogIndex,
 }

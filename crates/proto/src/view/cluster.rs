@@ -2,7 +2,7 @@
 
 use super::{Gate, Progress};
 use lockstep_core::node::Node;
-use lockstep_core::{Engine, LogIndex, NodeId, Version};
+use lockstep_core::{Engine, LogIndex, NodeId, Position, Version};
 use serde::{Deserialize, Serialize};
 
 /// The cluster as one agent sees it.
@@ -22,8 +22,8 @@ pub struct ClusterStatus {
     pub this_program_version: String,
     /// Members, by name.
     pub members: Vec<Member>,
-    /// The newest settled version.
-    pub settled_version: Version,
+    /// The settled versions.
+    pub settled: Position,
     /// The version that clients are told to use.
     pub announced_version: Version,
     /// Digest of what came of every command so far; equal at equal `revision` on all agents.
@@ -32,11 +32,10 @@ pub struct ClusterStatus {
     pub revision: LogIndex,
     /// Live sessions.
     pub sessions: u64,
-    /// How many versions lie between the oldest and the newest that an active node holds or a live session may be using, reverted
-    /// ones not counted. At most 1.
+    /// See [`lockstep_core::State::spread`]. At most 1.
     pub version_spread: u64,
-    /// What the next move waits for, if it waits.
-    pub gate: Option<Gate>,
+    /// What each unfinished change waits for, those with a step in flight first.
+    pub gates: Vec<Gate>,
     /// What an operator should look at.
     pub warnings: Vec<Warning>,
 }
@@ -70,8 +69,8 @@ pub struct Member {
     pub last_seen_age_ms: Option<u64>,
     /// Log index up to which the leader knows its log.
     pub matched_index: Option<LogIndex>,
-    /// What it is doing now, if that is something long.
-    pub progress: Option<Progress>,
+    /// What it is doing now, one for each step that it works on.
+    pub progress: Vec<Progress>,
     /// How far its database is behind the one that it follows, in milliseconds; `None` when it follows none, or does not tell.
     pub replication_lag_ms: Option<u64>,
 }

@@ -25,12 +25,12 @@ pub struct Session {
 pub struct Announcement {
     /// Log index at which this was decided, or any later one of a state where it holds.
     pub revision: LogIndex,
-    /// The version to use.
+    /// The newest version in use, for people. Two announcements can have the same one.
     pub version: Version,
     /// The phase that each change has reached at that version, by name: only changes that the session understands and that have
     /// begun.
     pub phases: BTreeMap<String, Phase>,
-    /// True: the cluster waits for this session to acknowledge `version`.
+    /// True: the cluster waits for this session to acknowledge `revision`.
     pub must_acknowledge: bool,
     /// Set: the session is evicted.
     pub eviction: Option<Eviction>,

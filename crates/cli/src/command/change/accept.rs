@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 
 /// The way out when a step cannot be executed and has no revert, or when its revert fails for good. Later steps of the change never start.
-/// Nodes whose schemas then differ from what they were are quarantined; `lockstep node repair` shows what differs.
+/// Objects that then differ between the nodes count as drift; `lockstep node repair` shows what differs.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     /// Name of the change

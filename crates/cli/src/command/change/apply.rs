@@ -12,6 +12,7 @@ use crate::output::stderr_look;
 use crate::render::{self, Detail};
 use crate::view::Plan;
 use lockstep_client::Client;
+use lockstep_core::canary::Canary;
 use lockstep_core::change::Status;
 use lockstep_core::limits::{self, Limits};
 use lockstep_core::{ChangeId, Footprint, LogIndex};
@@ -51,9 +52,21 @@ pub(crate) struct Arguments {
         conflicts_with = "no_rehearsal"
     )]
     sample: u64,
-    /// Run before changes that have not begun, also those that touch the same objects
+    /// Run before changes that have not begun, also those that touch the same objects, and beside the heavy work of others
     #[arg(long)]
     urgent: bool,
+    /// Run each step on one node first, and compare that node with the others [default node: the first by name]
+    #[arg(long, value_name = "NODE")]
+    canary: Option<Option<String>>,
+    /// How long to compare them [default: 1m]
+    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration, requires = "canary")]
+    canary_soak: Option<Duration>,
+    /// Pause the change if the canary does worse, instead of reverting the step
+    #[arg(long, requires = "canary")]
+    canary_pauses: bool,
+    /// Leave out this change of the folder, e.g. one that was rolled back
+    #[arg(long, value_name = "CHANGE")]
+    skip: Vec<String>,
     /// Submit without asking
     #[arg(short, long)]
     yes: bool,
@@ -68,7 +81,11 @@ struct Accepted {
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let changes = files::read(std::slice::from_ref(&arguments.file), arguments.name.as_deref())?;
+    let mut changes = files::read(std::slice::from_ref(&arguments.file), arguments.name.as_deref())?;
+    if let Some(unknown) = arguments.skip.iter().find(|name| changes.iter().all(|change| change.name != **name)) {
+        return Err(Failure::usage(format!("--skip {unknown}: {} has no such change", arguments.file.display())));
+    }
+    changes.retain(|change| !arguments.skip.contains(&change.name));
     let client = context.client().await?;
     let sorted = known::sort(&client, changes).await?;
     let mut waiting = Vec::new();
@@ -89,11 +106,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let ground = Ground::of_cluster(&client, plan::needs_schema(&sorted.pending)).await?;
     let mut plans = ground.plan(&sorted.pending)?;
-    if let Some(retention) = arguments.retention {
-        let retention_ms = u64::try_from(retention.as_millis()).unwrap_or(u64::MAX);
-        plans.iter_mut().for_each(|plan| plan.planned.change.retention_ms = Some(retention_ms));
+    let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+    let soak_ms = arguments.canary_soak.map_or(Canary::SOAK_DEFAULT_MS, milliseconds);
+    for change in plans.iter_mut().map(|plan| &mut plan.planned.change) {
+        change.retention_ms = arguments.retention.map(milliseconds).or(change.retention_ms);
+        change.is_urgent = arguments.urgent;
+        change.canary =
+            arguments.canary.clone().map(|node| Canary { node, soak_ms, pauses: arguments.canary_pauses });
     }
-    plans.iter_mut().for_each(|plan| plan.planned.change.is_urgent = arguments.urgent);
     limit(&mut plans, arguments)?;
     plan::verdict(&plans)?;
     refuse_conflicts(&plans, arguments.urgent)?;

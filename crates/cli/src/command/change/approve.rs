@@ -18,7 +18,7 @@ pub(crate) struct Arguments {
     /// Approve each step that waits for it now or later
     #[arg(long, conflicts_with = "step")]
     all: bool,
-    /// Run the step before its retention time has passed. The answer names later steps that still wait
+    /// Run the step before its retention time has passed; with `--step`, also before its canary has soaked. The answer names later steps that still wait
     #[arg(long, requires = "reason")]
     now: bool,
     /// Reason for `--now`, for the audit log

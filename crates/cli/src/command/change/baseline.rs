@@ -122,6 +122,7 @@ fn marked(engine: Engine, change: &Change) -> Spec {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     }
 }
 

@@ -47,7 +47,7 @@ impl Before {
         Self {
             name: change.name.clone(),
             footprint: change.footprint.clone(),
-            has_begun: change.steps_settled > 0,
+            has_begun: change.steps_settled > 0 || change.status == lockstep_core::change::Status::Running,
             has_stopped: change.status.is_final(),
             is_planned_here: false,
         }

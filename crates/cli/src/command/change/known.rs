@@ -79,7 +79,7 @@ fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
         .map_err(|failure| {
             failure
                 .hint(format!("lockstep change retry {name} runs it once more"))
-                .hint("to do without it, take the file out of the folder")
+                .hint(format!("to go on without it: lockstep change apply --skip {name}, or take the file out of the folder"))
                 .hint(show)
         }),
         Some(_) => Ok(Known { name: name.clone(), file: file.clone(), status }),

@@ -4,6 +4,7 @@ use crate::command::ordered;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::follow::{Follow, Shows, Target};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -16,11 +17,34 @@ pub(crate) struct Arguments {
     /// Also if other changes are built on top of it, or some of its steps have no revert: those stay. For administrators
     #[arg(long)]
     force: bool,
+    /// First roll back the changes that are built on top of it, newest first
+    #[arg(long, conflicts_with = "force")]
+    cascade: bool,
+    /// With `--cascade`: do not ask
+    #[arg(short, long, requires = "cascade")]
+    yes: bool,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { name, reason, force } = arguments;
-    let ordered = context.client().await?.rollback(name, reason, *force).await?;
+    let Arguments { name, reason, force, cascade, yes } = arguments;
+    let client = context.client().await?;
+    let dependents = if *cascade { client.change(name).await?.dependents } else { Vec::new() };
+    if !dependents.is_empty() {
+        if context.has_request_id() {
+            return Err(Failure::usage("--request-id is for one change, and --cascade means several"));
+        }
+        super::confirm(*yes, &format!("roll back {}, then {name}", dependents.join(", ")))?;
+    }
+    for name in &dependents {
+        client.rollback(name, reason, false).await?;
+        let exit = Follow { name, target: Target::RolledBack, is_new: false, shows: Shows::Progress }
+            .run(context)
+            .await?;
+        if exit != Exit::Ok {
+            return Ok(exit);
+        }
+    }
+    let ordered = client.rollback(name, reason, *force).await?;
     let next = format!("lockstep change watch {name} follows the steps that revert it");
     ordered::tell(context, "is being rolled back", name, &ordered, &next)
 }

@@ -15,7 +15,7 @@ pub(crate) async fn run(context: &Context) -> Result<Exit, Failure> {
 
 /// No quorum comes first: without it, nothing that is shown can be relied on.
 fn exit(status: &Status) -> Exit {
-    let is_blocked = status.gate().is_some_and(|gate| gate.is_blocked);
+    let is_blocked = status.status.gates.iter().any(|gate| gate.is_blocked);
     match status.freshness {
         Freshness::Stale => Exit::NoQuorum,
         _ if is_blocked => Exit::Blocked,

@@ -7,7 +7,7 @@ use crate::failure::Failure;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// Name of a quarantined node. All others must have the same schema
+    /// Name of a node with drift. The objects that are the same on all nodes are adopted
     #[arg(value_name = "NODE")]
     name: String,
     /// Reason, for the audit log

@@ -17,7 +17,7 @@ pub(crate) enum Command {
     List(super::ListArguments),
     /// Show a node
     Show(show::Arguments),
-    /// Show how to repair the schema of a quarantined node
+    /// Show how to repair a node's drift
     Repair(repair::Arguments),
     /// Accept a schema that was changed by hand on every node as the expected one
     Accept(accept::Arguments),

@@ -3,7 +3,6 @@
 use super::{ago, gate, spec};
 use lockstep_core::change::{self, Approval, Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Measurement, Preparation, RevertReason, Stage};
-use lockstep_core::node::Fingerprint;
 use lockstep_core::{ChangeId, LogIndex, NodeId, Source, Version};
 use lockstep_proto::view::Change;
 use std::collections::BTreeMap;
@@ -28,7 +27,7 @@ pub(crate) fn change_view() -> Change {
         },
         step,
     };
-    let ready = Preparation::Ready { fingerprint: Fingerprint("4be1".to_owned()) };
+    let ready = Preparation::Ready;
     Change {
         change: change::Change {
             id: ChangeId(900),
@@ -40,6 +39,8 @@ pub(crate) fn change_view() -> Change {
             limits: spec.limits,
             footprint: spec.footprint,
             is_urgent: spec.is_urgent,
+            canary: None,
+            heavy_steps_max: 1,
             submitted_by: "dana".to_owned(),
             submitted_at: ago(300),
             steps: spec.steps.into_iter().enumerate().map(record).collect(),
@@ -47,6 +48,7 @@ pub(crate) fn change_view() -> Change {
         },
         status: Status::Running,
         in_flight: Some(InFlight {
+            announced_at: LogIndex(0),
             hurried_at: Default::default(),
             change: ChangeId(900),
             step: 1,
@@ -60,6 +62,7 @@ pub(crate) fn change_view() -> Change {
         node_names: BTreeMap::from([(NodeId(1), "shard-a".to_owned())]),
         session_titles: BTreeMap::new(),
         retry_problem: None,
+        dependents: Vec::new(),
         rollback_problem: None,
         revision: LogIndex(1_234),
     }

@@ -75,7 +75,8 @@ fn member(name: &str, id: u64, version: u64) -> Member {
             addresses: Addresses { peer: format!("10.0.0.{id}:7401"), client: format!("127.0.0.1:{port}") },
             database_id: format!("db-{id}"),
             status: node::Status::Active,
-            version: Version(version),
+            position: Version(version).into(),
+            drift: None,
             fingerprint: Fingerprint("4be1c0ffee1234567890".to_owned()),
             joined_at: ago(86_400),
         },
@@ -85,7 +86,7 @@ fn member(name: &str, id: u64, version: u64) -> Member {
         health_message: String::new(),
         last_seen_age_ms: (id != 1).then_some(40),
         matched_index: Some(LogIndex(1_234)),
-        progress: None,
+        progress: Vec::new(),
         replication_lag_ms: None,
     }
 }
@@ -125,13 +126,13 @@ pub(crate) fn cluster() -> ClusterStatus {
         this_node: NodeId(1),
         this_program_version: "0.1.0".to_owned(),
         members: members(7),
-        settled_version: Version(7),
+        settled: Version(7).into(),
         announced_version: Version(7),
         history_digest: "digest-of-1234".to_owned(),
         version_spread: 0,
         revision: LogIndex(1_234),
         sessions: 12,
-        gate: None,
+        gates: Vec::new(),
         warnings: Vec::new(),
     }
 }
@@ -192,8 +193,8 @@ pub(crate) fn quiet() -> Status {
 /// A step prepares; one node and one session hold it.
 pub(crate) fn waiting() -> Status {
     let mut status = cluster();
-    status.gate = Some(gate());
-    status.members[2].progress = Some(Progress { node: NodeId(3), node_name: "shard-c".to_owned(), ..progress() });
+    status.gates = vec![gate()];
+    status.members[2].progress = vec![Progress { node: NodeId(3), node_name: "shard-c".to_owned(), ..progress() }];
     status_of(status, Vec::new())
 }
 
@@ -204,9 +205,9 @@ pub(crate) fn blocked() -> Status {
     gate.gate.since = ago(1_300);
     gate.gate.blocked_at = ago(400);
     gate.is_blocked = true;
-    status.gate = Some(gate);
+    status.gates = vec![gate];
     let reason = "column users.fax is not in version 7".to_owned();
-    status.members[1].node.status = node::Status::Quarantined { reason, since: ago(1_200), drift: None };
+    status.members[1].node.status = node::Status::Quarantined { reason, since: ago(1_200) };
     status.members[2].node.fingerprint = Fingerprint("0ddba11000000000".to_owned());
     status.warnings.push(Warning {
         kind: "clock".to_owned(),
@@ -227,7 +228,7 @@ pub(crate) fn stale() -> Status {
         member.last_seen_age_ms = None;
         member.matched_index = None;
     }
-    status.gate = Some(gate());
+    status.gates = vec![gate()];
     let silent =
         |port: u16| Answer { endpoint: format!("127.0.0.1:{port}"), result: Err("connection refused".to_owned()) };
     status_of(status, vec![silent(7_410), silent(7_420)])

@@ -54,6 +54,7 @@ pub(crate) fn explained_plan() -> Plan {
         limits: Default::default(),
         footprint: None,
         is_urgent: false,
+        canary: None,
     };
     let planned = plan::Plan { change, notes, statements: statements(), left_out: left_out(), remarks: remarks() };
     let basis = Basis::Database { node: "shard-a".to_owned(), version: Version(7), is_complete: true };

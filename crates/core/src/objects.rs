@@ -1,0 +1,144 @@
+//! The schema as the cluster knows it: a map from the name of a table, view, function or type to the hash of its definition. A step is a
+//! patch of that map. Columns, indexes, constraints and triggers are part of their table's definition.
+
+use crate::footprint::Scope;
+use crate::ids::{LogIndex, Version};
+use crate::node::Fingerprint;
+use crate::position::Position;
+use crate::state::State;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The hash of each object's definition, by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Objects(pub BTreeMap<String, Fingerprint>);
+
+/// Some objects by name, each with a hash; `None`: the object does not exist.
+pub type Delta = BTreeMap<String, Option<Fingerprint>>;
+
+/// What a step changed. Both sides name the same objects.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Patch {
+    /// The objects before the step.
+    pub before: Delta,
+    /// The objects after it.
+    pub after: Delta,
+}
+
+impl Objects {
+    /// One hash of all of them.
+    #[must_use]
+    pub fn fingerprint(&self) -> Fingerprint {
+        Fingerprint::of(self.0.iter().flat_map(|(name, hash)| [name, &hash.0]))
+    }
+
+    /// The objects that differ from `expected`, as they are here.
+    #[must_use]
+    pub fn delta_from(&self, expected: &Self) -> Delta {
+        let names = self.0.keys().chain(expected.0.keys());
+        let differing = names.filter(|name| self.0.get(*name) != expected.0.get(*name));
+        differing.map(|name| (name.clone(), self.0.get(name).cloned())).collect()
+    }
+
+    /// Only those that a step with this scope may change.
+    #[must_use]
+    pub fn within(&self, scope: &Scope) -> Self {
+        let own = self.0.iter().filter(|(name, _)| scope.owns(name));
+        Self(own.map(|(name, hash)| (name.clone(), hash.clone())).collect())
+    }
+
+    /// Creates, replaces and removes objects.
+    pub fn apply(&mut self, delta: &Delta) {
+        for (name, hash) in delta {
+            match hash {
+                Some(hash) => self.0.insert(name.clone(), hash.clone()),
+                None => self.0.remove(name),
+            };
+        }
+    }
+
+    /// The patch that leads from here to `after`.
+    pub(crate) fn patch_to(&self, after: Delta) -> Patch {
+        Patch { before: after.keys().map(|name| (name.clone(), self.0.get(name).cloned())).collect(), after }
+    }
+
+    /// What undoes a patch, for the objects that nothing has changed since.
+    pub(crate) fn undoing(&self, patch: &Patch) -> Delta {
+        let mut before = patch.before.clone();
+        before.retain(|name, _| self.0.get(name) == patch.after[name].as_ref());
+        before
+    }
+}
+
+/// Objects that were changed by hand on all nodes, and became part of the expected schema.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Adoption {
+    pub(crate) index: LogIndex,
+    /// Databases at an older version need not have them.
+    pub(crate) version: Version,
+    pub(crate) patch: Patch,
+}
+
+impl State {
+    /// The expected schema of a database that holds all settled versions and none in flight.
+    #[must_use]
+    pub fn objects(&self) -> &Objects {
+        &self.objects
+    }
+
+    /// What a version changes; `None` if it was reverted, or until the first node has reported it.
+    #[must_use]
+    pub fn patch(&self, version: Version) -> Option<&Patch> {
+        self.patches.get(&version)
+    }
+
+    /// The expected schema of a database at this position, as far as the patches of its versions are known.
+    #[must_use]
+    pub fn objects_at(&self, position: &Position) -> Objects {
+        let missing = self.entries_after(position.version).iter();
+        let missing = missing.filter(|entry| entry.is_settled() && !position.holds(entry.version));
+        let steps =
+            missing.filter_map(|entry| Some((self.confirmation(entry)?, true, self.patch(entry.version)?)));
+        let adoptions = self.adoptions.iter().filter(|adoption| adoption.version > position.version);
+        let mut later: Vec<_> =
+            steps.chain(adoptions.map(|adoption| (adoption.index, false, &adoption.patch))).collect();
+        later.sort_by_key(|(index, is_step, _)| (*index, *is_step));
+        let mut objects = self.objects.clone();
+        for (_, is_step, patch) in later.into_iter().rev() {
+            // The database may hold a step that has changed an adopted object again.
+            objects.apply(&if is_step { patch.before.clone() } else { objects.undoing(patch) });
+        }
+        let held = self.flights.keys().filter(|version| position.holds(**version));
+        held.filter_map(|version| self.patch(*version)).for_each(|patch| objects.apply(&patch.after));
+        objects
+    }
+
+    /// The objects of a database that its ledger does not explain. `unsteady` are versions that were being executed or reverted while
+    /// the schema was read: their objects can be in any state.
+    #[must_use]
+    pub fn unexplained(&self, found: &Objects, position: &Position, unsteady: &[Version]) -> Delta {
+        let held = self.flights.keys().chain(&position.beyond).filter(|version| position.holds(**version));
+        let unreported = held.filter(|version| self.patch(**version).is_none());
+        let mut delta = found.delta_from(&self.objects_at(position));
+        for entry in unreported.chain(unsteady).filter_map(|version| self.entry(*version)) {
+            if self.record_of(entry).step.changes_schema() {
+                let scope = self.scope_of(entry.change);
+                delta.retain(|name, _| !scope.owns(name));
+            }
+        }
+        delta
+    }
+}
+
+/// The first few names, for a message.
+#[must_use]
+pub fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    const SHOWN_MAX: usize = 5;
+    let mut names = names.into_iter().map(String::as_str);
+    let shown = names.by_ref().take(SHOWN_MAX).collect::<Vec<_>>().join(", ");
+    match names.count() {
+        0 => shown,
+        more => format!("{shown} and {more} more"),
+    }
+}

@@ -1,0 +1,51 @@
+//! The job that executes or reverts a version.
+
+use lockstep_core::step::Action;
+use lockstep_core::version::{Entry, Outcome};
+use lockstep_core::{Fence, LogIndex, State};
+use lockstep_database::job::{Job, Kind, Patience};
+
+pub(super) fn forward(state: &State, entry: &Entry, confirm: LogIndex) -> Job {
+    let action = state.record_of(entry).step.forward.clone();
+    let job = job(state, entry, Kind::Forward, action, Fence(confirm.0));
+    // Above the watermark, it builds on the step that had its tables last.
+    let others = state.entries_after(entry.base).iter().filter(|other| other.is_settled());
+    let earlier = others.filter(|other| state.confirmation(other) < Some(confirm));
+    let related = earlier.filter(|other| state.scope_of(other.change).overlaps(&job.scope));
+    let base = related.max_by_key(|other| state.confirmation(other)).map_or(entry.base, |other| other.version);
+    Job { base, ..job }
+}
+
+/// What takes the version out of the ledger: reverting it, or writing down that an operator accepted what there is of it. Fails with
+/// a reason when the step has no revert: the log never reverts such a step once it is confirmed.
+pub(super) fn revert(state: &State, entry: &Entry, fence: Fence) -> Result<Job, String> {
+    let is_accepting = state.flight(entry.version).is_some_and(|flight| flight.stage.is_accepting());
+    if is_accepting || matches!(entry.outcome, Outcome::Accepted { .. }) {
+        return Ok(job(state, entry, Kind::Accept, Action::Nothing, fence));
+    }
+    let step = &state.record_of(entry).step;
+    let action = step.revert.clone().ok_or_else(|| {
+        format!(
+            "version {} ({}) must be undone here and has no revert; restore the database from before it",
+            entry.version, step.name
+        )
+    })?;
+    Ok(job(state, entry, Kind::Revert, action, fence))
+}
+
+/// The reconciler replaces its patience with the configured one.
+fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -> Job {
+    let step = &state.record_of(entry).step;
+    Job {
+        version: entry.version,
+        base: entry.base,
+        hash: entry.hash.clone(),
+        step_name: step.name.clone(),
+        kind,
+        action,
+        targets: step.targets.clone(),
+        scope: state.scope_of(entry.change),
+        fence,
+        patience: Patience::default(),
+    }
+}

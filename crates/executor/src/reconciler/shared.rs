@@ -1,0 +1,63 @@
+//! What the lanes of one node have in common.
+
+use crate::duty::Lane;
+use crate::monitor::{Doing, Stops};
+use crate::progress::Progress;
+use crate::surroundings::{Definitions, ProgressSink};
+use lockstep_core::canary::Observation;
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use tokio::sync::{RwLock, Semaphore, watch};
+
+/// A hundred changes must not open a hundred connections. Preflights have permits of their own: some read whole tables.
+const INTROSPECTIONS_MAX: usize = 4;
+const PREFLIGHTS_MAX: usize = 8;
+
+pub(crate) struct Shared {
+    /// What is being executed, for the monitor.
+    pub(crate) doing: watch::Sender<BTreeMap<Lane, Doing>>,
+    /// Why forward work waits.
+    pub(crate) stops: watch::Sender<Stops>,
+    /// How many sessions a backfill may work with.
+    pub(crate) room: watch::Sender<u32>,
+    /// The newest readings, and the probes that have failed so far.
+    pub(crate) observed: watch::Sender<Observation>,
+    pub(super) is_claimed: tokio::sync::Mutex<bool>,
+    /// Jobs of steps share it. Catching up has it alone: a job that is still being cancelled may be about the same version.
+    pub(super) jobs: RwLock<()>,
+    pub(super) introspections: Semaphore,
+    pub(super) preflights: Semaphore,
+    definitions: Mutex<Definitions>,
+    progress: Mutex<BTreeMap<Lane, Progress>>,
+}
+
+impl Shared {
+    pub(super) fn new(stops: Stops, definitions: Definitions) -> Self {
+        Self {
+            doing: watch::Sender::default(),
+            stops: watch::Sender::new(stops),
+            room: watch::Sender::new(1),
+            observed: watch::Sender::default(),
+            is_claimed: false.into(),
+            jobs: RwLock::default(),
+            introspections: Semaphore::new(INTROSPECTIONS_MAX),
+            preflights: Semaphore::new(PREFLIGHTS_MAX),
+            definitions: definitions.into(),
+            progress: Mutex::default(),
+        }
+    }
+
+    pub(super) fn definitions(&self) -> MutexGuard<'_, Definitions> {
+        self.definitions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Shows the progress of all lanes that have something to show.
+    pub(super) fn show(&self, sink: &dyn ProgressSink, lane: Lane, progress: &Progress) {
+        let mut all = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        match progress.activity.is_idle() && progress.last_error.is_none() {
+            true => all.remove(&lane),
+            false => all.insert(lane, progress.clone()),
+        };
+        sink.progress(all.values().cloned().collect());
+    }
+}

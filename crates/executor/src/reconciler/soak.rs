@@ -1,0 +1,47 @@
+//! Observing the database while a step soaks on its canary. An agent that restarts begins the soak again.
+
+use super::running::{Next, Running};
+use crate::duty::Duty;
+use crate::progress::Activity;
+use lockstep_core::canary::Observation;
+use lockstep_core::limits::Kind;
+use lockstep_core::{Command, Version};
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+use tokio::sync::watch;
+
+impl Running {
+    pub(super) async fn observe(&mut self, duty: &Duty, version: Version) -> Next {
+        self.show(Activity::Soaking, Some(version));
+        let observation = match self.observed.take().filter(|(observed_for, _)| observed_for == duty) {
+            Some((_, observation)) => observation,
+            None => {
+                let soak_ms = self
+                    .look(|state| Some(state.changes()[&state.flight(version)?.change].canary.as_ref()?.soak_ms));
+                let soak = Duration::from_millis(soak_ms.unwrap_or(0));
+                let sampling = sample(self.shared.observed.subscribe(), soak, self.parts.settings.health_interval);
+                let Some(observation) = self.while_owed(duty, sampling).await else { return Next::AtOnce };
+                observation
+            }
+        };
+        self.observed = Some((duty.clone(), observation.clone()));
+        self.report_and_wait(duty, Command::ReportObservation { node: self.parts.node, version, observation })
+            .await
+    }
+}
+
+async fn sample(newest: watch::Receiver<Observation>, soak: Duration, interval: Duration) -> Observation {
+    let (begun, failures_before) = (Instant::now(), newest.borrow().probe_failures);
+    let mut sums: BTreeMap<Kind, (u64, u64)> = BTreeMap::new();
+    while begun.elapsed() < soak {
+        tokio::time::sleep(interval).await;
+        for (kind, value) in &newest.borrow().means {
+            let (sum, count) = sums.entry(*kind).or_default();
+            (*sum, *count) = (sum.saturating_add(*value), *count + 1);
+        }
+    }
+    Observation {
+        means: sums.into_iter().map(|(kind, (sum, count))| (kind, sum / count)).collect(),
+        probe_failures: newest.borrow().probe_failures - failures_before,
+    }
+}
