@@ -39,8 +39,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} databases of {{ $labels.job }} do not have the schema that they should have"
+          summary: "{{ $value }} databases of {{ $labels.job }} do not have the versions that they should have"
           runbook: docs/alerts.md#lockstepnodequarantined
+
+      - alert: LockstepDrift
+        expr: max by (job) (lockstep_warnings{kind="drift"} and on (job, instance) lockstep_is_leader == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} databases of {{ $labels.job }} were changed by hand"
+          runbook: docs/alerts.md#lockstepdrift
 
       # Approval and retention are meant to take their time.
       - alert: LockstepChangeBlocked
@@ -66,7 +74,7 @@ groups:
           runbook: docs/alerts.md#lockstepthrottled
 
       - alert: LockstepWarning
-        expr: max by (job, kind) (lockstep_warnings{kind!="unreachable"} and on (job, instance) lockstep_is_leader == 1) > 0
+        expr: max by (job, kind) (lockstep_warnings{kind!~"unreachable|drift"} and on (job, instance) lockstep_is_leader == 1) > 0
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -4,6 +4,7 @@
 //! ratios. Nothing is asserted about time. Options: see [`options::Options`].
 
 mod commits;
+mod concurrent;
 mod crowd;
 mod disk;
 #[path = "../shared/durations.rs"]
@@ -40,6 +41,9 @@ async fn run(options: &Options) -> Result<()> {
     }
     if options.has(Part::Sessions) {
         upkeep::run(options).await?;
+    }
+    if options.has(Part::Concurrent) {
+        concurrent::run(options).await?;
     }
     println!("\nat the end: {}", machine::load_average());
     Ok(())

@@ -12,9 +12,11 @@ pub(crate) enum Part {
     Steps,
     /// What a session costs the leader.
     Sessions,
+    /// Changes of different tables at the same time.
+    Concurrent,
 }
 
-/// `--only commits|steps|sessions`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
+/// `--only commits|steps|sessions|concurrent`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
 /// `--sessions 10,1000,10000`, `--kept 10000` (sessions whose upkeep is measured).
 #[derive(Debug)]
 pub(crate) struct Options {
@@ -79,7 +81,8 @@ fn part(name: &str) -> Result<Part> {
         "commits" => Ok(Part::Commits),
         "steps" => Ok(Part::Steps),
         "sessions" => Ok(Part::Sessions),
-        _ => bail!("the parts are commits, steps and sessions"),
+        "concurrent" => Ok(Part::Concurrent),
+        _ => bail!("the parts are commits, steps, sessions and concurrent"),
     }
 }
 

@@ -9,7 +9,7 @@ use crate::options::Options;
 use crate::sessions::OpenAndClose;
 use crate::summary::Rounds;
 use anyhow::{Context, Result, ensure};
-use lockstep_client::view;
+use lockstep_client::{Client, view};
 use lockstep_core::change::{Spec, Status};
 use lockstep_core::step::{Action, Phase};
 use lockstep_core::{Engine, LogIndex};
@@ -60,7 +60,8 @@ async fn measure(fleet: &Fleet, nodes: usize, sessions: usize, rounds: usize) ->
         }
         commit_ms.push(outcome.p50_ms);
         let begin = Instant::now();
-        let settled = settle(fleet, &leader.address, empty_change(&format!("empty-{sessions}-{round}"))).await?;
+        let client = fleet.client_at(&leader.address).await?;
+        let settled = settle(&client, empty_change(&format!("empty-{sessions}-{round}"))).await?;
         taken_ms.push(milliseconds(begin.elapsed()));
         let reported = settled.change.steps.iter().flat_map(|step| step.measurements.values());
         slowest_ms.push(reported.map(|cost| cost.duration_ms).max().context("no node reported")? as f64);
@@ -79,8 +80,7 @@ fn empty_change(name: &str) -> Spec {
 }
 
 /// Submits a change and follows it to its end, as `change apply` does.
-async fn settle(fleet: &Fleet, leader: &str, spec: Spec) -> Result<view::Change> {
-    let client = fleet.client_at(leader).await?;
+pub(crate) async fn settle(client: &Client, spec: Spec) -> Result<view::Change> {
     let name = spec.name.clone();
     client.submit(spec).await?;
     let mut watch = client.watch_change(&name, LogIndex(0));
