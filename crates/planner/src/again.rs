@@ -1,6 +1,6 @@
 //! What a change makes and drops again can be brought back: by the statements that made it.
 
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, EVERYTHING};
 use crate::script::Statement;
 use lockstep_core::step::Action;
 
@@ -47,7 +47,7 @@ fn made(before: &[(&Statement, Drafts)], table: &str) -> Option<Made> {
     let mut made = Made::default();
     for (at, (_, drafts)) in of_table {
         match drafts.touches.first() {
-            Some(first) if first == table || first == "*" => made.add(drafts)?,
+            Some(first) if first == table || first == EVERYTHING => made.add(drafts)?,
             // What another table had to do with it went with that one.
             Some(other) if later[at..].iter().any(|(_, drafts)| drops(drafts, other)) => {}
             _ => return None,

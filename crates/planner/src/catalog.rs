@@ -117,6 +117,36 @@ impl Catalog {
         self.created_objects.contains(&(kind.to_owned(), name.to_owned()))
     }
 
+    /// The names and definitions of all objects of a kind.
+    pub(crate) fn objects(&self, kind: &str) -> impl Iterator<Item = (&String, &String)> + use<'_> {
+        self.schema.objects.get(kind).into_iter().flatten()
+    }
+
+    /// The definition of an object that is no table.
+    pub(crate) fn object(&self, kind: &str, name: &str) -> Option<&String> {
+        self.schema.objects.get(kind)?.get(name)
+    }
+
+    /// Sets the definition of an object that is no table.
+    pub(crate) fn put_object(&mut self, kind: &str, name: &str, definition: String) {
+        self.schema.objects.entry(kind.to_owned()).or_default().insert(name.to_owned(), definition);
+    }
+
+    /// Notes that an object is gone, and returns its definition.
+    pub(crate) fn drop_object(&mut self, kind: &str, name: &str) -> Option<String> {
+        self.schema.objects.get_mut(kind)?.remove(name)
+    }
+
+    /// Moves a table to another name. Definitions that mention it are left to the caller.
+    pub(crate) fn rename_table(&mut self, from: &str, to: &str) -> Option<&mut Table> {
+        let table = self.schema.tables.remove(from)?;
+        if self.is_created_here(from) {
+            self.created.insert(to.to_owned());
+        }
+        self.schema.tables.insert(to.to_owned(), table);
+        self.schema.tables.get_mut(to)
+    }
+
     /// Rows of a table; `None` when nobody knows. A table that this change made has none.
     #[must_use]
     pub fn rows(&self, name: &str) -> Option<u64> {

@@ -3,7 +3,7 @@
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
 use serde::Serialize;
 use std::collections::BTreeSet;
-use std::fmt;
+use std::fmt::{self, Display};
 
 /// A lock on a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -16,27 +16,110 @@ pub struct Lock {
     pub blocks: &'static str,
 }
 
+/// A kind of lock.
+#[derive(Clone, Copy)]
+pub(crate) struct Mode {
+    /// As [`Lock::mode`].
+    pub(crate) name: &'static str,
+    /// As [`Lock::blocks`].
+    pub(crate) blocks: &'static str,
+}
+
+impl Mode {
+    /// The cost of a statement that takes this lock on a table.
+    pub(crate) fn on(self, table: impl Display) -> Impact {
+        let lock = Lock { table: table.to_string(), mode: self.name, blocks: self.blocks };
+        Impact { locks: vec![lock], ..Impact::default() }
+    }
+
+    /// The same, when it reads every row under the lock.
+    pub(crate) fn scanning(self, table: impl Display, rows_estimate: Option<u64>) -> Impact {
+        Impact { scans: true, rows_estimate, ..self.on(table) }
+    }
+
+    /// The same, when it rewrites the table under the lock.
+    pub(crate) fn rewriting(self, table: impl Display, rows_estimate: Option<u64>) -> Impact {
+        Impact { rewrites: true, ..self.scanning(table, rows_estimate) }
+    }
+}
+
+/// What a step is for, where another part of the planner must know.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// It only notifies clients.
+    Switch,
+    /// It inserts, updates or deletes rows.
+    RowWrite,
+    /// It checks existing rows against a constraint that an earlier step added.
+    Validation,
+}
+
 /// What stands for every table, where nobody knows which ones a statement touches.
 pub(crate) const EVERYTHING: &str = "*";
 
-/// Rows in a batch at most: the executor starts smaller and goes by the time that a batch takes.
-pub(crate) const BATCH_ROWS_MAX: u32 = 10_000;
-
 /// A step that only tells clients something.
-pub(crate) fn switch(phase: Phase, name: &str) -> Draft {
-    Draft::new(name, phase, Action::Nothing, Some(Action::Nothing))
-        .requires_understanding()
-        .why("Clients are told, and acknowledge; the next step waits until none is left that does not know.")
+pub(crate) fn switch(phase: Phase, name: impl Display) -> Draft {
+    let why = "Clients are told, and acknowledge; the next step waits until none is left that does not know.";
+    Draft::traceless(name, phase, Action::Nothing).role(Role::Switch).requires_understanding().why(why)
 }
 
-/// The steps that take a column away: those that would make it, the other way round. The last one drops it, and asks an operator.
-pub(crate) fn retire(introducing: Vec<Draft>, shown: &str) -> Vec<Draft> {
-    let mut steps: Vec<Draft> = introducing.into_iter().rev().map(Draft::reversed).collect();
-    if let Some(last) = steps.last_mut() {
-        last.step.name = format!("drop {shown}");
-        last.step.needs_approval = true;
+/// One statement or several.
+pub(crate) trait Sql {
+    fn statements(self) -> Vec<String>;
+}
+
+impl Sql for String {
+    fn statements(self) -> Vec<String> {
+        vec![self]
     }
-    steps
+}
+
+impl Sql for Vec<String> {
+    fn statements(self) -> Vec<String> {
+        self
+    }
+}
+
+/// The statements that revert a step, or `None` when it is irreversible.
+pub(crate) trait Revert {
+    fn if_any(self) -> Option<Vec<String>>;
+}
+
+impl<T: Sql> Revert for T {
+    fn if_any(self) -> Option<Vec<String>> {
+        Some(self.statements())
+    }
+}
+
+impl Revert for Option<Vec<String>> {
+    fn if_any(self) -> Self {
+        self
+    }
+}
+
+/// Statements in one transaction.
+pub(crate) fn together(sql: impl Sql) -> Action {
+    Action::Statements { statements: sql.statements(), transactional: true }
+}
+
+/// Statements that each commit by themselves.
+pub(crate) fn one_by_one(sql: impl Sql) -> Action {
+    Action::Statements { statements: sql.statements(), transactional: false }
+}
+
+/// A step whose statements run in one transaction.
+pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+    Draft::new(&name.to_string(), phase, together(forward), revert.if_any().map(together))
+}
+
+/// A condition on the data: the query finds the rows that break it.
+pub(crate) fn assertion(name: impl Display, violations_query: String) -> Assertion {
+    Assertion { name: name.to_string(), violations_query, names_remedies: false }
+}
+
+/// A condition on the server's catalog: each row of the query is a problem and its remedy.
+pub(crate) fn catalog_assertion(name: impl Display, remedies_query: String) -> Assertion {
+    Assertion { names_remedies: true, ..assertion(name, remedies_query) }
 }
 
 /// What follows where the second form stands between others.
@@ -83,6 +166,8 @@ pub struct Draft {
     pub lines: BTreeSet<usize>,
     /// Of the first step of a part of a statement: how the part stands to those before it.
     pub begins: Option<Begins>,
+    /// What it is for.
+    pub(crate) role: Option<Role>,
 }
 
 /// How a part of a statement stands to those before it.
@@ -142,15 +227,28 @@ impl Draft {
     /// A step whose statements run in one transaction.
     #[must_use]
     pub fn statements(name: &str, phase: Phase, forward: Vec<String>, revert: Option<Vec<String>>) -> Self {
-        let statements = |statements| Action::Statements { statements, transactional: true };
-        Self::new(name, phase, statements(forward), revert.map(statements))
+        step(name, phase, forward, revert)
     }
 
     /// A step of one statement that refuses to run in a transaction.
     #[must_use]
     pub fn alone(name: &str, phase: Phase, forward: String, revert: Option<String>) -> Self {
-        let alone = |statement| Action::Statements { statements: vec![statement], transactional: false };
-        Self::new(name, phase, alone(forward), revert.map(alone))
+        Self::autocommit(name, phase, forward, revert.map(Sql::statements))
+    }
+
+    /// A step whose statements each commit by themselves.
+    pub(crate) fn autocommit(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Self {
+        Self::new(&name.to_string(), phase, one_by_one(forward), revert.if_any().map(one_by_one))
+    }
+
+    /// A step that leaves nothing to revert.
+    pub(crate) fn traceless(name: impl Display, phase: Phase, forward: Action) -> Self {
+        Self::new(&name.to_string(), phase, forward, Some(Action::Nothing))
+    }
+
+    /// A step that fails unless the assertions hold. It locks nothing.
+    pub(crate) fn proof(name: impl Display, assertions: Vec<Assertion>) -> Self {
+        Self::traceless(name, Phase::Validate, Action::Assert { assertions })
     }
 
     /// A step of any kind.
@@ -183,6 +281,7 @@ impl Draft {
             effect: None,
             lines: BTreeSet::new(),
             begins: None,
+            role: None,
         }
     }
 
@@ -208,6 +307,52 @@ impl Draft {
         self
     }
 
+    /// As [`Self::locks`].
+    pub(crate) fn holds(self, table: impl Display, mode: Mode) -> Self {
+        self.locks(&table.to_string(), mode.name, mode.blocks)
+    }
+
+    /// The same for each of several tables.
+    pub(crate) fn holds_all(self, tables: impl IntoIterator<Item: Display>, mode: Mode) -> Self {
+        tables.into_iter().fold(self, |draft, table| draft.holds(table, mode))
+    }
+
+    /// Says how many rows it goes through, under no lock that clients wait for.
+    pub(crate) fn goes_through(mut self, rows_estimate: Option<u64>) -> Self {
+        self.impact.rows_estimate = rows_estimate;
+        self.unmerged()
+    }
+
+    /// Keeps its auto-committing statements in a step of their own.
+    pub(crate) fn unmerged(self) -> Self {
+        Self { joins: false, ..self }
+    }
+
+    /// Says what it is for.
+    pub(crate) fn role(self, role: Role) -> Self {
+        Self { role: Some(role), ..self }
+    }
+
+    /// Gives it another revert.
+    pub(crate) fn reverted_by(mut self, revert: impl Into<Option<Action>>) -> Self {
+        self.step.revert = revert.into();
+        self
+    }
+
+    /// Adds preconditions.
+    pub(crate) fn require(&mut self, assertions: impl IntoIterator<Item = Assertion>) {
+        self.step.preconditions.extend(assertions);
+    }
+
+    /// Appends a statement to each direction.
+    pub(crate) fn append(&mut self, forward: String, revert: String) {
+        for (action, statement) in [(Some(&mut self.step.forward), forward), (self.step.revert.as_mut(), revert)] {
+            if let Some(Action::Statements { statements, .. }) = action {
+                statements.push(statement);
+            }
+        }
+    }
+
     /// Says that it reads every row.
     #[must_use]
     pub fn scans(mut self, rows_estimate: Option<u64>) -> Self {
@@ -219,17 +364,13 @@ impl Draft {
     /// Says what must hold of the data before any node begins.
     #[must_use]
     pub fn only_if(self, name: &str, violations_query: String) -> Self {
-        self.with_precondition(Assertion { name: name.to_owned(), violations_query, names_remedies: false })
+        self.with_precondition(assertion(name, violations_query))
     }
 
     /// Says what must hold of the catalog before any node begins. Each row of the query is a problem and its remedy.
     #[must_use]
     pub fn only_if_catalog(self, name: &str, remedies_query: String) -> Self {
-        self.with_precondition(Assertion {
-            name: name.to_owned(),
-            violations_query: remedies_query,
-            names_remedies: true,
-        })
+        self.with_precondition(catalog_assertion(name, remedies_query))
     }
 
     /// As [`Self::only_if`].
@@ -313,7 +454,42 @@ impl Draft {
     }
 }
 
+impl FromIterator<Self> for Drafts {
+    fn from_iter<T: IntoIterator<Item = Self>>(parts: T) -> Self {
+        let mut all = Self::default();
+        parts.into_iter().for_each(|part| all.append(part));
+        all
+    }
+}
+
 impl Drafts {
+    /// Says what the statement would have cost as it stands.
+    pub(crate) fn instead_of(self, as_written: impl Into<Option<Impact>>) -> Self {
+        Self { as_written: as_written.into(), ..self }
+    }
+
+    /// Adds a hazard.
+    pub(crate) fn warn(&mut self, hazard: String) {
+        self.hazards.push(hazard);
+    }
+
+    /// As [`Self::warn`].
+    pub(crate) fn with_hazard(self, hazard: String) -> Self {
+        self.with_hazards([hazard])
+    }
+
+    /// The same for any number of them.
+    pub(crate) fn with_hazards(mut self, hazards: impl IntoIterator<Item = String>) -> Self {
+        hazards.into_iter().for_each(|hazard| self.warn(hazard));
+        self
+    }
+
+    /// Adds tables that it touches.
+    pub(crate) fn touching(mut self, tables: impl IntoIterator<Item: Display>) -> Self {
+        self.touches.extend(tables.into_iter().map(|table| table.to_string()));
+        self
+    }
+
     /// Marks the steps that belong to scaffolding made before them.
     pub(crate) fn extend_scaffolding(&mut self) {
         let mut is_scaffolding = false;

@@ -28,11 +28,13 @@ pub fn meant(ident: &Ident) -> String {
 /// True when `written`, with or without quotes, means `name`.
 #[must_use]
 pub fn same(written: &str, name: &str) -> bool {
+    folded(written) == name
+}
+
+/// As [`meant`], for a name that still has its quotes.
+pub(crate) fn folded(written: &str) -> String {
     let inner = written.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    match inner {
-        Some(quoted) => quoted.replace("\"\"", "\"") == name,
-        None => written.to_lowercase() == name,
-    }
+    inner.map_or_else(|| written.to_lowercase(), |quoted| quoted.replace("\"\"", "\""))
 }
 
 /// True for a bare word that belongs to the grammar where it stands, though a column may be called so: `AT TIME ZONE`, `NULLS FIRST`,
@@ -93,9 +95,27 @@ pub fn own_last(own: &str) -> String {
 /// True for names that Lockstep gives to what keeps two columns or tables equal: `lockstep_sync_...`, `public."~lockstep_sync_..."`.
 #[must_use]
 pub fn is_helper(name: &str) -> bool {
+    bare(name).trim_start_matches('~').starts_with("lockstep_")
+}
+
+/// What `each` makes of the items, with a separator between.
+pub(crate) fn joined<T>(
+    items: impl IntoIterator<Item = T>,
+    separator: &str,
+    each: impl FnMut(T) -> String,
+) -> String {
+    items.into_iter().map(each).collect::<Vec<_>>().join(separator)
+}
+
+/// Without its schema, its quotes and its arguments.
+pub(crate) fn bare(name: &str) -> &str {
     let name = name.split('(').next().unwrap_or(name);
-    let name = name.rsplit('.').next().unwrap_or(name).trim_matches('"');
-    name.trim_start_matches('~').starts_with("lockstep_")
+    name.rsplit('.').next().unwrap_or(name).trim_matches('"')
+}
+
+/// Every run of letters, digits and underscores in a text, even within quotes and comments.
+pub(crate) fn words_in(text: &str) -> Vec<&str> {
+    text.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect()
 }
 
 #[cfg(test)]

@@ -1,13 +1,10 @@
 //! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
 
-use crate::again;
 use crate::catalog::Catalog;
 use crate::copies::Copies;
-use crate::draft::{Begins, Draft, Drafts, Impact};
-use crate::exchange;
-use crate::footprint;
-use crate::rules;
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact};
 use crate::script::{self, Directive, LeftOut, Script, Statement};
+use crate::{again, exchange, footprint, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_core::schema::Table;
@@ -334,7 +331,7 @@ fn arrange(drafted: Vec<(&Statement, Drafts)>) -> Vec<Placed> {
 
 /// True when a statement touches what one before it is not through with. `*` stands for every table.
 fn meet(before: &Drafts, drafts: &Drafts) -> bool {
-    let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == "*"));
+    let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == EVERYTHING));
     let is_shared = drafts.touches.iter().any(|table| before.touches.contains(table))
         || (is_wide && !before.touches.is_empty() && !drafts.touches.is_empty());
     is_shared && !before.is_apart_from(drafts)

@@ -2,9 +2,9 @@
 
 use crate::catalog::Catalog;
 use crate::plan::{self, Error, Target};
-use crate::rules;
 use crate::script::Statement;
 use crate::source::File;
+use crate::{name, rules};
 
 /// Moves the catalog on by a file that a database already has: a schema, such as a dump without its data, or an earlier change.
 /// What no table depends on (owners, grants, comments, functions, sequences, ...) is passed over where it has no rule.
@@ -69,8 +69,7 @@ const KINDS: [&str; 14] = [
 /// True when the statement leaves every table as it is, with what belongs to it.
 fn is_of_no_table(statement: &Statement) -> bool {
     let sql = statement.sql.to_lowercase();
-    let words: Vec<&str> =
-        sql.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect();
+    let words = name::words_in(&sql);
     let kind = words.get(1).filter(|word| **word != "or").or(words.get(3));
     match words.first() {
         Some(&("comment" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate")) => true,

@@ -1,20 +1,27 @@
-//! The rule book: one folder an engine, one file a kind of DDL.
+//! The rule book: one folder an engine, one file a kind of DDL. What engines do alike is in [`strategy`], written once over a
+//! [`dialect::Dialect`].
 
+mod dialect;
 mod mysql;
 mod postgres;
+mod reader;
 mod row_by_row;
+mod rule;
 mod sqlite;
+mod strategy;
 mod triggers;
 
 use crate::catalog::Catalog;
-use crate::draft::{Drafts, EVERYTHING};
+use crate::draft::EVERYTHING;
+use crate::name;
 use crate::plan::{Refusal, Target};
+use crate::rules::rule::Planned;
 use crate::script::Statement;
 use lockstep_core::Engine;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<Drafts, Refusal>) {
+pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let first = rest[0].sql.split_whitespace().next().unwrap_or_default().to_lowercase();
     let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
     if writes_rows && let Some(function) = asks_its_session(&rest[0].sql) {
@@ -40,22 +47,22 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
             triggers::ask_before(target, catalog, drafts);
         }
     }
-    (taken, planned)
+    // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
+    let has_findings = target.engine == Engine::Postgres;
+    (taken, planned.map_err(|refusal| Refusal { finding: refusal.finding.filter(|_| has_findings), ..refusal }))
 }
 
 /// True when a written INSERT, UPDATE or DELETE may look at rows of other tables: by a query, a join or a function of the application.
 fn reads_more(catalog: &Catalog, sql: &str) -> bool {
     let sql = sql.to_lowercase();
-    let words: Vec<&str> =
-        sql.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect();
+    let words = name::words_in(&sql);
     let joins = |at: usize| match words[at] {
         "select" | "using" | "join" | "table" => true,
         // That of DELETE names the table itself.
         "from" => at != 1,
         _ => false,
     };
-    let functions =
-        catalog.schema.objects.iter().filter(|(kind, _)| *kind == "function").flat_map(|(_, all)| all.keys());
+    let functions = catalog.objects("function").map(|(name, _)| name);
     let mut names =
         functions.map(|name| name.split('(').next().unwrap_or(name).rsplit('.').next().unwrap_or(name));
     (0..words.len()).any(joins) || names.any(|name| words.contains(&name.to_lowercase().as_str()))

@@ -2,29 +2,44 @@
 //! nothing that the statement itself changes elsewhere.
 
 use crate::catalog::Catalog;
+use crate::name;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
 use lockstep_core::schema::{ConstraintKind, Table};
 use std::collections::BTreeSet;
 
+/// Why the statement must run at once; `None` when batches do the same, or the table has no key for them. `assigned` is empty for a
+/// DELETE.
+pub(crate) fn whole_because<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &Found<D>,
+    assigned: &[String],
+) -> Option<String> {
+    let (table, key) = (&found.to_string(), &found.batch_key().ok()?);
+    let (sql, reverts) = (&rule.statement.sql, &rule.statement.reverts());
+    Written { catalog: rule.catalog, table, sql, assigned, reverts, key, words: D::words }.whole_because()
+}
+
 /// An UPDATE or DELETE of a table.
-pub(super) struct Written<'a> {
-    pub(super) catalog: &'a Catalog,
+struct Written<'a> {
+    catalog: &'a Catalog,
     /// As the catalog names it.
-    pub(super) table: &'a str,
-    pub(super) sql: &'a str,
+    table: &'a str,
+    sql: &'a str,
     /// Columns that an UPDATE assigns; none: it is a DELETE.
-    pub(super) assigned: &'a [String],
+    assigned: &'a [String],
     /// What undoes it, as a person says.
-    pub(super) reverts: &'a [String],
+    reverts: &'a [String],
     /// Columns by which batches would be cut.
-    pub(super) key: &'a [String],
+    key: &'a [String],
     /// SQL as words: names without quotes, symbols, no literals; all in lower case.
-    pub(super) words: fn(&str) -> Vec<String>,
+    words: fn(&str) -> Vec<String>,
 }
 
 impl Written<'_> {
     /// Why it must run at once; `None` when batches do the same.
-    pub(super) fn whole_because(&self) -> Option<String> {
+    fn whole_because(&self) -> Option<String> {
         if let Some(column) = self.assigned.iter().find(|column| self.key.iter().any(|key| same(key, column))) {
             return Some(format!("it changes {column}, by which batches would be cut"));
         }
@@ -136,8 +151,7 @@ fn same(one: &str, other: &str) -> bool {
 
 /// Without its schema, its quotes and its arguments, in lower case.
 fn bare(name: &str) -> String {
-    let name = name.split('(').next().unwrap_or(name);
-    name.rsplit('.').next().unwrap_or(name).trim_matches('"').to_lowercase()
+    name::bare(name).to_lowercase()
 }
 
 #[cfg(test)]

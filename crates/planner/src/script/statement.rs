@@ -53,10 +53,26 @@ impl Statement {
     /// What existing rows of a column are to get, by directive. `column` is unquoted.
     #[must_use]
     pub fn backfill_of(&self, column: &str) -> Option<&str> {
+        self.backfill_where(|named| crate::name::same(named, column))
+    }
+
+    /// The same, for an engine that compares names in its own way.
+    pub(crate) fn backfill_where(&self, is_meant: impl Fn(&str) -> bool) -> Option<&str> {
         self.directives.iter().find_map(|directive| match directive {
-            Directive::Backfill { column: named, expression } if crate::name::same(named, column) => {
-                Some(expression.as_str())
-            }
+            Directive::Backfill { column, expression } if is_meant(column) => Some(expression.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Its syntax tree, if the parser knows it.
+    pub(crate) fn parsed(&self) -> Option<&ast::Statement> {
+        if let Kind::Parsed(parsed) = &self.kind { Some(parsed) } else { None }
+    }
+
+    /// The column, and the expressions to and fro, of an `as` directive.
+    pub(crate) fn conversion(&self) -> Option<(&str, &str, &str)> {
+        self.directives.iter().find_map(|directive| match directive {
+            Directive::As { column, using, back } => Some((&**column, &**using, &**back)),
             _ => None,
         })
     }

@@ -1,14 +1,16 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, Mode};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::rule::{Found, Rule};
-use crate::rules::mysql::text::same;
+use crate::rules::mysql::text::includes;
 use crate::rules::mysql::{known, lock};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
 
 /// What a clause needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +36,7 @@ impl Algorithm {
         }
     }
 
-    pub(crate) fn mode(self) -> lock::Mode {
+    pub(crate) fn mode(self) -> Mode {
         match self {
             Self::Instant => lock::EXCLUSIVE,
             Self::NoCopy | Self::Inplace => lock::ONLINE,
@@ -43,9 +45,28 @@ impl Algorithm {
     }
 }
 
-/// The whole statement.
-pub(crate) fn alter(target: Target, table: &str, clause: &str, algorithm: Algorithm) -> String {
-    format!("ALTER TABLE {} {clause}, {}", q(table), algorithm.sql(target))
+impl Rule<'_> {
+    /// ALTER TABLE with one clause.
+    pub(crate) fn alter(&self, table: impl Display, clause: impl Display, algorithm: Algorithm) -> String {
+        format!("ALTER TABLE {} {clause}, {}", q(&table.to_string()), algorithm.sql(self.target))
+    }
+
+    /// `RENAME COLUMN` or `RENAME INDEX`.
+    pub(crate) fn rename(&self, found: &Found, what: &str, from: &str, to: &str) -> String {
+        self.alter(found, format!("RENAME {what} {} TO {}", q(from), q(to)), catalog_only(self.target))
+    }
+
+    /// Sets or drops a column's default.
+    pub(crate) fn set_default(&self, found: &Found, column: &str, default: Option<&str>) -> String {
+        let change = default.map_or("DROP DEFAULT".to_owned(), |default| format!("SET DEFAULT {default}"));
+        self.alter(found, format!("ALTER COLUMN {} {change}", q(column)), Algorithm::Instant)
+    }
+
+    /// A step that rewrites the table online with one clause, and with the other on a rollback.
+    pub(crate) fn rewrite(&self, found: &Found, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
+        let [forward, revert] = clauses.map(|clause| self.alter(found, clause, Algorithm::Inplace));
+        step(name, phase, forward, revert).holds(found, lock::ONLINE).goes_through(found.rows)
+    }
 }
 
 /// True where the server makes a column NOT NULL in a copy of the table only: MariaDB takes NULL in a `timestamp` for the present time.
@@ -74,8 +95,7 @@ pub(crate) fn add_column(target: Target, is_placed: bool) -> Algorithm {
 
 /// What dropping a column without an index needs.
 pub(crate) fn drop_column(target: Target) -> Algorithm {
-    let is_old_mysql = target.engine == Engine::Mysql && target.version < 801;
-    if is_old_mysql { Algorithm::Inplace } else { Algorithm::Instant }
+    add_column(target, true)
 }
 
 /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
@@ -87,20 +107,13 @@ pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Resu
         let indexes = found.table.indexes.iter();
         indexes
             .map(|(name, index)| (name, known::columns_of(index)))
-            .find(|(_, columns)| columns.iter().any(|name| same(name, &column.name)))
+            .find(|(_, columns)| includes(&columns, &column.name))
     };
     match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {
         None => Ok(()),
         Some((name, _)) => Err(Refusal::new(
-            format!(
-                "index {name} is of a virtual column, and the server would rewrite {} while writes wait",
-                found.name
-            ),
-            format!(
-                "drop the index before (`DROP INDEX {} ON {}`), and add it again after",
-                q(name),
-                q(&found.name)
-            ),
+            format!("index {name} is of a virtual column, and the server would rewrite {found} while writes wait"),
+            format!("drop the index before (`DROP INDEX {} ON {}`), and add it again after", q(name), found.sql()),
         )),
     }
 }
@@ -155,5 +168,5 @@ pub(crate) fn is_of_expression(engine: Engine, key: &Key) -> bool {
 
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, column: &str) -> String {
     let clause = format!("DROP COLUMN {}", q(column));
-    alter(rule.target, &found.name, &clause, drop_column(rule.target))
+    rule.alter(found, clause, drop_column(rule.target))
 }

@@ -4,9 +4,9 @@ use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, New, types};
+use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::known;
-use crate::rules::mysql::rule::Found;
 use crate::rules::mysql::text::same;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -67,16 +67,9 @@ pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &Ne
 fn keys_of_column(table: &mut Table, new: &New) {
     for (kind, wanted) in [(KeyKind::Primary, new.primary), (KeyKind::Unique, new.unique)] {
         if wanted {
-            known::put_key(table, &single(kind, &new.name));
+            known::put_key(table, &Key::single(kind, &new.name));
         }
     }
-}
-
-/// The key that `UNIQUE` or `PRIMARY KEY` in a column's definition means.
-pub(crate) fn single(kind: KeyKind, column: &str) -> Key {
-    let name = (kind == KeyKind::Primary).then(|| known::PRIMARY.to_owned());
-    let columns = vec![Some(column.to_owned())];
-    Key { kind, name, if_not_exists: false, parts: vec![q(column)], columns, options: String::new() }
 }
 
 fn drop_index(table: &mut Table, name: &str) {

@@ -3,6 +3,7 @@
 use crate::rules::mysql::column::{self, New};
 use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
 use crate::rules::mysql::text::{self, Reader, same};
+use crate::rules::reader::Lexeme;
 use lockstep_core::Engine;
 
 /// One clause.
@@ -356,7 +357,7 @@ mod tests {
 
     fn kinds(sql: &str) -> Vec<String> {
         let list = tokens(sql);
-        let clauses = read(Engine::Mariadb, &Reader::new(sql, &list)).unwrap_or_else(|text| panic!("{text}"));
+        let clauses = read(Engine::Mariadb, &Reader::over(sql, &list)).unwrap_or_else(|text| panic!("{text}"));
         let kind =
             |clause: &Clause| format!("{clause:?}").split([' ', '(', '{']).next().unwrap_or_default().to_owned();
         clauses.iter().map(kind).collect()
@@ -417,6 +418,6 @@ mod tests {
     fn what_is_not_understood_is_named() {
         let sql = "ADD COLUMN a int, FROB b";
         let list = tokens(sql);
-        assert_eq!(read(Engine::Mariadb, &Reader::new(sql, &list)), Err("FROB b".to_owned()));
+        assert_eq!(read(Engine::Mariadb, &Reader::over(sql, &list)), Err("FROB b".to_owned()));
     }
 }

@@ -1,18 +1,19 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
 use crate::catalog::Known;
-use crate::draft::Draft;
+use crate::draft::{Draft, assertion};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
 use crate::rules::mysql::algorithm::{self, Algorithm};
+use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, step};
 use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::known;
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, dropping_alone, nothing, on, step};
-use crate::rules::mysql::text::{q_list, same};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::text::{includes, q_list, same};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
-use lockstep_core::step::{Action, Assertion, Phase};
+use lockstep_core::step::{Assertion, Phase};
 
 /// The clause that adds a constraint of the catalog.
 pub(crate) fn adding(name: &str, constraint: &Constraint) -> String {
@@ -32,8 +33,8 @@ pub(crate) fn dropping(name: &str, kind: ConstraintKind) -> String {
 }
 
 /// The statements that add a foreign key without reading the table under a lock: the server believes that there are no orphans.
-pub(crate) fn unchecked(target: Target, table: &str, clause: &str) -> Vec<String> {
-    without_checks(target.engine, algorithm::alter(target, table, clause, Algorithm::NoCopy))
+pub(crate) fn unchecked(rule: &Rule<'_>, table: &str, clause: &str) -> Vec<String> {
+    without_checks(rule.target.engine, rule.alter(table, clause, Algorithm::NoCopy))
 }
 
 /// A statement for which the server does not look at foreign keys.
@@ -51,8 +52,7 @@ pub(crate) fn without_checks(engine: Engine, statement: String) -> Vec<String> {
 /// Indexes that the server may have made for a foreign key.
 pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<Item = (&'a String, &'a Index)> {
     let is_for = |columns: &[String]| {
-        columns.len() == key.columns.len()
-            && key.columns.iter().all(|column| columns.iter().any(|own| same(own, column)))
+        columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(&columns, column))
     };
     table.indexes.iter().filter(move |(_, index)| !index.unique && is_for(&known::columns_of(index)))
 }
@@ -73,46 +73,40 @@ pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
     let joined: Vec<String> =
         pairs.map(|(own, other)| format!("parent.{} = child.{}", q(other), q(own))).collect();
     let given: Vec<String> = key.columns.iter().map(|own| format!("child.{} IS NOT NULL", q(own))).collect();
-    Assertion {
-        name: format!("every row of {table} that points at {} finds it", key.target),
-        violations_query: format!(
+    assertion(
+        format!("every row of {table} that points at {} finds it", key.target),
+        format!(
             "SELECT child.* FROM {} AS child WHERE {} AND NOT EXISTS (SELECT 1 FROM {} AS parent WHERE {})",
             q(table),
             given.join(" AND "),
             q(&key.target),
             joined.join(" AND ")
         ),
-        names_remedies: false,
-    }
+    )
 }
 
 pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignKey) -> Planned {
     check_target(rule, found, key)?;
-    let rows = rule.rows(&found.name);
-    let (name, index) = known::put_foreign_key(rule.table_mut(&found.name), &found.name, key);
+    let rows = found.rows;
+    let (name, index) = known::put_foreign_key(rule.table_mut(&found), &found.name, key);
     // Without a name the server makes up those of the key and of its index.
     let clause = match &key.name {
         Some(name) => format!("ADD CONSTRAINT {} {}", q(name), key.definition()),
         None => format!("ADD {}", key.definition()),
     };
-    let mut revert = vec![algorithm::alter(
-        rule.target,
-        &found.name,
-        &format!("DROP FOREIGN KEY {}", q(&name)),
-        Algorithm::NoCopy,
-    )];
+    let mut revert = vec![rule.alter(&found, format!("DROP FOREIGN KEY {}", q(&name)), Algorithm::NoCopy)];
     if let Some(index) = &index {
         let clause = format!("DROP INDEX {}", q(index));
-        revert.push(algorithm::alter(rule.target, &found.name, &clause, Algorithm::NoCopy));
+        revert.push(rule.alter(&found, clause, Algorithm::NoCopy));
     }
     let orphans = orphans(&found.name, key);
     let mut added = step(
-        &format!("add {name} of {}", found.name),
+        format!("add {name} of {found}"),
         Phase::Validate,
-        unchecked(rule.target, &found.name, &clause),
-        Some(revert),
+        unchecked(rule, &found.name, &clause),
+        revert,
     )
-    .holds(&found.name, Algorithm::NoCopy.mode())
+    .holds(&found, Algorithm::NoCopy.mode())
     .makes("constraint", &name, Some(&found.name))
     .with_precondition(orphans.clone())
     .goes_through(rows)
@@ -122,21 +116,15 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
     if key.target != found.name {
         added = added.holds(&key.target, EXCLUSIVE);
     }
-    let proven = proof(&format!("prove {name} of {}", found.name), orphans, rows)
+    let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(rows)
         .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
-    let mut drafts = on(&found.name, vec![added, proven]);
+    let mut drafts = on(&found, vec![added, proven]);
     drafts.touches.push(key.target.clone());
-    drafts.as_written = Some(lock::copy(&found.name, rows));
-    drafts.hazards.push(format!(
+    drafts.as_written = Some(COPY.rewriting(&found, rows));
+    drafts.warn(format!(
         "the server does not check {name} for rows that are there (foreign_key_checks = 0); the plan does, before and after"
     ));
     Ok(drafts)
-}
-
-/// Fails where the assertion does not hold; nothing is locked.
-pub(crate) fn proof(name: &str, assertion: Assertion, rows: Option<u64>) -> Draft {
-    let forward = Action::Assert { assertions: vec![assertion] };
-    Draft::new(name, Phase::Validate, forward, Some(Action::Nothing)).goes_through(rows)
 }
 
 fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), Refusal> {
@@ -159,32 +147,30 @@ pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, i
     let Some((name, known)) = known.map(|(name, known)| (name.clone(), known.clone())) else {
         return absent(found, name, if_exists);
     };
-    rule.table_mut(&found.name).constraints.remove(&name);
+    rule.table_mut(&found).constraints.remove(&name);
     let clause = dropping(&name, known.kind);
     let key = ForeignKey::of(&name, &known.definition);
     let again = key.as_ref().map_or_else(|| adding(&name, &known), |key| adding_again(&found.table, &name, key));
-    let revert = unchecked(rule.target, &found.name, &again);
+    let revert = unchecked(rule, &found.name, &again);
     let target = key.map(|key| key.target);
-    let forward = vec![algorithm::alter(rule.target, &found.name, &clause, Algorithm::NoCopy)];
-    let mut step = step(&format!("drop {name} of {}", found.name), Phase::Expand, forward, Some(revert))
+    let forward = vec![rule.alter(&found, clause, Algorithm::NoCopy)];
+    let step = step(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
         .drops_object("constraint", &name, Some(&found.name))
-        .holds(&found.name, EXCLUSIVE)
-        .why("Less is checked from here on: no row is looked at.");
-    if let Some(target) = target.as_ref().filter(|target| **target != found.name) {
-        step = step.holds(target, EXCLUSIVE);
-    }
-    let mut drafts = on(&found.name, vec![step]);
+        .holds(&found, EXCLUSIVE)
+        .why("Less is checked from here on: no row is looked at.")
+        .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
+    let mut drafts = on(&found, vec![step]);
     drafts.touches.extend(target);
-    drafts.hazards.push(format!("a rollback brings {name} back without a look at rows that break it"));
+    drafts.warn(format!("a rollback brings {name} back without a look at rows that break it"));
     Ok(drafts)
 }
 
 fn absent(found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists {
-        return Ok(nothing(&found.name, format!("table {} has no {name}: nothing is done", found.name)));
+        return Ok(nothing(&found, format!("table {found} has no {name}: nothing is done")));
     }
     Err(Refusal::new(
-        format!("table {} has no constraint {name}", found.name),
+        format!("table {found} has no constraint {name}"),
         "correct the name, or plan against a database whose schema is up to date",
     ))
 }
@@ -196,7 +182,7 @@ pub(crate) fn add_check(target: Target, found: &Found) -> Refusal {
         ""
     };
     Refusal::new(
-        format!("adding a check to {} copies the whole table while writes wait", found.name),
+        format!("adding a check to {found} copies the whole table while writes wait"),
         format!(
             "{alone}accept that in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`"
         ),
@@ -205,29 +191,23 @@ pub(crate) fn add_check(target: Target, found: &Found) -> Refusal {
 
 /// DROP CONSTRAINT and DROP CHECK: what it is, the catalog knows.
 pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((known_name, known)) =
-        known::constraint(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
-    else {
+    let Some((known_name, known)) = known::constraint(&found.table, name) else {
         return absent(found, name, if_exists);
     };
     match known.kind {
-        ConstraintKind::ForeignKey => drop_foreign_key(rule, found, &known_name, if_exists),
+        ConstraintKind::ForeignKey => drop_foreign_key(rule, found, known_name, if_exists),
         ConstraintKind::PrimaryKey => Err(dropping_alone(found)),
         _ => {
-            rule.table_mut(&found.name).constraints.remove(&known_name);
-            let drop = |algorithm| {
-                algorithm::alter(rule.target, &found.name, &dropping(&known_name, known.kind), algorithm)
-            };
-            let forward = vec![drop(algorithm::catalog_only(rule.target))];
-            let revert =
-                vec![algorithm::alter(rule.target, &found.name, &adding(&known_name, &known), Algorithm::Copy)];
-            let step = step(&format!("drop {known_name} of {}", found.name), Phase::Expand, forward, Some(revert))
-                .holds(&found.name, EXCLUSIVE)
+            rule.table_mut(&found).constraints.remove(known_name);
+            let forward =
+                rule.alter(found, dropping(known_name, known.kind), algorithm::catalog_only(rule.target));
+            let revert = vec![rule.alter(&found, adding(known_name, known), Algorithm::Copy)];
+            let step = found
+                .ddl(format!("drop {known_name} of {found}"), Phase::Expand, forward, revert)
                 .why("Less is checked from here on: no row is looked at.");
-            let mut drafts = on(&found.name, vec![step]);
-            drafts.hazards.push(format!(
-                "a rollback copies {} while writes wait, and fails where a row breaks {known_name} by then",
-                found.name
+            let mut drafts = on(&found, vec![step]);
+            drafts.warn(format!(
+                "a rollback copies {found} while writes wait, and fails where a row breaks {known_name} by then"
             ));
             Ok(drafts)
         }
@@ -238,13 +218,12 @@ pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exis
 pub(crate) fn duplicates(table: &str, columns: &[String]) -> Assertion {
     let list = q_list(columns);
     let given: Vec<String> = columns.iter().map(|column| format!("{} IS NOT NULL", q(column))).collect();
-    Assertion {
-        name: format!("no two rows of {table} have the same {}", columns.join(", ")),
-        violations_query: format!(
+    assertion(
+        format!("no two rows of {table} have the same {}", columns.join(", ")),
+        format!(
             "SELECT {list}, count(*) AS how_many FROM {} WHERE {} GROUP BY {list} HAVING count(*) > 1",
             q(table),
             given.join(" AND ")
         ),
-        names_remedies: false,
-    }
+    )
 }

@@ -3,7 +3,7 @@
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{New, Position};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
-use crate::rules::mysql::text::{self, same};
+use crate::rules::mysql::text::{self, includes, same};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 
@@ -29,6 +29,22 @@ pub(crate) fn constraint<'a>(table: &'a Table, name: &str) -> Option<(&'a String
 
 pub(crate) fn primary_key(table: &Table) -> Option<&[String]> {
     table.constraints.get(PRIMARY).map(|key| key.columns.as_slice())
+}
+
+/// True for a column of the primary key.
+pub(crate) fn is_of_key(table: &Table, column: &str) -> bool {
+    primary_key(table).is_some_and(|key| includes(key, column))
+}
+
+/// The table's own foreign keys that include the column.
+pub(crate) fn foreign_keys_on(table: &Table, column: &str) -> impl Iterator<Item = (String, ForeignKey)> {
+    foreign_keys(table).into_iter().filter(move |(_, key)| includes(&key.columns, column))
+}
+
+/// Where a column stands.
+pub(crate) fn position(table: &Table, name: &str) -> Position {
+    let pair = table.columns.windows(2).find(|pair| same(&pair[1].name, name));
+    pair.map_or(Position::First, |pair| Position::After(pair[0].name.clone()))
 }
 
 /// The columns of an index, as far as they are columns.
@@ -65,7 +81,7 @@ pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: 
     let made = new.in_catalog(engine, collation(table));
     let Some(at) = table.columns.iter().position(|known| same(&known.name, &new.name)) else { return };
     // A column of the primary key is never NULL.
-    let is_key = primary_key(table).is_some_and(|key| key.iter().any(|column| same(column, &new.name)));
+    let is_key = primary_key(table).is_some_and(|key| includes(&key, &new.name));
     table.columns[at] = Column { nullable: made.nullable && !is_key, ..made };
     if new.position.is_some() {
         let column = table.columns.remove(at);
@@ -137,7 +153,7 @@ pub(crate) fn put_key(table: &mut Table, key: &Key) {
     if key.kind == KeyKind::Primary {
         let columns = key.columns.iter().flatten().cloned().collect::<Vec<_>>();
         for column in &mut table.columns {
-            column.nullable &= !columns.iter().any(|named| same(named, &column.name));
+            column.nullable &= !includes(&columns, &column.name);
         }
         // As the column writes itself.
         let columns = columns
@@ -179,16 +195,7 @@ pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &Foreign
         format!("{table_name}_ibfk_{}", numbers.max().unwrap_or(0) + 1)
     });
     let index = (!has_index_for(table, &key.columns, None)).then(|| {
-        let parts = key.columns.iter().map(|column| q(column)).collect();
-        let columns = key.columns.iter().cloned().map(Some).collect();
-        let index = Key {
-            kind: KeyKind::Plain,
-            name: key.name.clone(),
-            if_not_exists: false,
-            parts,
-            columns,
-            options: String::new(),
-        };
+        let index = Key::on(KeyKind::Plain, key.name.clone(), &key.columns);
         let index_name = name_of_key(table, &index);
         put_key(table, &Key { name: Some(index_name.clone()), ..index });
         index_name

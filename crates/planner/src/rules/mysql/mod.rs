@@ -10,13 +10,13 @@ mod apply;
 mod clause;
 mod column;
 mod constraint;
+mod dialect;
 mod dml;
 mod index;
 mod known;
 mod lock;
 mod object;
 mod refused;
-mod rule;
 mod sync;
 mod table;
 mod text;
@@ -24,21 +24,25 @@ mod undo;
 
 use crate::catalog::Catalog;
 use crate::plan::{Refusal, Target};
-use crate::rules::mysql::rule::{Planned, Rule};
+use crate::rules::mysql::dialect::Rule;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::mysql::text::Reader;
+use crate::rules::rule::Planned;
+use crate::rules::strategy::opaque;
 use crate::script::{Directive, Statement};
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
-    let (statement, later) = (&rest[0], &rest[1..]);
-    let mut rule = Rule { target, statement, later, catalog };
-    if statement.says(&Directive::Opaque) {
-        return refused::accepted(&rule);
+    of_statement(&mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement })
+}
+
+fn of_statement(rule: &mut Rule<'_>) -> Planned {
+    if rule.statement.says(&Directive::Opaque) {
+        return opaque::plan(rule);
     }
-    let tokens = text::tokens(&statement.sql);
-    let reader = Reader::new(&statement.sql, &tokens);
-    of_first_word(&mut rule, reader).unwrap_or_else(|| refused::not_understood(&reader))
+    let tokens = text::tokens(&rule.statement.sql);
+    let reader = Reader::over(&rule.statement.sql, &tokens);
+    of_first_word(rule, reader).unwrap_or_else(|| refused::not_understood(&reader))
 }
 
 /// `None`: it is not understood.

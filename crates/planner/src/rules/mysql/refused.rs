@@ -1,11 +1,8 @@
 //! What has no safe form, with the reason and what to do instead; and what a directive accepts as written.
 
-use crate::draft::EVERYTHING;
-use crate::draft::{Draft, Drafts};
 use crate::plan::Refusal;
-use crate::rules::mysql::rule::{Planned, Rule};
 use crate::rules::mysql::text::Reader;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::rule::Planned;
 
 const OPAQUE: &str = "accept it as it is with `-- lockstep: opaque` and `-- lockstep: revert ...` above it";
 
@@ -62,21 +59,6 @@ const REFUSED: [(&str, &str, &str); 28] = [
     ("COMMIT", "a step commits what it does", "leave it out"),
     ("ROLLBACK", "a step commits what it does", "leave it out"),
 ];
-
-/// A directive accepts the statement as written.
-pub(crate) fn accepted(rule: &Rule<'_>) -> Planned {
-    let reverts = rule.statement.revert_by_directive("nothing is known of what undoes this statement")?;
-    let one_by_one = |statements| Action::Statements { statements, transactional: false };
-    let forward = one_by_one(vec![rule.statement.sql.clone()]);
-    let step = Draft::new("run a statement as written", Phase::Expand, forward, reverts.map(one_by_one))
-        .why("A directive accepts the statement as written: its locks and its effect are not known.");
-    Ok(Drafts {
-        steps: vec![step],
-        hazards: vec!["the planner does not know what this statement locks, reads or writes".to_owned()],
-        touches: vec![EVERYTHING.to_owned()],
-        ..Drafts::default()
-    })
-}
 
 /// A clause of ALTER TABLE or CREATE TABLE without a rule.
 pub(crate) fn clause(text: &str) -> Refusal {

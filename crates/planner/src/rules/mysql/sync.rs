@@ -1,7 +1,7 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
 use crate::name::{self, backquote as q};
-use crate::rules::mysql::rule::Found;
+use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::text::{same, with_columns};
 
 /// In the order in which triggers are made, each by a statement of its own: a row that one of them filled must not be updated before the

@@ -1,43 +1,34 @@
 //! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over as it was written.
 
-use crate::name::backquote as q;
+use crate::name::{self, backquote as q};
+use crate::rules::reader::{self, Lexeme};
 use lockstep_core::Engine;
 use lockstep_sql::Piece;
 
-/// What a token is.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Kind {
-    /// A bare word.
-    Word,
-    /// A quoted name; its value is without the quotes.
-    Name,
-    /// A string, with its quotes.
-    Text,
-    /// A number.
-    Number,
-    /// Anything else, one character.
-    Symbol,
-}
+pub(crate) use lockstep_sql::Kind;
 
 /// A piece of SQL. Comments and white space are none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Token {
     pub(crate) kind: Kind,
+    /// As written, but a quoted name without its quotes.
     pub(crate) value: String,
     /// Where it begins and ends in the text, in bytes.
     pub(crate) start: usize,
     pub(crate) end: usize,
 }
 
-impl Token {
-    pub(crate) fn is_word(&self, word: &str) -> bool {
+impl Lexeme for Token {
+    fn is_word(&self, word: &str) -> bool {
         self.kind == Kind::Word && self.value.eq_ignore_ascii_case(word)
     }
 
-    pub(crate) fn is_symbol(&self, symbol: &str) -> bool {
+    fn is_symbol(&self, symbol: &str) -> bool {
         self.kind == Kind::Symbol && self.value == symbol
     }
+}
 
+impl Token {
     /// True when it can be this name. Names of columns and indexes have no case to these engines.
     pub(crate) fn names(&self, name: &str) -> bool {
         matches!(self.kind, Kind::Word | Kind::Name) && same(&self.value, name)
@@ -49,6 +40,11 @@ pub(crate) fn same(one: &str, other: &str) -> bool {
     one == other || one.to_lowercase() == other.to_lowercase()
 }
 
+/// True when the name is one of these.
+pub(crate) fn includes(names: &[String], name: &str) -> bool {
+    names.iter().any(|other| same(other, name))
+}
+
 /// The tokens of a text. What is not closed ends at the end of the text.
 pub(crate) fn tokens(sql: &str) -> Vec<Token> {
     first_tokens(sql, usize::MAX)
@@ -57,13 +53,8 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token> {
 /// So many of them at most: where the beginning says enough, the rest need not be read.
 pub(crate) fn first_tokens(sql: &str, most: usize) -> Vec<Token> {
     let token = |piece: Piece<'_>| {
-        let (kind, value) = match piece.kind {
-            lockstep_sql::Kind::Word => (Kind::Word, piece.text.to_owned()),
-            lockstep_sql::Kind::Name => (Kind::Name, lockstep_sql::unquoted(piece.text)),
-            lockstep_sql::Kind::Text => (Kind::Text, piece.text.to_owned()),
-            lockstep_sql::Kind::Number => (Kind::Number, piece.text.to_owned()),
-            _ => (Kind::Symbol, piece.text.to_owned()),
-        };
+        let kind = piece.kind;
+        let value = if kind == Kind::Name { lockstep_sql::unquoted(piece.text) } else { piece.text.to_owned() };
         let start = piece.text.as_ptr() as usize - sql.as_ptr() as usize;
         Token { kind, value, start, end: start + piece.text.len() }
     };
@@ -166,8 +157,8 @@ pub(crate) fn with_columns(sql: &str, table: &str, other: impl Fn(&str) -> Optio
                 let is_call = token.kind == Kind::Word && symbol(column + 1, "(");
                 let text = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map_or("", |token| &token.value);
                 let before = [text(column.checked_sub(2)), text(column.checked_sub(1))];
-                let is_grammar = token.kind == Kind::Word
-                    && crate::name::is_grammar(before, &token.value, text(Some(column + 1)));
+                let is_grammar =
+                    token.kind == Kind::Word && name::is_grammar(before, &token.value, text(Some(column + 1)));
                 if is_call || is_grammar || symbol(column + 1, ".") { None } else { other(&token.value) }
             }
             _ => None,
@@ -185,45 +176,11 @@ pub(crate) fn with_columns(sql: &str, table: &str, other: impl Fn(&str) -> Optio
 }
 
 /// Reads tokens from the front.
-#[derive(Clone, Copy)]
-pub(crate) struct Reader<'a> {
-    pub(crate) sql: &'a str,
-    pub(crate) rest: &'a [Token],
-}
+pub(crate) type Reader<'a> = reader::Reader<'a, Token>;
 
 impl<'a> Reader<'a> {
-    pub(crate) fn new(sql: &'a str, rest: &'a [Token]) -> Self {
+    pub(crate) fn over(sql: &'a str, rest: &'a [Token]) -> Self {
         Self { sql, rest }
-    }
-
-    pub(crate) fn is_word(&self, word: &str) -> bool {
-        self.rest.first().is_some_and(|token| token.is_word(word))
-    }
-
-    /// Takes these words if they are next.
-    pub(crate) fn words(&mut self, words: &[&str]) -> bool {
-        let is_next =
-            words.len() <= self.rest.len() && words.iter().zip(self.rest).all(|(word, token)| token.is_word(word));
-        if is_next {
-            self.rest = &self.rest[words.len()..];
-        }
-        is_next
-    }
-
-    pub(crate) fn word(&mut self, word: &str) -> bool {
-        self.words(&[word])
-    }
-
-    pub(crate) fn is_symbol(&self, symbol: &str) -> bool {
-        self.rest.first().is_some_and(|token| token.is_symbol(symbol))
-    }
-
-    pub(crate) fn symbol(&mut self, symbol: &str) -> bool {
-        let is_next = self.is_symbol(symbol);
-        if is_next {
-            self.skip();
-        }
-        is_next
     }
 
     /// A name, quoted or not.
@@ -243,77 +200,12 @@ impl<'a> Reader<'a> {
         Some(token.value.clone())
     }
 
-    /// What stands between the brackets that begin here.
-    pub(crate) fn group(&mut self) -> Option<Reader<'a>> {
-        if !self.is_symbol("(") {
-            return None;
-        }
-        let all = self.rest;
-        let mut depth = 0_usize;
-        for (position, token) in all.iter().enumerate() {
-            depth += usize::from(token.is_symbol("("));
-            depth -= usize::from(token.is_symbol(")"));
-            if depth == 0 {
-                self.rest = &all[position + 1..];
-                return Some(Reader { rest: &all[1..position], ..*self });
-            }
-        }
-        None
-    }
-
-    /// The parts between commas that stand outside of brackets.
-    pub(crate) fn items(&self) -> Vec<Reader<'a>> {
-        let (mut items, mut depth, mut start) = (Vec::new(), 0_usize, 0);
-        for (position, token) in self.rest.iter().enumerate() {
-            if token.is_symbol("(") {
-                depth += 1;
-            } else if token.is_symbol(")") {
-                depth = depth.saturating_sub(1);
-            } else if token.is_symbol(",") && depth == 0 {
-                items.push(Reader { rest: &self.rest[start..position], ..*self });
-                start = position + 1;
-            }
-        }
-        if start < self.rest.len() {
-            items.push(Reader { rest: &self.rest[start..], ..*self });
-        }
-        items
-    }
-
-    /// Position of the first of these words outside of brackets.
-    pub(crate) fn find(&self, words: &[&str]) -> Option<usize> {
-        let mut depth = 0_usize;
-        self.rest.iter().position(|token| {
-            if token.is_symbol("(") {
-                depth += 1;
-            } else if token.is_symbol(")") {
-                depth = depth.saturating_sub(1);
-            }
-            depth == 0 && words.iter().any(|word| token.is_word(word))
-        })
-    }
-
-    /// The first `count` tokens as a reader of their own; they are taken.
-    pub(crate) fn take(&mut self, count: usize) -> Reader<'a> {
-        let (taken, rest) = self.rest.split_at(count.min(self.rest.len()));
-        self.rest = rest;
-        Reader { rest: taken, ..*self }
-    }
-
     /// What is left, as it was written.
     pub(crate) fn text(&self) -> &'a str {
         match (self.rest.first(), self.rest.last()) {
             (Some(first), Some(last)) => &self.sql[first.start..last.end],
             _ => "",
         }
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.rest.is_empty()
-    }
-
-    pub(crate) fn skip(&mut self) {
-        self.rest = self.rest.get(1..).unwrap_or_default();
     }
 }
 
@@ -328,7 +220,7 @@ mod tests {
         use Kind::{Name, Number, Symbol, Text, Word};
         assert_eq!(kinds, [Word, Number, Number, Number, Number, Name, Text, Text, Word, Symbol, Symbol, Number]);
         let list = tokens("f(a, (b, c)), d");
-        assert_eq!(Reader::new("f(a, (b, c)), d", &list).items().len(), 2);
+        assert_eq!(Reader::over("f(a, (b, c)), d", &list).items().len(), 2);
     }
 
     #[test]

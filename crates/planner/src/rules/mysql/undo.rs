@@ -2,8 +2,7 @@
 
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, MYSQL_NOW, Position, in_brackets};
-use crate::rules::mysql::text::same;
+use crate::rules::mysql::column::{self, MYSQL_NOW, in_brackets};
 use crate::rules::mysql::{apply, constraint, index, known};
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
@@ -97,12 +96,7 @@ pub(crate) fn back(before: &Table, name: &str) -> String {
 
 /// Where a column stands.
 pub(crate) fn place(table: &Table, name: &str) -> String {
-    let at = table.columns.iter().position(|known| same(&known.name, name)).unwrap_or(0);
-    let position = match at.checked_sub(1) {
-        Some(before) => Position::After(table.columns[before].name.clone()),
-        None => Position::First,
-    };
-    column::New { position: Some(position), ..Default::default() }.place()
+    column::New { position: Some(known::position(table, name)), ..Default::default() }.place()
 }
 
 /// The clause that gives a column the default that it has in the catalog.

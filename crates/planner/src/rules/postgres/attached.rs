@@ -1,15 +1,15 @@
 //! What the server knows of a table, and a second form of a column would not have, or would set in motion: what the catalog tells is
 //! refused, the rest is looked for on every node before the first step.
 
-use crate::draft::{Draft, Drafts};
-use crate::name::quote as q;
+use crate::draft::{Draft, Drafts, catalog_assertion};
+use crate::name::{self, quote as q};
 use crate::plan::Refusal;
+use crate::rules::postgres::column::types;
 use crate::rules::postgres::column::widening::{Kind, kind};
-use crate::rules::postgres::column::{self, types};
-use crate::rules::postgres::rule::{Found, Rule, literal};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{object, rewrite, sync};
+use crate::rules::postgres::{rewrite, sync};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion};
 use sqlparser::ast::Statement;
@@ -29,8 +29,8 @@ pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Resul
         return Ok(());
     }
     Err(Refusal::new(
-        format!("{index} is the replica identity of {}", table.key()),
-        format!("set another one before: `ALTER TABLE {} REPLICA IDENTITY DEFAULT`", table.key()),
+        format!("{index} is the replica identity of {table}"),
+        format!("set another one before: `ALTER TABLE {table} REPLICA IDENTITY DEFAULT`"),
     ))
 }
 
@@ -40,7 +40,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) ->
     if !there.nullable {
         refuse_composite(rule, found, there)?;
     }
-    let shown = column::shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if kind(&there.data_type) != kind(to)
         && let Some(name) = comparing(&found.table, &there.name)
     {
@@ -54,7 +54,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) ->
 
 /// Refuses a second column that would get more than its values from its type.
 pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refusal> {
-    let shown = column::shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     for data_type in [&*there.data_type, to] {
         if let Some(what) = domain_brings(rule, data_type) {
             return Err(Refusal::new(
@@ -70,7 +70,7 @@ pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: 
 
 /// What a domain does to every column of its type.
 fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
-    let known = object::known(rule, "type", data_type).filter(|known| known.starts_with("domain "))?;
+    let known = rule.object("type", data_type).filter(|known| known.starts_with("domain "))?;
     if types::is_checked_domain(rule, data_type) {
         return Some("constraint");
     }
@@ -79,13 +79,12 @@ fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
 
 /// NOT NULL of rows within a row cannot be proven beside writes: a check treats a row with a NULL in it as NULL.
 pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
-    let is_composite = object::known(rule, "type", &column.data_type)
-        .is_some_and(|known| known.starts_with("composite "))
+    let is_composite = rule.object("type", &column.data_type).is_some_and(|known| known.starts_with("composite "))
         || rule.catalog.schema.tables.contains_key(&column.data_type);
-    if !is_composite || rule.is_empty_here(found) {
+    if !is_composite || found.is_empty_here() {
         return Ok(());
     }
-    let shown = column::shown(&found.name, &column.name);
+    let shown = found.shown(&column.name);
     Err(Refusal::new(
         format!(
             "{shown} is of the composite type {}, and the server would read the whole table under a lock to prove NOT NULL",
@@ -120,7 +119,7 @@ pub(crate) fn trigger_using<'a>(table: &'a Table, column: &str) -> Option<&'a st
 
 /// The functions that a table's triggers call, with their text.
 fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<Item = (&'a String, &'a String)> {
-    let functions = rule.catalog.schema.objects.get("function").into_iter().flatten();
+    let functions = rule.catalog.objects("function");
     functions.filter(|(key, _)| {
         let name = key.split('(').next().and_then(Name::from_key);
         name.is_some_and(|name| table.triggers.values().any(|trigger| rewrite::calls(trigger, &name)))
@@ -138,8 +137,8 @@ fn is_of_row(text: &str, column: &str) -> bool {
     })
 }
 
-/// The step is begun on no node where a trigger still uses a column that goes. What a cancelled change left behind is in no catalog.
-pub(crate) fn only_if_no_trigger_uses(found: &Found, column: &str, step: Draft) -> Draft {
+/// Fails on a node where a trigger still uses a column that goes. What a cancelled change left behind is in no catalog.
+pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
     let query = format!(
         "SELECT pg_catalog.format('trigger %I calls %s, which uses the column', one.tgname, one.tgfoid::pg_catalog.regprocedure) AS problem, \
          CASE WHEN one.tgname LIKE '~lockstep%' THEN pg_catalog.format('a cancelled or running change made it: roll that change back, or: \
@@ -147,29 +146,26 @@ pub(crate) fn only_if_no_trigger_uses(found: &Found, column: &str, step: Draft) 
          FROM pg_catalog.pg_trigger AS one JOIN pg_catalog.pg_proc AS called ON called.oid = one.tgfoid \
          WHERE one.tgrelid = {}::pg_catalog.regclass AND NOT one.tgisinternal AND one.tgenabled <> 'D' \
          AND called.prosrc ~* {}",
-        literal(&found.name.sql()),
+        literal(&found.sql()),
         literal(&format!("\\m(new|old)\\s*\\.\\s*\"?{}\\M", escaped(column)))
     );
-    step.only_if_catalog(&format!("no trigger uses {}", column::shown(&found.name, column)), query)
+    catalog_assertion(format!("no trigger uses {}", found.shown(column)), query)
 }
 
-/// The step is begun on no node where the old type rounds the default: what the two forms begin with would differ.
-pub(crate) fn only_if_default_fits(found: &Found, there: &Column, to: &str, step: Draft) -> Draft {
+/// Fails on a node where the old type rounds the default: what the two forms begin with would differ.
+pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<Assertion> {
     let may_round = matches!(kind(to), Kind::Number | Kind::Time) && kind(&there.data_type) == kind(to);
     let is_checked = may_round && there.data_type != to && has_stable_value(there.default.as_deref());
-    let Some(default) = there.default.as_ref().filter(|_| is_checked) else { return step };
+    let default = there.default.as_ref().filter(|_| is_checked)?;
     let was = format!("(({default})::{})::{to}", there.data_type);
     let query = format!(
         "SELECT 'the default is rounded to ' || {was} AS problem, \
          pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I SET DEFAULT %s', {}, {}, {was}) AS remedy WHERE {}",
-        literal(&found.name.sql()),
+        literal(&found.sql()),
         literal(&there.name),
         sync::differs(&was, &format!("({default})::{to}"))
     );
-    step.only_if_catalog(
-        &format!("the default of {} fits {}", column::shown(&found.name, &there.name), there.data_type),
-        query,
-    )
+    Some(catalog_assertion(format!("the default of {} fits {}", found.shown(&there.name), there.data_type), query))
 }
 
 /// For a regular expression.
@@ -192,8 +188,7 @@ pub(crate) fn prepared_for_type(shown: &str) -> String {
 /// What one more column means for statements that clients have prepared.
 pub(crate) fn prepared(table: &Name) -> String {
     format!(
-        "a client that prepared `SELECT * FROM {}` gets an error until it prepares it again: name the columns",
-        table.key()
+        "a client that prepared `SELECT * FROM {table}` gets an error until it prepares it again: name the columns"
     )
 }
 
@@ -212,10 +207,7 @@ pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Re
     match trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text)) {
         None => Ok(()),
         Some((name, _)) => Err(Refusal::new(
-            format!(
-                "a trigger of {} calls {name}, which writes whole rows: one more column does not fit",
-                found.name.key()
-            ),
+            format!("a trigger of {found} calls {name}, which writes whole rows: one more column does not fit"),
             "name the columns in the function, in a change before",
         )),
     }
@@ -228,11 +220,9 @@ pub(crate) fn functions_that_say(
     column: &str,
     to: Option<&str>,
 ) -> Result<Vec<String>, Refusal> {
-    let shown = column::shown(&found.name, column);
-    let says = |text: &str, word: &str| {
-        let is_part = |character: char| character.is_alphanumeric() || character == '_';
-        body(text).to_lowercase().split(|character| !is_part(character)).any(|found| found == word.to_lowercase())
-    };
+    let shown = found.shown(column);
+    let says =
+        |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
     // Of a column that goes, others may have the name.
     let uses = |text: &str| match to {
         Some(_) => rewrite::mentions(body(text), column),
@@ -240,10 +230,7 @@ pub(crate) fn functions_that_say(
     };
     if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)) {
         return Err(Refusal::new(
-            format!(
-                "a trigger of {} calls {name}, which uses {column}: every write would fail without it",
-                found.name.key()
-            ),
+            format!("a trigger of {found} calls {name}, which uses {column}: every write would fail without it"),
             match to {
                 Some(to) => format!(
                     "let the function take the value under both names, in a change before: \
@@ -255,7 +242,7 @@ pub(crate) fn functions_that_say(
             },
         ));
     }
-    let functions = rule.catalog.schema.objects.get("function").into_iter().flatten();
+    let functions = rule.catalog.objects("function");
     let users = functions.filter(|(_, text)| says(text, column) && says(text, &found.name.name));
     let hazard =
         |(name, _): (&String, &String)| format!("{name} may use {shown}: replace it before the old column goes");
@@ -280,7 +267,7 @@ pub(crate) fn functions_on<'a>(
         let tables = &rule.catalog.schema.tables;
         tables.iter().find(|(key, known)| stays(key) && calls(known)).map(|(key, _)| key.as_str())
     };
-    let functions = rule.catalog.schema.objects.get("function").into_iter().flatten();
+    let functions = rule.catalog.objects("function");
     let concerned =
         functions.filter(|(_, text)| has_table(text, table) && !new.is_some_and(|new| has_table(text, new)));
     concerned.map(|(name, _)| (name.as_str(), called_by(name))).collect()
@@ -289,8 +276,7 @@ pub(crate) fn functions_on<'a>(
 /// True when a statement of the function's body names the table.
 fn has_table(function: &str, table: &Name) -> bool {
     let text = body(function).to_lowercase();
-    let is_part = |character: char| character.is_alphanumeric() || character == '_';
-    let words: Vec<&str> = text.split(|character| !is_part(character)).filter(|word| !word.is_empty()).collect();
+    let words = name::words_in(&text);
     let before = |at: usize| at.checked_sub(1).map_or("", |at| words[at]);
     (0..words.len()).filter(|at| words[*at] == table.name.to_lowercase()).any(|at| {
         let at = if before(at) == table.schema.to_lowercase() { at - 1 } else { at };
@@ -298,9 +284,9 @@ fn has_table(function: &str, table: &Name) -> bool {
     })
 }
 
-/// The step is begun on no node where something else needs the column: the catalog does not tell of publications.
-pub(crate) fn only_if_free(found: &Found, column: &str, step: Draft) -> Draft {
-    let (table, name) = (literal(&found.name.sql()), literal(column));
+/// Fails on a node where something else needs the column: the catalog does not tell of publications.
+pub(crate) fn column_is_free(found: &Found, column: &str) -> Assertion {
+    let (table, name) = (literal(&found.sql()), literal(column));
     let query = format!(
         "SELECT pg_catalog.pg_describe_object(known.classid, known.objid, known.objsubid) AS problem, \
          'drop it before, and create it again after' AS remedy \
@@ -310,14 +296,11 @@ pub(crate) fn only_if_free(found: &Found, column: &str, step: Draft) -> Draft {
          'pg_catalog.pg_constraint'::pg_catalog.regclass, 'pg_catalog.pg_class'::pg_catalog.regclass, \
          'pg_catalog.pg_statistic_ext'::pg_catalog.regclass)"
     );
-    step.only_if_catalog(
-        &format!("nothing but keys, indexes and statistics needs {}", column::shown(&found.name, column)),
-        query,
-    )
+    catalog_assertion(format!("nothing but keys, indexes and statistics needs {}", found.shown(column)), query)
 }
 
-/// The step is begun on no node where other tables or functions need what goes with the tables: their sequences, and the types of their rows.
-pub(crate) fn only_if_alone(tables: &[Name], of: &Name, step: Draft) -> Draft {
+/// Fails on a node where other tables or functions need what goes with the tables: their sequences, and the types of their rows.
+pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
     let gone = tables.iter().map(|table| format!("pg_catalog.to_regclass({})", literal(&table.sql())));
     let gone = gone.collect::<Vec<_>>().join(", ");
     let (classes, types) =
@@ -333,7 +316,7 @@ pub(crate) fn only_if_alone(tables: &[Name], of: &Name, step: Draft) -> Draft {
          LEFT JOIN pg_catalog.pg_attrdef AS given ON known.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass AND given.oid = known.objid \
          WHERE coalesce(given.adrelid, CASE known.classid WHEN {classes} THEN known.objid END, 0) NOT IN ({gone})"
     );
-    step.only_if_catalog(&format!("nothing else needs what goes with {}", of.key()), query)
+    catalog_assertion(format!("nothing else needs what goes with {of}"), query)
 }
 
 /// What a statement sets in motion in tables in use.
@@ -363,7 +346,7 @@ pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
     for table in tables.iter().filter(is_restricted) {
         if let Some(first) = drafts.steps.first_mut() {
             *first = first.clone().only_if_catalog(
-                &format!("the agent sees every row of {}", table.key()),
+                &format!("the agent sees every row of {table}"),
                 format!(
                     "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
                      WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",
@@ -383,7 +366,7 @@ pub(crate) fn reload_functions(rule: &Rule<'_>, found: &Found) -> Option<String>
          FROM pg_catalog.pg_trigger AS known JOIN pg_catalog.pg_proc AS called ON called.oid = known.tgfoid\n    \
          WHERE known.tgrelid = {}::pg_catalog.regclass AND NOT known.tgisinternal AND pg_catalog.pg_has_role(called.proowner, 'USAGE')\n  \
          LOOP\n    EXECUTE pg_catalog.format('ALTER FUNCTION %s COST %s', one.name, one.cost);\n  END LOOP;\nEND ",
-        literal(&found.name.sql())
+        literal(&found.sql())
     );
-    Some(format!("DO {}", sync::dollar_quoted(&body)))
+    Some(sync::do_block(&body))
 }

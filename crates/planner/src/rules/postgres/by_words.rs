@@ -1,13 +1,14 @@
 //! Statements that the parser does not know, by their first words.
 
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{self, alter_index, reindex};
 use crate::rules::postgres::object::{
     alter_object, analyze, create_object, policy, publication, rewriting, rights, simple, statistics, view,
 };
 use crate::rules::postgres::refused;
-use crate::rules::postgres::rule::{Planned, Rule};
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
-use crate::rules::postgres::words::{Words, not_understood};
+use crate::rules::postgres::words::{Words, not_understood, significant};
+use crate::rules::rule::Planned;
 
 /// Plans what follows the first words; `None` for a form that it does not know.
 type ByWords = fn(&mut Rule<'_>, Words) -> Option<Planned>;
@@ -43,13 +44,13 @@ const RULES: [(&[&str], ByWords); 25] = [
 
 /// The plan for a statement that the parser does not know, or for which it has no rule; `reason` says which.
 pub(crate) fn plan(rule: &mut Rule<'_>, reason: &str) -> Planned {
-    let words = Words::of(&rule.statement.sql);
-    if let Some(refusal) = refused::refusal(&words.upper()) {
+    let tokens = significant(&rule.statement.sql);
+    if let Some(refusal) = refused::refusal(&rule.statement.sql) {
         return Err(refusal);
     }
     for (first, plan) in RULES {
-        let mut words = words.clone();
-        if words.skip(first)
+        let mut words = Words::new(&tokens);
+        if words.words(first)
             && let Some(planned) = plan(rule, words)
         {
             return planned;
@@ -59,9 +60,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, reason: &str) -> Planned {
 }
 
 fn drop_index(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    let if_exists = words.skip(&["IF", "EXISTS"]);
+    let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.name().ok()?;
-    words.is_at_end().then(|| index::drop(rule, &[name.object()], if_exists))
+    words.is_empty().then(|| index::drop(rule, &[name.object()], if_exists))
 }
 
 fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {

@@ -6,13 +6,15 @@
 
 use crate::draft::Drafts;
 use crate::plan::Finding;
-use crate::rules::postgres::rule::{Planned, Rule, nothing_at_all};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::words::{significant, tokens};
+use crate::rules::reader::Lexeme;
+use crate::rules::rule::{Planned, nothing_at_all};
 use crate::script::{self, Kind, Statement};
 use lockstep_core::Engine;
 use sqlparser::ast;
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
+use sqlparser::tokenizer::Token;
 
 /// A statement of a block, and what the block passes over.
 struct Inner {
@@ -70,35 +72,22 @@ pub(crate) fn plan(rule: &mut Rule<'_>) -> Option<Planned> {
     Some(Ok(all))
 }
 
-fn tokens(sql: &str) -> Option<Vec<Token>> {
-    Tokenizer::new(&PostgreSqlDialect {}, sql).with_unescape(false).tokenize().ok()
-}
-
-/// The tokens but for the blanks between them.
-fn words(sql: &str) -> Option<Vec<Token>> {
-    Some(tokens(sql)?.into_iter().filter(|token| !matches!(token, Token::Whitespace(_))).collect())
-}
-
-fn is_word(token: &Token, word: &str) -> bool {
-    matches!(token, Token::Word(found) if found.quote_style.is_none() && found.value.eq_ignore_ascii_case(word))
-}
-
 fn text(tokens: &[Token]) -> String {
     tokens.iter().map(ToString::to_string).collect()
 }
 
 /// What stands between the dollar quotes.
 fn body(sql: &str) -> Option<String> {
-    let words = words(sql)?;
+    let words = significant(sql);
     let (first, rest) = words.split_first()?;
     let is_language = |token: &&Token| {
-        is_word(token, "language")
-            || is_word(token, "plpgsql")
+        token.is_word("language")
+            || token.is_word("plpgsql")
             || matches!(token, Token::SingleQuotedString(name) if name.eq_ignore_ascii_case("plpgsql"))
     };
     let rest: Vec<&Token> = rest.iter().filter(|token| !is_language(token)).collect();
     match rest.as_slice() {
-        [Token::DollarQuotedString(quoted)] if is_word(first, "do") => Some(quoted.value.clone()),
+        [Token::DollarQuotedString(quoted)] if first.is_word("do") => Some(quoted.value.clone()),
         _ => None,
     }
 }
@@ -107,10 +96,10 @@ fn body(sql: &str) -> Option<String> {
 fn statements(body: &str) -> Option<Vec<Inner>> {
     let tokens: Vec<Token> = tokens(body)?;
     let is_blank = |token: &Token| matches!(token, Token::Whitespace(_) | Token::SemiColon);
-    let begin = tokens.iter().position(|token| !is_blank(token)).filter(|at| is_word(&tokens[*at], "begin"))?;
-    let end = tokens.iter().rposition(|token| !is_blank(token)).filter(|at| is_word(&tokens[*at], "end"))?;
+    let begin = tokens.iter().position(|token| !is_blank(token)).filter(|at| tokens[*at].is_word("begin"))?;
+    let end = tokens.iter().rposition(|token| !is_blank(token)).filter(|at| tokens[*at].is_word("end"))?;
     let inside = tokens.get(begin + 1..end)?;
-    let (inside, is_tolerant) = match inside.iter().position(|token| is_word(token, "exception")) {
+    let (inside, is_tolerant) = match inside.iter().position(|token| token.is_word("exception")) {
         Some(at) if passes_over_duplicates(&inside[at + 1..]) => (&inside[..at], true),
         Some(_) => return None,
         None => (inside, false),
@@ -152,8 +141,8 @@ fn only(sql: &str) -> Option<Statement> {
 
 /// What `EXECUTE 'statement'` runs: a text that stands there is no other than the statement itself.
 fn executed(sql: &str) -> Option<String> {
-    match words(sql)?.as_slice() {
-        [execute, Token::SingleQuotedString(text)] if is_word(execute, "execute") => Some(text.replace("''", "'")),
+    match significant(sql).as_slice() {
+        [execute, Token::SingleQuotedString(text)] if execute.is_word("execute") => Some(text.replace("''", "'")),
         _ => None,
     }
 }
@@ -163,7 +152,7 @@ fn without_end_of_if(tokens: &[Token]) -> Vec<Token> {
     let mut kept = Vec::new();
     for (at, token) in tokens.iter().enumerate() {
         let mut after = tokens[at + 1..].iter().filter(|token| !matches!(token, Token::Whitespace(_)));
-        if !(is_word(token, "end") && after.next().is_some_and(|after| is_word(after, "if"))) {
+        if !(token.is_word("end") && after.next().is_some_and(|after| after.is_word("if"))) {
             kept.push(token.clone());
         }
     }
@@ -188,16 +177,15 @@ fn passes_over_duplicates(tokens: &[Token]) -> bool {
 fn guarded(sql: &str) -> Option<(String, String)> {
     let tokens = tokens(sql)?;
     let words: Vec<&Token> = tokens.iter().filter(|token| !matches!(token, Token::Whitespace(_))).collect();
-    let mut rest =
-        words.iter().filter(|token| ***token != Token::LParen).skip_while(|token| is_word(token, "not"));
-    if !rest.next().is_some_and(|token| is_word(token, "if")) {
+    let mut rest = words.iter().filter(|token| ***token != Token::LParen).skip_while(|token| token.is_word("not"));
+    if !rest.next().is_some_and(|token| token.is_word("if")) {
         return None;
     }
-    let mut rest = rest.skip_while(|token| is_word(token, "not"));
-    if !rest.next().is_some_and(|token| is_word(token, "exists")) {
+    let mut rest = rest.skip_while(|token| token.is_word("not"));
+    if !rest.next().is_some_and(|token| token.is_word("exists")) {
         return None;
     }
-    let then = tokens.iter().position(|token| is_word(token, "then"))?;
+    let then = tokens.iter().position(|token| token.is_word("then"))?;
     Some((text(&tokens[..then]), text(&tokens[then + 1..]).trim().to_owned()))
 }
 

@@ -12,10 +12,7 @@ pub(crate) fn is_foreign(table: &Table) -> bool {
 /// What is not planned about one.
 pub(crate) fn refusal(name: &Name) -> Refusal {
     Refusal::new(
-        format!(
-            "{} is a foreign table: its rows are another server's, which no step can fill or prove",
-            name.key()
-        ),
+        format!("{name} is a foreign table: its rows are another server's, which no step can fill or prove"),
         "drop it and create it again, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
     )
 }

@@ -1,7 +1,7 @@
 //! What a plan cannot know, such as who had a right before, is noted in the database when the statement is run: what it changed. The
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
-use crate::rules::postgres::rule::{Rule, literal};
+use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::table_name::Name;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands

@@ -1,11 +1,9 @@
 //! What has no safe form, with the reason and what to do instead.
 
-use crate::draft::{Draft, Drafts};
 use crate::plan::Refusal;
-use crate::rules::EVERYTHING;
-use crate::rules::postgres::rule::{Planned, Rule};
-use crate::rules::postgres::words::{REMEDY, Words};
-use lockstep_core::step::Phase;
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::words::{self, REMEDY};
+use crate::rules::rule::Planned;
 
 /// First words of a statement, why it is refused, and what to do instead.
 const REFUSED: [(&str, &str, &str); 42] = [
@@ -146,7 +144,8 @@ const REWRITES: [(&str, &str); 4] = [
 ];
 
 /// The refusal, if the statement is one of these.
-pub(crate) fn refusal(words: &str) -> Option<Refusal> {
+pub(crate) fn refusal(sql: &str) -> Option<Refusal> {
+    let words = words::normalized(sql).to_uppercase();
     let begins =
         |head: &str| words.strip_prefix(head).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '));
     if let Some((head, reason, remedy)) = REFUSED.iter().find(|(head, _, _)| begins(head)) {
@@ -164,20 +163,6 @@ pub(crate) fn refusal(words: &str) -> Option<Refusal> {
 
 /// What the parser knows, and no rule: refused, with what to do instead.
 pub(crate) fn without_rule(rule: &Rule<'_>) -> Planned {
-    let words = Words::of(&rule.statement.sql).upper();
-    Err(refusal(&words).unwrap_or_else(|| Refusal::new("there is no rule for this statement yet", REMEDY)))
-}
-
-/// A directive accepts the statement as written.
-pub(crate) fn accepted(rule: &Rule<'_>) -> Planned {
-    let reverts = rule.statement.revert_by_directive("nothing is known of what undoes this statement")?;
-    let forward = vec![rule.statement.sql.clone()];
-    let step = Draft::statements("run a statement as written", Phase::Expand, forward, reverts)
-        .why("A directive accepts the statement as written: its locks and its effect are not known.");
-    Ok(Drafts {
-        steps: vec![step],
-        hazards: vec!["the planner does not know what this statement locks, reads or writes".to_owned()],
-        touches: vec![EVERYTHING.to_owned()],
-        ..Drafts::default()
-    })
+    Err(refusal(&rule.statement.sql)
+        .unwrap_or_else(|| Refusal::new("there is no rule for this statement yet", REMEDY)))
 }

@@ -1,14 +1,14 @@
 //! Statements that the parser does not know only because of a clause that no rule looks at: without it, it knows them.
 
-use crate::rules::postgres::words::parsed;
+use crate::rules::postgres::words::{self, parsed, significant};
+use crate::rules::reader::Lexeme;
 use sqlparser::ast;
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
+use sqlparser::tokenizer::Token;
 
 /// What the parser makes of the statement without that clause. What is run is the statement as written.
 pub(crate) fn parse(sql: &str) -> Option<ast::Statement> {
-    let words = words(sql)?;
-    let is = |at: usize, word: &str| words.get(at).is_some_and(|token| is_word(token, word));
+    let words = significant(sql);
+    let is = |at: usize, word: &str| words.get(at).is_some_and(|token| token.is_word(word));
     let kind = if is(0, "create") && is(1, "or") && is(2, "replace") { 3 } else { 1 };
     let kept = match () {
         () if is(0, "create") && is(kind, "function") => without_estimates(&words),
@@ -24,35 +24,25 @@ pub(crate) fn parse(sql: &str) -> Option<ast::Statement> {
         }
         () => return None,
     };
-    let text = kept.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
-    parsed(&text)
-}
-
-fn words(sql: &str) -> Option<Vec<Token>> {
-    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).with_unescape(false).tokenize().ok()?;
-    Some(tokens.into_iter().filter(|token| !matches!(token, Token::Whitespace(_))).collect())
-}
-
-fn is_word(token: &Token, word: &str) -> bool {
-    matches!(token, Token::Word(found) if found.quote_style.is_none() && found.value.eq_ignore_ascii_case(word))
+    parsed(&words::spaced(&kept))
 }
 
 /// True for an index over a partitioned table alone: `CREATE INDEX ... ON ONLY table`.
 pub(crate) fn is_on_only(sql: &str) -> bool {
-    words(sql).is_some_and(|words| without_only(&words).is_some())
+    without_only(&significant(sql)).is_some()
 }
 
 /// What a CREATE TABLE sets for the values that lie outside of its rows, as `WITH (toast.autovacuum_enabled = false)`.
 pub(crate) fn toast_settings(sql: &str) -> Option<String> {
-    Some(without_toast(&words(sql)?)?.1.join(", "))
+    Some(without_toast(&significant(sql))?.1.join(", "))
 }
 
 /// A table without these settings, and what they are; `None` without any.
 fn without_toast(words: &[Token]) -> Option<(Vec<Token>, Vec<String>)> {
-    let start = words.windows(2).rposition(|pair| is_word(&pair[0], "with") && pair[1] == Token::LParen)?;
+    let start = words.windows(2).rposition(|pair| pair[0].is_word("with") && pair[1] == Token::LParen)?;
     let end = start + words[start..].iter().position(|token| *token == Token::RParen)?;
     let is_toast =
-        |setting: &&[Token]| setting.len() > 2 && is_word(&setting[0], "toast") && setting[1] == Token::Period;
+        |setting: &&[Token]| setting.len() > 2 && setting[0].is_word("toast") && setting[1] == Token::Period;
     let settings: Vec<&[Token]> = words[start + 2..end].split(|token| *token == Token::Comma).collect();
     let (toast, other): (Vec<_>, Vec<_>) = settings.into_iter().partition(is_toast);
     let text = |setting: &[Token]| setting.iter().map(ToString::to_string).collect::<Vec<_>>().concat();
@@ -68,7 +58,7 @@ fn without_toast(words: &[Token]) -> Option<(Vec<Token>, Vec<String>)> {
 
 /// An index without ONLY before its table; `None` when it is not there.
 fn without_only(words: &[Token]) -> Option<Vec<Token>> {
-    let on = words.windows(2).position(|pair| is_word(&pair[0], "on") && is_word(&pair[1], "only"))?;
+    let on = words.windows(2).position(|pair| pair[0].is_word("on") && pair[1].is_word("only"))?;
     Some([&words[..=on], &words[on + 2..]].concat())
 }
 
@@ -76,19 +66,18 @@ fn without_only(words: &[Token]) -> Option<Vec<Token>> {
 fn without_estimates(words: &[Token]) -> Vec<Token> {
     let is_estimate = |at: usize| {
         let is_number = matches!(words.get(at + 1), Some(Token::Number(..)));
-        is_number && (is_word(&words[at], "cost") || is_word(&words[at], "rows"))
+        is_number && (words[at].is_word("cost") || words[at].is_word("rows"))
     };
-    let is_kept = |at: &usize| {
-        !is_estimate(*at) && (*at == 0 || !is_estimate(*at - 1)) && !is_word(&words[*at], "leakproof")
-    };
+    let is_kept =
+        |at: &usize| !is_estimate(*at) && (*at == 0 || !is_estimate(*at - 1)) && !words[*at].is_word("leakproof");
     (0..words.len()).filter(is_kept).map(|at| words[at].clone()).collect()
 }
 
 /// `CREATE EXTENSION a SCHEMA b` as `CREATE EXTENSION a WITH SCHEMA b`.
 fn with_with(words: &[Token]) -> Vec<Token> {
-    let at = words.iter().position(|token| is_word(token, "schema") || is_word(token, "version"));
+    let at = words.iter().position(|token| token.is_word("schema") || token.is_word("version"));
     let mut words = words.to_vec();
-    if let Some(at) = at.filter(|at| !is_word(&words[*at - 1], "with")) {
+    if let Some(at) = at.filter(|at| !words[*at - 1].is_word("with")) {
         words.insert(at, Token::make_keyword("WITH"));
     }
     words
@@ -97,7 +86,7 @@ fn with_with(words: &[Token]) -> Vec<Token> {
 /// A sequence without its options, of which only the type is looked at.
 fn up_to_type(words: &[Token]) -> Vec<Token> {
     let options = ["start", "increment", "minvalue", "maxvalue", "no", "cache", "cycle", "owned"];
-    let is_option = |token: &Token| options.iter().any(|option| is_word(token, option));
+    let is_option = |token: &Token| options.iter().any(|option| token.is_word(option));
     // Behind CREATE SEQUENCE and a name, which may be called so.
     let end = words.iter().skip(3).position(is_option).map_or(words.len(), |at| at + 3);
     words[..end].to_vec()
@@ -105,7 +94,7 @@ fn up_to_type(words: &[Token]) -> Vec<Token> {
 
 /// `IDENTITY (SEQUENCE NAME a.b_seq START 5)`, as pg_dump writes it, without the name. `None` for a name that the server would not choose.
 fn without_sequence_name(words: &[Token]) -> Option<Vec<Token>> {
-    let named = words.windows(2).position(|pair| is_word(&pair[0], "sequence") && is_word(&pair[1], "name"));
+    let named = words.windows(2).position(|pair| pair[0].is_word("sequence") && pair[1].is_word("name"));
     let Some(at) = named else { return Some(words.to_vec()) };
     let length = if words.get(at + 3) == Some(&Token::Period) { 5 } else { 3 };
     let Some(Token::Word(name)) = words.get(at + length - 1) else { return None };
@@ -115,24 +104,24 @@ fn without_sequence_name(words: &[Token]) -> Option<Vec<Token>> {
 /// `IDENTITY (START 5 INCREMENT 2)` with its options in the order in which the parser wants them; `None` without any.
 fn with_options_in_order(words: &[Token]) -> Option<Vec<Token>> {
     const ORDER: [&str; 6] = ["increment", "minvalue", "maxvalue", "start", "cache", "cycle"];
-    let is_start = |at: &usize| is_word(&words[*at], "identity") && words.get(*at + 1) == Some(&Token::LParen);
+    let is_start = |at: &usize| words[*at].is_word("identity") && words.get(*at + 1) == Some(&Token::LParen);
     let start = (0..words.len()).find(is_start)? + 2;
     let end = start + words[start..].iter().position(|token| *token == Token::RParen)?;
-    let rank = |token: &Token| ORDER.iter().position(|option| is_word(token, option));
+    let rank = |token: &Token| ORDER.iter().position(|option| token.is_word(option));
     let mut options: Vec<(usize, Vec<Token>)> = Vec::new();
     let mut is_negated = false;
     for token in &words[start..end] {
         match (rank(token), options.last_mut()) {
             (Some(_), Some((_, tokens))) if is_negated => tokens.push(token.clone()),
             (Some(rank), _) => options.push((rank, vec![token.clone()])),
-            (None, _) if is_word(token, "no") => options.push((0, vec![token.clone()])),
+            (None, _) if token.is_word("no") => options.push((0, vec![token.clone()])),
             (None, Some((_, tokens))) => tokens.push(token.clone()),
             (None, None) => return None,
         }
-        is_negated = is_word(token, "no");
+        is_negated = token.is_word("no");
         if let (Some((place, tokens)), false) = (options.last_mut(), is_negated)
             && tokens.len() == 2
-            && is_word(&tokens[0], "no")
+            && tokens[0].is_word("no")
         {
             *place = rank(token)?;
         }

@@ -2,10 +2,10 @@
 
 use crate::name;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::Words;
+use crate::rules::postgres::words::{Words, meant, significant, tokens};
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::keywords::Keyword;
-use sqlparser::tokenizer::{Token, Tokenizer, Word};
+use sqlparser::tokenizer::{Token, Tokenizer};
 
 /// True when `sql` may mean the column somewhere.
 pub(crate) fn mentions(sql: &str, column: &str) -> bool {
@@ -93,11 +93,6 @@ pub(crate) fn printed_otherwise(sql: &str) -> Option<String> {
     })
 }
 
-fn tokens(sql: &str) -> Option<Vec<Token>> {
-    // Quotes stay doubled, so that what is printed back is what was read.
-    Tokenizer::new(&PostgreSqlDialect {}, sql).with_unescape(false).tokenize().ok()
-}
-
 fn is_column(tokens: &[Token], position: usize, column: &str) -> bool {
     let Token::Word(word) = &tokens[position] else { return false };
     let is_said = |token: &&Token| !matches!(token, Token::Whitespace(_));
@@ -116,20 +111,14 @@ fn is_column(tokens: &[Token], position: usize, column: &str) -> bool {
     meant(word) == column && !is_function_or_table && before != Some(&Token::DoubleColon)
 }
 
-fn meant(word: &Word) -> String {
-    match word.quote_style {
-        Some(_) => word.value.replace("\"\"", "\""),
-        None => word.value.to_lowercase(),
-    }
-}
-
+/// True when the trigger calls the function.
 pub(crate) fn calls(trigger: &str, function: &Name) -> bool {
-    let mut words = Words::of(trigger);
-    while !words.is_at_end() {
-        if words.skip(&["EXECUTE", "FUNCTION"]) || words.skip(&["EXECUTE", "PROCEDURE"]) {
+    let tokens = significant(trigger);
+    let mut words = Words::new(&tokens);
+    while words.skip_past("EXECUTE") {
+        if words.word("FUNCTION") || words.word("PROCEDURE") {
             return words.name().is_ok_and(|called| called == *function);
         }
-        words.step();
     }
     false
 }

@@ -13,7 +13,7 @@ pub(crate) struct Trigger {
 impl Trigger {
     /// `body` is what stands between BEGIN and RETURN NEW.
     pub(crate) fn new(table: &Name, purpose: &str, of: &str, declarations: &str, body: &str) -> Self {
-        let function = table.beside(&name::own(purpose, &[&table.schema, &table.name, of]));
+        let function = table.beside(&table.own(purpose, of));
         let declare = if declarations.is_empty() { String::new() } else { format!("DECLARE\n{declarations}") };
         // Names in a query mean columns, even where a variable of the language is called the same.
         let body = format!("\n#variable_conflict use_column\n{declare}BEGIN\n{body}  RETURN NEW;\nEND ");
@@ -85,4 +85,9 @@ pub(crate) fn dollar_quoted(text: &str) -> String {
         tag = format!("$lockstep{number}$");
     }
     format!("{tag}{text}{tag}")
+}
+
+/// An anonymous block with this body.
+pub(crate) fn do_block(body: &str) -> String {
+    format!("DO {}", dollar_quoted(body))
 }

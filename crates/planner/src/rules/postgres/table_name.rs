@@ -1,8 +1,9 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
-use crate::name;
+use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use sqlparser::ast::{Ident, ObjectName, ObjectNamePart};
+use std::fmt::{self, Display};
 
 /// Where unqualified names are looked for and made: what comes after `"$user"` in the server's default search path.
 const DEFAULT_SCHEMA: &str = "public";
@@ -38,12 +39,17 @@ impl Name {
 
     /// As statements write it: nothing of a session's settings can divert it.
     pub(crate) fn sql(&self) -> String {
-        format!("{}.{}", name::quote(&self.schema), name::quote(&self.name))
+        format!("{}.{}", q(&self.schema), q(&self.name))
     }
 
     /// Another name in the same schema.
     pub(crate) fn beside(&self, other: &str) -> Self {
         Self::new(&self.schema, other)
+    }
+
+    /// A name of our own for a helper that belongs to a part of this table.
+    pub(crate) fn own(&self, purpose: &str, part: &str) -> String {
+        name::own(purpose, &[&self.schema, &self.name, part])
     }
 
     /// For the syntax tree.
@@ -57,6 +63,44 @@ impl Name {
         let (schema, rest) = part_of(key)?;
         let (table, rest) = part_of(rest.strip_prefix('.')?)?;
         rest.is_empty().then(|| Self::new(&schema, &table))
+    }
+}
+
+impl Display for Name {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.key())
+    }
+}
+
+/// Statements on the table of this name.
+impl Name {
+    pub(crate) fn alter(&self, change: impl Display) -> String {
+        format!("ALTER TABLE {} {change}", self.sql())
+    }
+
+    pub(crate) fn alter_column(&self, column: &str, change: impl Display) -> String {
+        self.alter(format!("ALTER COLUMN {} {change}", q(column)))
+    }
+
+    pub(crate) fn set_default(&self, column: &str, default: &str) -> String {
+        self.alter_column(column, format!("SET DEFAULT {default}"))
+    }
+
+    pub(crate) fn rename_column(&self, from: &str, to: &str) -> String {
+        self.alter(format!("RENAME COLUMN {} TO {}", q(from), q(to)))
+    }
+
+    pub(crate) fn add_constraint(&self, name: &str, definition: impl Display) -> String {
+        self.alter(format!("ADD CONSTRAINT {} {definition}", q(name)))
+    }
+
+    pub(crate) fn rename_constraint(&self, from: &str, to: &str) -> String {
+        self.alter(format!("RENAME CONSTRAINT {} TO {}", q(from), q(to)))
+    }
+
+    /// `ALTER TABLE ... words name`, e.g. with `DROP COLUMN`.
+    pub(crate) fn alter_part(&self, words: &str, name: &str) -> String {
+        self.alter(format!("{words} {}", q(name)))
     }
 }
 
@@ -95,7 +139,7 @@ pub(crate) fn as_printed(identifier: &str) -> String {
     if is_plain && KEYWORDS.split(' ').all(|keyword| keyword != identifier) {
         identifier.to_owned()
     } else {
-        name::quote(identifier)
+        q(identifier)
     }
 }
 

@@ -1,8 +1,7 @@
 //! Whether a default is the same for all rows of a statement: then the server computes it once and notes it in its catalog.
 
+use crate::rules::postgres::words;
 use sqlparser::ast::{Expr, FunctionArguments};
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::parser::Parser;
 
 /// Functions that are stable or immutable, and usual in defaults. What is not here counts as volatile.
 const STABLE: [&str; 22] = [
@@ -64,8 +63,5 @@ fn arguments(arguments: &FunctionArguments) -> bool {
 
 /// True when a default as the server prints it is the same for all rows of a statement.
 pub(crate) fn has_stable_value(default: Option<&str>) -> bool {
-    let Some(default) = default else { return true };
-    let parsed =
-        Parser::new(&PostgreSqlDialect {}).try_with_sql(default).and_then(|mut parser| parser.parse_expr());
-    parsed.is_ok_and(|expression| is_stable(&expression))
+    default.is_none_or(|default| words::expression(default).is_some_and(|parsed| is_stable(&parsed)))
 }

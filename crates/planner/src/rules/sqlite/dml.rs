@@ -1,19 +1,16 @@
 //! INSERT, UPDATE and DELETE.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
-use crate::name::quote;
-use crate::plan::Refusal;
-use crate::rules::row_by_row::Written;
-use crate::rules::sqlite::column::add_column::key_of;
-use crate::rules::sqlite::scope::{
-    BATCH_ROWS_MAX, Found, Scope, cost, directed_revert, drafts, on, table, touched, without_trace,
-};
+use crate::draft::{Draft, Drafts, together};
+use crate::name::{joined, quote};
+use crate::rules::reader::{Lexeme, find_word, items};
+use crate::rules::row_by_row;
+use crate::rules::rule::Planned;
+use crate::rules::sqlite::dialect::{Found, Rule, cost, directed_revert, drafts, table, touched};
 use crate::rules::sqlite::table::copy::with_whole_key;
-use crate::rules::sqlite::table::definition::key;
-use crate::rules::sqlite::text::{Reader, Token, find_word, items, mentions, render, tokens};
-use crate::script::Statement;
-use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
+use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, render};
+use crate::rules::strategy::row_writes;
+use crate::script::Directive;
+use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// An UPDATE, taken apart.
 struct Update<'a> {
@@ -52,168 +49,78 @@ impl Update<'_> {
 }
 
 /// `UPDATE ...`. `None`: not understood.
-pub(crate) fn update(
-    statement: &Statement,
-    tokens: &[Token],
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
-    match read_update(tokens) {
-        Some(update) => Some(update_planned(statement, &update, tokens, catalog)),
-        None => {
-            let mut reader = Reader::new(tokens);
-            reader.word("update");
-            if reader.word("or") {
-                reader.skip();
-            }
-            let scope = table(catalog, &reader.object()?);
-            Some(scope.and_then(|scope| whole(statement, &scope, "update", tokens, catalog)))
+pub(crate) fn update(rule: &Rule<'_>, tokens: &[Token]) -> Option<Planned> {
+    let Some(update) = read_update(tokens) else {
+        let mut reader = Reader::new(&tokens[1..]);
+        if reader.word("or") {
+            reader.skip();
         }
-    }
+        return Some(table(rule, &reader.object()?).map(|found| whole(rule, &found, "update", tokens)));
+    };
+    Some(updated(rule, &update, tokens))
 }
 
-fn update_planned(
-    statement: &Statement,
-    update: &Update<'_>,
-    tokens: &[Token],
-    catalog: &Catalog,
-) -> Result<Drafts, Refusal> {
-    let scope = table(catalog, &update.table)?;
-    let is_trace_free =
-        update.columns().iter().all(|column| catalog.is_column_created_here(scope.name(), &column.to_lowercase()));
-    let Scope::There(found) = &scope else {
-        return whole(statement, &scope, "update", tokens, catalog);
-    };
-    let columns = update.columns();
-    if found.is_new || update.builds_on_itself() || !is_row_by_row(statement, catalog, found, &columns) {
-        return whole(statement, &scope, "update", tokens, catalog);
+fn updated(rule: &Rule<'_>, update: &Update<'_>, tokens: &[Token]) -> Planned {
+    let (found, columns) = (table(rule, &update.table)?, update.columns());
+    if !is_row_by_row(rule, &found, &columns) || update.builds_on_itself() {
+        return Ok(whole(rule, &found, "update", tokens));
     }
-    let revert = match directed_revert(statement) {
-        Some(directed) => directed.map(|statements| Action::Statements { statements, transactional: true }),
-        // The columns go when the change is undone.
-        None if is_trace_free => Some(Action::Nothing),
-        None => None,
-    };
-    let forward = Backfill {
-        table: quote(&found.name),
-        key: key_of(found)?,
-        write: RowWrite::Set(render(update.set)),
-        only_where: update.condition.map(render),
-        batch_rows_max: BATCH_ROWS_MAX,
-    };
-    let step = format!("update {}", found.name);
-    let key = forward.key.clone();
-    let mut draft = Draft::new(&step, Phase::Backfill, Action::Backfill(forward), revert)
+    let is_new = |column: &String| rule.catalog.is_column_created_here(&found.name, &column.to_lowercase());
+    let is_traceless = columns.iter().all(is_new) && !rule.statement.says(&Directive::Irreversible);
+    let write = RowWrite::Set(render(update.set));
+    let drafts = in_batches(&found, write, update.condition, row_writes::revert(rule, is_traceless))?;
+    Ok(drafts.touching(touched(rule.catalog, tokens)).with_hazard(
+        "rows that clients write while the batches run may be missed or met in their new form".to_owned(),
+    ))
+}
+
+fn in_batches(found: &Found, write: RowWrite, condition: Option<&[Token]>, revert: Option<Action>) -> Planned {
+    let (key, verb) = (found.batch_key()?, if write == RowWrite::Delete { "delete from" } else { "update" });
+    let batches = found.batches(key.clone(), write, condition.map(render));
+    let step = Draft::new(&format!("{verb} {found}"), Phase::Backfill, batches, revert)
+        .goes_through(found.rows)
         .why("In small batches, between which others write; it goes on where it stopped.");
-    draft.impact.rows_estimate = found.rows;
-    let draft = with_whole_key(draft, found, &key);
-    let hazards =
-        vec!["rows that clients write while the batches run may be missed or met in their new form".to_owned()];
-    Ok(Drafts { hazards, as_written: cost(&scope, true, false), ..drafts(vec![draft], touched(catalog, tokens)) })
+    Ok(drafts(vec![with_whole_key(step, found, &key)], Vec::new()).instead_of(cost(found, true, false)))
 }
 
-/// True when it does the same in batches; `assigned` is empty for a DELETE.
-fn is_row_by_row(statement: &Statement, catalog: &Catalog, found: &Found, assigned: &[String]) -> bool {
-    let Some(key) = key(&found.table) else { return false };
-    let reverts = statement.reverts();
-    let written = Written {
-        catalog,
-        table: &found.name,
-        sql: &statement.sql,
-        assigned,
-        reverts: &reverts,
-        key: &key,
-        words,
-    };
-    written.whole_because().is_none()
-}
-
-/// Names without quotes and symbols, in lower case; no literals.
-fn words(sql: &str) -> Vec<String> {
-    let word = |token: Token| match token {
-        Token::Word(word) | Token::Quoted(word) | Token::Symbol(word) => Some(word.to_lowercase()),
-        Token::Literal(_) => None,
-    };
-    tokens(sql).into_iter().filter_map(word).collect()
+/// True when batches are needed and do the same; `assigned` is empty for a DELETE.
+fn is_row_by_row(rule: &Rule<'_>, found: &Found, assigned: &[String]) -> bool {
+    !found.is_new && found.batch_key().is_ok() && row_by_row::whole_because(rule, found, assigned).is_none()
 }
 
 /// The statement as it stands, in one transaction.
-fn whole(
-    statement: &Statement,
-    scope: &Scope,
-    verb: &str,
-    tokens: &[Token],
-    catalog: &Catalog,
-) -> Result<Drafts, Refusal> {
-    let step = format!("{verb} {}", scope.name());
-    let forward = vec![statement.sql.clone()];
-    if scope.is_new() {
-        let mut draft =
-            without_trace(&step, Phase::Expand, forward).why("The rows go with the table when this is undone.");
-        draft.impact.scans = tokens.iter().any(|token| token.is_word("select"));
-        return Ok(drafts(vec![draft], touched(catalog, tokens)));
-    }
-    let revert = directed_revert(statement).flatten();
-    let draft = on(scope, &step, Phase::Backfill, forward, revert)
-        .scans(scope.rows())
-        .why("It cannot be cut into batches: writes wait until it is through.");
-    Ok(drafts(vec![draft], touched(catalog, tokens)))
+fn whole(rule: &Rule<'_>, found: &Found, verb: &str, tokens: &[Token]) -> Drafts {
+    let (name, sql) = (format!("{verb} {found}"), rule.statement.sql.clone());
+    let step = if found.is_new {
+        let mut step = Draft::traceless(name, Phase::Expand, together(sql));
+        step.impact.scans = tokens.iter().any(|token| token.is_word("select"));
+        step.why("The rows go with the table when this is undone.")
+    } else {
+        let step = found.step(name, Phase::Backfill, sql, rule.statement.directed_revert());
+        step.scans(found.rows).why("It cannot be cut into batches: writes wait until it is through.")
+    };
+    drafts(vec![step], touched(rule.catalog, tokens))
 }
 
 /// `DELETE FROM ...`.
-pub(crate) fn delete(
-    statement: &Statement,
-    mut reader: Reader<'_>,
-    tokens: &[Token],
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>, tokens: &[Token]) -> Option<Planned> {
     let name = reader.object()?;
     let condition = match reader.rest {
         [] => Some(None),
         [first, condition @ ..] => first.is_word("where").then_some(Some(condition)),
     };
     let is_plain = find_word(reader.rest, &["order", "limit", "returning"]).is_none();
-    Some(table(catalog, &name).and_then(|scope| match (&scope, condition) {
-        (Scope::There(found), Some(condition))
-            if is_plain && !found.is_new && is_row_by_row(statement, catalog, found, &[]) =>
-        {
-            deleted(statement, &scope, found, condition, tokens, catalog)
-        }
-        _ => whole(statement, &scope, "delete from", tokens, catalog),
+    Some(table(rule, &name).and_then(|found| {
+        let Some(condition) = condition.filter(|_| is_plain && is_row_by_row(rule, &found, &[])) else {
+            return Ok(whole(rule, &found, "delete from", tokens));
+        };
+        let drafts = in_batches(&found, RowWrite::Delete, condition, row_writes::revert(rule, false))?;
+        Ok(drafts.touching(touched(rule.catalog, tokens)))
     }))
 }
 
-fn deleted(
-    statement: &Statement,
-    scope: &Scope,
-    found: &Found,
-    condition: Option<&[Token]>,
-    tokens: &[Token],
-    catalog: &Catalog,
-) -> Result<Drafts, Refusal> {
-    let forward = Backfill {
-        table: quote(&found.name),
-        key: key_of(found)?,
-        write: RowWrite::Delete,
-        only_where: condition.map(render),
-        batch_rows_max: BATCH_ROWS_MAX,
-    };
-    let revert = directed_revert(statement).flatten();
-    let revert = revert.map(|statements| Action::Statements { statements, transactional: true });
-    let key = forward.key.clone();
-    let mut draft =
-        Draft::new(&format!("delete from {}", found.name), Phase::Backfill, Action::Backfill(forward), revert)
-            .why("In small batches, between which others write; it goes on where it stopped.");
-    draft.impact.rows_estimate = found.rows;
-    let draft = with_whole_key(draft, found, &key);
-    Ok(Drafts { as_written: cost(scope, true, false), ..drafts(vec![draft], touched(catalog, tokens)) })
-}
-
 /// `INSERT ...` and `REPLACE ...`.
-pub(crate) fn insert(
-    statement: &Statement,
-    tokens: &[Token],
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
     let mut reader = Reader::new(tokens);
     let mut is_plain = reader.word("insert");
     if !is_plain {
@@ -224,57 +131,39 @@ pub(crate) fn insert(
         reader.skip();
     }
     reader.word("into").then_some(())?;
-    let scope = match table(catalog, &reader.object()?) {
-        Ok(scope) => scope,
+    let found = match table(rule, &reader.object()?) {
+        Ok(found) => found,
         Err(refusal) => return Some(Err(refusal)),
     };
-    let columns = reader.group().map(names_of);
+    let columns = reader.bracketed().map(names_of);
     let rows = if reader.word("values") { literal_rows(reader) } else { None };
-    let undo = match (&scope, columns, rows) {
-        (Scope::There(found), Some(columns), Some(rows)) if is_plain => undo(found, &columns, &rows),
-        _ => None,
-    };
+    let needs_undo = is_plain && !found.is_new && directed_revert(rule.statement).is_none();
+    let drafts =
+        match columns.zip(rows).filter(|_| needs_undo).and_then(|(columns, rows)| undo(&found, columns, &rows)) {
+            None => whole(rule, &found, "insert into", tokens),
+            Some(undo) => {
+                let step =
+                    found.step(format!("insert into {found}"), Phase::Backfill, rule.statement.sql.clone(), undo);
+                let step = step.why("A few rows, which their key finds again when this is undone.");
+                drafts(vec![step], touched(rule.catalog, tokens))
+            }
+        };
     let reads = tokens.iter().any(|token| token.is_word("select"));
-    Some(insert_planned(statement, &scope, undo, tokens, catalog).map(|mut drafts| {
-        if reads {
-            drafts
-                .hazards
-                .push("what clients write into the tables that it reads afterwards is not in it".to_owned());
-        }
-        drafts
-    }))
-}
-
-fn insert_planned(
-    statement: &Statement,
-    scope: &Scope,
-    undo: Option<String>,
-    tokens: &[Token],
-    catalog: &Catalog,
-) -> Result<Drafts, Refusal> {
-    let step = format!("insert into {}", scope.name());
-    let Some(undo) = undo.filter(|_| !scope.is_new() && directed_revert(statement).is_none()) else {
-        return whole(statement, scope, "insert into", tokens, catalog);
-    };
-    let draft = on(scope, &step, Phase::Backfill, vec![statement.sql.clone()], Some(vec![undo]))
-        .why("A few rows, which their key finds again when this is undone.");
-    Ok(drafts(vec![draft], touched(catalog, tokens)))
+    Some(Ok(drafts.with_hazards(
+        reads.then(|| "what clients write into the tables that it reads afterwards is not in it".to_owned()),
+    )))
 }
 
 /// The rows after VALUES, if that is all there is.
-fn literal_rows(mut reader: Reader<'_>) -> Option<Vec<Vec<String>>> {
+fn literal_rows(mut reader: Reader<'_>) -> Option<row_writes::Rows> {
     let mut rows = Vec::new();
     loop {
-        let row = items(reader.group()?);
+        let row = items(reader.bracketed()?);
         rows.push(row.iter().map(|item| is_literal(item).then(|| render(item).trim().to_owned())).collect());
         if !reader.symbol(",") {
-            break;
+            return reader.is_empty().then_some(rows);
         }
     }
-    // A value that is no literal is told by its absence: only keys need to be literals.
-    let rows: Vec<Vec<Option<String>>> = rows;
-    let filled = |row: Vec<Option<String>>| row.into_iter().map(Option::unwrap_or_default).collect();
-    reader.rest.is_empty().then(|| rows.into_iter().map(filled).collect())
 }
 
 fn is_literal(item: &[Token]) -> bool {
@@ -287,24 +176,9 @@ fn is_literal(item: &[Token]) -> bool {
 }
 
 /// What deletes the rows again, by their key.
-fn undo(found: &Found, columns: &[String], rows: &[Vec<String>]) -> Option<String> {
-    let key = key(&found.table)?;
-    let positions: Option<Vec<usize>> =
-        key.iter().map(|column| columns.iter().position(|other| other.eq_ignore_ascii_case(column))).collect();
-    let positions = positions?;
-    let of_row = |row: &Vec<String>| -> Option<String> {
-        let of_column = |(column, position): (&String, &usize)| {
-            let value = row.get(*position).filter(|value| !value.is_empty())?;
-            Some(format!("{} = {value}", quote(column)))
-        };
-        let parts: Option<Vec<String>> = key.iter().zip(&positions).map(of_column).collect();
-        Some(parts?.join(" AND "))
-    };
-    let conditions: Option<Vec<String>> = rows.iter().map(of_row).collect();
-    let conditions: Vec<String> = conditions?.into_iter().map(|condition| format!("({condition})")).collect();
-    Some(format!("DELETE FROM {} WHERE {}", quote(&found.name), conditions.join(" OR ")))
-}
-
-fn names_of(group: &[Token]) -> Vec<String> {
-    items(group).iter().filter_map(|item| Reader::new(item).name()).collect()
+fn undo(found: &Found, columns: Vec<String>, rows: &row_writes::Rows) -> Option<String> {
+    let keys = row_writes::Keys::of(found, &found.batch_key().ok()?, Some(columns), rows)?;
+    let equals = |(column, value): (&String, &String)| format!("{} = {value}", quote(column));
+    let of_row = |row| format!("({})", joined(keys.columns.iter().zip(row), " AND ", equals));
+    Some(format!("DELETE FROM {} WHERE {}", found.sql(), joined(&keys.rows, " OR ", of_row)))
 }

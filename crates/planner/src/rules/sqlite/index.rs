@@ -1,78 +1,64 @@
 //! CREATE INDEX and DROP INDEX.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, assertion, step, switch};
 use crate::name::quote;
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{Scope, cost, directed_revert, drafts, on, table, tell, unknown};
+use crate::rules::reader::{Lexeme, items};
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::sqlite::dialect::{Found, Rule, cost, directed_revert, drafts, table, unknown};
 use crate::rules::sqlite::table::create_table::surely;
-use crate::rules::sqlite::text::{Reader, Token, definition_of, items, render};
-use crate::script::Statement;
+use crate::rules::sqlite::text::{Reader, Token, definition_of, render};
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
 
 /// `CREATE [UNIQUE] INDEX [IF NOT EXISTS] name ON table (...) [WHERE ...]`.
-pub(crate) fn create(
-    statement: &Statement,
-    mut reader: Reader<'_>,
-    unique: bool,
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) -> Option<Planned> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.object()?;
     reader.word("on").then_some(())?;
     let on_table = reader.name()?;
-    let terms = reader.group()?;
+    let terms = reader.bracketed()?;
     let condition = if reader.word("where") { Some(reader.rest) } else { None };
-    if condition.is_none() && !reader.rest.is_empty() {
+    if condition.is_none() && !reader.is_empty() {
         return None;
     }
-    let scope = match table(catalog, &on_table) {
-        Ok(scope) => scope,
+    let found = match table(rule, &on_table) {
+        Ok(found) => found,
         Err(refusal) => return Some(Err(refusal)),
     };
-    if let Some((owner, _, _)) = find_index(catalog, &name) {
-        let is_same = if_not_exists && owner.eq_ignore_ascii_case(scope.name());
-        let hazards = vec![format!("index `{name}` is there already: nothing is done, whatever its columns")];
+    if let Some((owner, _, _)) = find_index(rule.catalog, &name) {
+        let is_same = if_not_exists && owner.eq_ignore_ascii_case(&found.name);
         return Some(if is_same {
-            Ok(Drafts { hazards, ..Drafts::default() })
+            Ok(nothing_at_all(format!("index `{name}` is there already: nothing is done, whatever its columns")))
         } else {
             Err(Refusal::new(format!("the name `{name}` is taken"), "choose another name"))
         });
     }
-    let sql = surely(&statement.sql, if_not_exists);
-    if let Some(known) = catalog.schema.tables.get_mut(scope.name()) {
+    let sql = surely(&rule.statement.sql, if_not_exists);
+    if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
         known.indexes.insert(name.clone(), Index { unique, valid: true, definition: sql.clone() });
     }
-    let draft = build(&scope, &name, sql);
-    let draft = if unique && !scope.is_new() {
-        draft.only_if(
-            &format!("no two rows of {} are equal in {}", scope.name(), render(terms).trim()),
-            duplicates(scope.name(), terms, condition),
-        )
-    } else {
-        draft
-    };
-    let mut hazards = Vec::new();
-    if unique && !scope.is_new() {
-        hazards.push("a client that writes a duplicate fails from this step on".to_owned());
-    }
-    Some(Ok(Drafts { hazards, ..drafts(vec![draft], touches(&scope, &name)) }))
+    let (mut draft, restricts) = (build(&found, &name, sql), unique && !found.is_new);
+    let distinct = format!("no two rows of {found} are equal in {}", render(terms).trim());
+    draft.require(restricts.then(|| assertion(distinct, duplicates(&found.name, terms, condition))));
+    Some(Ok(drafts(vec![draft], touches(&found, &name))
+        .with_hazards(restricts.then(|| "a client that writes a duplicate fails from this step on".to_owned()))))
 }
 
 /// Its table; and its name, which an index of another table may take next.
-fn touches(scope: &Scope, name: &str) -> Vec<String> {
-    vec![scope.name().to_owned(), format!("index {}", name.to_lowercase())]
+fn touches(found: &Found, name: &str) -> Vec<String> {
+    vec![found.name.clone(), format!("index {}", name.to_lowercase())]
 }
 
-fn build(scope: &Scope, name: &str, sql: String) -> Draft {
+fn build(found: &Found, name: &str, sql: String) -> Draft {
     let revert = Some(vec![format!("DROP INDEX {}", quote(name))]);
-    let draft = on(scope, &format!("build index {name}"), Phase::Expand, vec![sql], revert);
-    if scope.is_new() {
+    let draft = found.step(format!("build index {name}"), Phase::Expand, sql, revert);
+    if found.is_new {
         draft.why("The table is new.")
     } else {
         draft
-            .scans(scope.rows())
+            .scans(found.rows)
             .why("SQLite builds an index in one go: writes wait while it reads the table, reads go on.")
     }
 }
@@ -105,49 +91,45 @@ pub(crate) fn find_index<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a St
 }
 
 /// `DROP INDEX [IF EXISTS] name`.
-pub(crate) fn drop_index(
-    statement: &Statement,
-    name: &str,
-    if_exists: bool,
-    catalog: &mut Catalog,
-) -> Result<Drafts, Refusal> {
-    let Some((owner, known, index)) = find_index(catalog, name) else {
-        return not_found(statement, name, if_exists, catalog);
+pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
+    let Some((owner, known, index)) = find_index(rule.catalog, name) else {
+        return not_found(rule, name, if_exists);
     };
     let definition = definition_of(known, &index.definition);
-    let (scope, index) = (table(catalog, owner)?, index.clone());
-    if let Some(known) = catalog.schema.tables.get_mut(scope.name()) {
+    let (found, index) = (table(rule, owner)?, index.clone());
+    if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
         known.indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
     }
     let revert = vec![definition];
-    let phase = if index.unique && !scope.is_new() { Phase::Contract } else { Phase::Expand };
+    let phase = if index.unique && !found.is_new { Phase::Contract } else { Phase::Expand };
     let forward = vec![format!("DROP INDEX {}", quote(name))];
-    let draft = on(&scope, &format!("drop index {name}"), phase, forward, Some(revert))
+    let draft = found
+        .step(format!("drop index {name}"), phase, forward, revert)
         .why("Only the list of definitions is written; to undo it rebuilds the index.");
     let mut steps = Vec::new();
     if phase == Phase::Contract {
         let why = "An upsert that names the columns of a unique index fails without it: clients leave it first.";
-        steps.push(tell(&format!("do without index {name}"), Phase::SwitchWrites, why));
+        steps.push(switch(Phase::SwitchWrites, format!("do without index {name}")).why(why));
     }
     steps.push(draft);
     let hazards =
-        if scope.is_new() { Vec::new() } else { vec!["queries that used the index read the table".to_owned()] };
-    let as_written = if phase == Phase::Contract { cost(&scope, false, false) } else { None };
-    Ok(Drafts { hazards, as_written, ..drafts(steps, touches(&scope, name)) })
+        if found.is_new { Vec::new() } else { vec!["queries that used the index read the table".to_owned()] };
+    let as_written = if phase == Phase::Contract { cost(&found, false, false) } else { None };
+    Ok(drafts(steps, touches(&found, name)).instead_of(as_written).with_hazards(hazards))
 }
 
-fn not_found(statement: &Statement, name: &str, if_exists: bool, catalog: &Catalog) -> Result<Drafts, Refusal> {
-    if catalog.is_complete && if_exists {
-        return Ok(Drafts { hazards: vec![format!("there is no index `{name}`")], ..Drafts::default() });
+fn not_found(rule: &Rule<'_>, name: &str, if_exists: bool) -> Planned {
+    if rule.catalog.is_complete && if_exists {
+        return Ok(nothing_at_all(format!("there is no index `{name}`")));
     }
-    if catalog.is_complete {
+    if rule.catalog.is_complete {
         return Err(Refusal::new(format!("there is no index `{name}`"), "write the name of an index"));
     }
-    let revert = directed_revert(statement)
+    let revert = directed_revert(rule.statement)
         .ok_or_else(|| unknown(&format!("index `{name}`"), "what undoes this is its definition"))?;
     let sql = format!("DROP INDEX {}", quote(name));
-    let draft = Draft::statements(&format!("drop index {name}"), Phase::Expand, vec![sql], revert)
+    let draft = step(format!("drop index {name}"), Phase::Expand, sql, revert)
         .why("Only the list of definitions is written.");
     // Which table it belongs to is not known: nothing that follows may overtake it.
-    Ok(drafts(vec![draft], catalog.schema.tables.keys().cloned().collect()))
+    Ok(drafts(vec![draft], rule.catalog.schema.tables.keys().cloned().collect()))
 }

@@ -4,36 +4,32 @@
 //! All that writes takes one lock, on the whole file; readers go on (WAL). Nothing can be built concurrently.
 
 mod column;
+mod dialect;
 mod dml;
 mod index;
 mod object;
 mod refused;
-mod scope;
 mod table;
 mod text;
 
 use crate::catalog::Catalog;
-use crate::draft::Drafts;
 use crate::plan::{Refusal, Target};
+use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
+use crate::rules::sqlite::dialect::Rule;
 use crate::rules::sqlite::object::view_trigger;
 use crate::rules::sqlite::table::{create_table, drop_table, rename_table, sequence};
 use crate::rules::sqlite::text::Reader;
 use crate::script::{Directive, Statement};
 
 /// What to do for the first of the statements that are left, and how many it takes together.
-pub(crate) fn plan(
-    _target: Target,
-    rest: &[Statement],
-    catalog: &mut Catalog,
-) -> (usize, Result<Drafts, Refusal>) {
-    sequence::plan(rest, catalog, plan_one)
-        .or_else(|| renames(rest, catalog))
-        .unwrap_or_else(|| (1, plan_one(&rest[0], catalog)))
+pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+    let rule = &mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
+    sequence::plan(rule, rest).or_else(|| renames(rule, rest)).unwrap_or_else(|| (1, of_statement(rule)))
 }
 
 /// Renames of columns of one table that follow each other. `None`: none begins here.
-fn renames(rest: &[Statement], catalog: &mut Catalog) -> Option<(usize, Result<Drafts, Refusal>)> {
+fn renames(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Planned)> {
     let (table, _) = rename_column::read(&rest[0])?;
     let of_table =
         |statement| rename_column::read(statement).filter(|(other, _)| other.eq_ignore_ascii_case(&table));
@@ -48,95 +44,75 @@ fn renames(rest: &[Statement], catalog: &mut Catalog) -> Option<(usize, Result<D
     if pairs.is_empty() {
         return None;
     }
-    let planned = scope::table(catalog, &table).and_then(|scope| rename_column::plan(scope, &pairs, catalog));
+    let planned = dialect::table(rule, &table).and_then(|found| rename_column::plan(rule, found, &pairs));
     Some((pairs.len(), planned))
 }
 
-fn plan_one(statement: &Statement, catalog: &mut Catalog) -> Result<Drafts, Refusal> {
-    let tokens = text::tokens(&statement.sql);
+fn of_statement(rule: &mut Rule<'_>) -> Planned {
+    let tokens = text::tokens(&rule.statement.sql);
     let mut reader = Reader::new(&tokens);
-    if statement.says(&Directive::Opaque) {
-        return refused::opaque(statement, &tokens, catalog);
+    if rule.statement.says(&Directive::Opaque) {
+        return refused::opaque(rule, &tokens);
     }
-    if reader.word("create") {
-        return create(statement, reader, catalog);
-    }
-    if reader.word("drop") {
-        return drop_object(statement, reader, catalog);
-    }
-    if reader.words(&["alter", "table"]) {
-        return alter_table(statement, reader, catalog).unwrap_or_else(|| Err(not_understood(statement)));
-    }
-    let planned = if reader.word("insert") || reader.word("replace") {
-        dml::insert(statement, &tokens, catalog)
-    } else if reader.word("update") {
-        dml::update(statement, &tokens, catalog)
-    } else if reader.words(&["delete", "from"]) {
-        dml::delete(statement, reader, &tokens, catalog)
-    } else {
-        refused::other(statement, &tokens)
+    let verbs = ["create", "drop", "alter", "insert", "replace", "update", "delete"];
+    let planned = match verbs.into_iter().find(|verb| reader.word(verb)) {
+        Some("create") => create(rule, reader),
+        Some("drop") => drop_object(rule, reader),
+        Some("alter") if reader.word("table") => alter_table(rule, reader),
+        Some("insert" | "replace") => dml::insert(rule, &tokens),
+        Some("update") => dml::update(rule, &tokens),
+        Some("delete") if reader.word("from") => dml::delete(rule, reader, &tokens),
+        _ => refused::other(rule.statement, &tokens),
     };
-    planned.unwrap_or_else(|| Err(not_understood(statement)))
+    planned.unwrap_or_else(|| Err(not_understood(rule.statement)))
 }
 
-fn create(statement: &Statement, mut reader: Reader<'_>, catalog: &mut Catalog) -> Result<Drafts, Refusal> {
-    if reader.word("temp") || reader.word("temporary") {
-        return Err(refused::temporary());
+fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+    let kinds = ["temp", "temporary", "table", "virtual", "index", "unique", "view", "trigger"];
+    match kinds.into_iter().find(|kind| reader.word(kind))? {
+        "temp" | "temporary" => Some(Err(refused::temporary())),
+        "table" => create_table::plan(rule, reader),
+        "virtual" if reader.word("table") => create_table::plan_virtual(rule, reader),
+        "index" => index::create(rule, reader, false),
+        "unique" if reader.word("index") => index::create(rule, reader, true),
+        "view" => view_trigger::create_view(rule, reader),
+        "trigger" => view_trigger::create_trigger(rule, reader),
+        _ => None,
     }
-    let planned = if reader.word("table") {
-        create_table::plan(statement, reader, catalog)
-    } else if reader.words(&["virtual", "table"]) {
-        create_table::plan_virtual(statement, reader, catalog)
-    } else if reader.word("index") {
-        index::create(statement, reader, false, catalog)
-    } else if reader.words(&["unique", "index"]) {
-        index::create(statement, reader, true, catalog)
-    } else if reader.word("view") {
-        view_trigger::create_view(statement, reader, catalog)
-    } else if reader.word("trigger") {
-        view_trigger::create_trigger(statement, reader, catalog)
-    } else {
-        None
-    };
-    planned.unwrap_or_else(|| Err(not_understood(statement)))
 }
 
-fn drop_object(statement: &Statement, mut reader: Reader<'_>, catalog: &mut Catalog) -> Result<Drafts, Refusal> {
+fn drop_object(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let kind = ["table", "index", "view", "trigger"].into_iter().find(|kind| reader.word(kind));
     let if_exists = reader.words(&["if", "exists"]);
-    let planned = reader.object().filter(|_| reader.rest.is_empty()).and_then(|name| match kind? {
-        "table" => Some(drop_table::plan(&name, if_exists, catalog)),
-        "index" => Some(index::drop_index(statement, &name, if_exists, catalog)),
-        "view" => Some(view_trigger::drop_view(statement, &name, if_exists, catalog)),
-        _ => Some(view_trigger::drop_trigger(statement, &name, if_exists, catalog)),
-    });
-    planned.unwrap_or_else(|| Err(not_understood(statement)))
+    let name = reader.object().filter(|_| reader.is_empty())?;
+    Some(match kind? {
+        "table" => drop_table::plan(rule, &name, if_exists),
+        "index" => index::drop_index(rule, &name, if_exists),
+        "view" => view_trigger::drop_view(rule, &name, if_exists),
+        _ => view_trigger::drop_trigger(rule, &name, if_exists),
+    })
 }
 
-fn alter_table(
-    statement: &Statement,
-    mut reader: Reader<'_>,
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
-    let table = match scope::table(catalog, &reader.object()?) {
+fn alter_table(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+    let table = match dialect::table(rule, &reader.object()?) {
         Ok(table) => table,
         Err(refusal) => return Some(Err(refusal)),
     };
     if reader.word("add") {
         let _ = reader.word("column");
-        return add_column::plan(statement, table, reader, catalog);
+        return add_column::plan(rule, table, reader);
     }
     if reader.word("drop") {
         let _ = reader.word("column");
         let column = reader.name()?;
-        return reader.rest.is_empty().then(|| drop_column::plan(statement, table, &column, catalog));
+        return reader.is_empty().then(|| drop_column::plan(rule, table, &column));
     }
     if reader.words(&["rename", "to"]) {
         let name = reader.name()?;
-        return reader.rest.is_empty().then(|| rename_table::plan(table, &name, catalog));
+        return reader.is_empty().then(|| rename_table::plan(rule, table, &name));
     }
-    let (_, pair) = rename_column::read(statement)?;
-    Some(rename_column::plan(table, &[pair], catalog))
+    let (_, pair) = rename_column::read(rule.statement)?;
+    Some(rename_column::plan(rule, table, &[pair]))
 }
 
 fn not_understood(statement: &Statement) -> Refusal {

@@ -1,15 +1,15 @@
 //! What is never planned, and what a person takes upon themselves.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
+use crate::draft::step;
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{drafts, must_be_directed, touched};
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::sqlite::dialect::{Rule, drafts, must_be_directed, touched};
 use crate::rules::sqlite::text::{Reader, Token};
 use crate::script::Statement;
 use lockstep_core::step::Phase;
 
 /// A statement that is none of those that have rules. `None`: the planner does not know it.
-pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Option<Planned> {
     let first = match tokens.first()? {
         Token::Word(word) => word.to_lowercase(),
         _ => return None,
@@ -47,7 +47,7 @@ pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Option<Result<Dr
 }
 
 /// Pragmas that matter to one connection only are left out; the executor's own has foreign keys off, and checks them.
-fn pragma(statement: &Statement, tokens: &[Token]) -> Result<Drafts, Refusal> {
+fn pragma(statement: &Statement, tokens: &[Token]) -> Planned {
     const OF_THE_CONNECTION: [&str; 9] = [
         "foreign_keys",
         "defer_foreign_keys",
@@ -63,7 +63,7 @@ fn pragma(statement: &Statement, tokens: &[Token]) -> Result<Drafts, Refusal> {
     if OF_THE_CONNECTION.contains(&name.as_str()) {
         let sql = &statement.sql;
         let hazard = format!("`{sql}` is left out: it is about one connection only, and the executor has its own");
-        return Ok(Drafts { hazards: vec![hazard], ..Drafts::default() });
+        return Ok(nothing_at_all(hazard));
     }
     Err(Refusal::new(
         format!("PRAGMA {name} is a setting of the file or of a connection, not of the schema"),
@@ -79,11 +79,10 @@ pub(crate) fn temporary() -> Refusal {
 }
 
 /// A statement that a person accepts as written.
-pub(crate) fn opaque(statement: &Statement, tokens: &[Token], catalog: &Catalog) -> Result<Drafts, Refusal> {
-    let revert = must_be_directed(statement, "a statement that the planner does not look into")?;
-    let draft =
-        Draft::statements("run a statement as written", Phase::Expand, vec![statement.sql.clone()], revert)
-            .why("It was accepted as it is: nothing is known of what it does to others.");
+pub(crate) fn opaque(rule: &Rule<'_>, tokens: &[Token]) -> Planned {
+    let revert = must_be_directed(rule.statement, "a statement that the planner does not look into")?;
+    let draft = step("run a statement as written", Phase::Expand, rule.statement.sql.clone(), revert)
+        .why("It was accepted as it is: nothing is known of what it does to others.");
     let hazards = vec!["nothing is known of what it does, and later statements are planned without it".to_owned()];
-    Ok(Drafts { hazards, ..drafts(vec![draft], touched(catalog, tokens)) })
+    Ok(drafts(vec![draft], touched(rule.catalog, tokens)).with_hazards(hazards))
 }

@@ -1,5 +1,7 @@
 //! SQL as tokens: SQLite's definitions are texts, as written or as introspection normalises them, and rules read and rewrite both.
 
+use crate::name::{self, quote};
+use crate::rules::reader::{self, Lexeme, items};
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
 
@@ -16,15 +18,17 @@ pub(crate) enum Token {
     Symbol(String),
 }
 
-impl Token {
-    pub(crate) fn is_word(&self, word: &str) -> bool {
+impl Lexeme for Token {
+    fn is_word(&self, word: &str) -> bool {
         matches!(self, Self::Word(text) if text.eq_ignore_ascii_case(word))
     }
 
-    pub(crate) fn is_symbol(&self, symbol: &str) -> bool {
+    fn is_symbol(&self, symbol: &str) -> bool {
         matches!(self, Self::Symbol(text) if text == symbol)
     }
+}
 
+impl Token {
     /// True when it can be this name: SQLite compares names without regard to the case of ASCII letters.
     pub(crate) fn names(&self, name: &str) -> bool {
         matches!(self, Self::Word(text) | Self::Quoted(text) if text.eq_ignore_ascii_case(name))
@@ -136,7 +140,7 @@ pub(crate) fn renamed(tokens: &[Token], from: &str, to: &str) -> Vec<Token> {
     let is_grammar = |position: usize| {
         let before = [text(position.checked_sub(2)), text(position.checked_sub(1))];
         let after = text(Some(position + 1));
-        matches!(&tokens[position], Token::Word(word) if crate::name::is_grammar([&before[0], &before[1]], word, &after))
+        matches!(&tokens[position], Token::Word(word) if name::is_grammar([&before[0], &before[1]], word, &after))
     };
     let replaced = |(position, token): (usize, &Token)| {
         if token.names(from) && !is_call(position) && !is_grammar(position) {
@@ -148,71 +152,30 @@ pub(crate) fn renamed(tokens: &[Token], from: &str, to: &str) -> Vec<Token> {
     tokens.iter().enumerate().map(replaced).collect()
 }
 
-/// The parts between commas that stand outside of brackets.
-pub(crate) fn items(tokens: &[Token]) -> Vec<&[Token]> {
-    let (mut items, mut depth, mut start) = (Vec::new(), 0_usize, 0);
-    for (position, token) in tokens.iter().enumerate() {
-        if token.is_symbol("(") {
-            depth += 1;
-        } else if token.is_symbol(")") {
-            depth = depth.saturating_sub(1);
-        } else if token.is_symbol(",") && depth == 0 {
-            items.push(&tokens[start..position]);
-            start = position + 1;
-        }
-    }
-    if start < tokens.len() {
-        items.push(&tokens[start..]);
-    }
-    items
+/// As [`renamed`], for a definition in the catalog.
+pub(crate) fn with_name(definition: &str, from: &str, to: &str) -> String {
+    render(&renamed(&tokens(definition), from, to)).trim().to_owned()
 }
 
-/// Position of the first of these words outside of brackets.
-pub(crate) fn find_word(tokens: &[Token], words: &[&str]) -> Option<usize> {
-    let mut depth = 0_usize;
-    tokens.iter().position(|token| {
-        if token.is_symbol("(") {
-            depth += 1;
-        } else if token.is_symbol(")") {
-            depth = depth.saturating_sub(1);
-        }
-        depth == 0 && words.iter().any(|word| token.is_word(word))
-    })
+/// The name that each item of a list begins with.
+pub(crate) fn names_of(list: &[Token]) -> Vec<String> {
+    items(list).into_iter().filter_map(|item| Reader::new(item).name()).collect()
+}
+
+/// True when the name is one of these.
+pub(crate) fn includes(names: &[String], name: &str) -> bool {
+    names.iter().any(|other| other.eq_ignore_ascii_case(name))
+}
+
+/// Quoted names with commas between.
+pub(crate) fn quoted_list(names: &[String]) -> String {
+    name::joined(names, ", ", |name| quote(name))
 }
 
 /// Reads tokens from the front.
-#[derive(Clone, Copy)]
-pub(crate) struct Reader<'a> {
-    pub(crate) rest: &'a [Token],
-}
+pub(crate) type Reader<'a> = reader::Reader<'a, Token>;
 
-impl<'a> Reader<'a> {
-    pub(crate) fn new(rest: &'a [Token]) -> Self {
-        Self { rest }
-    }
-
-    /// Takes these words if they are next.
-    pub(crate) fn words(&mut self, words: &[&str]) -> bool {
-        let is_next =
-            words.len() <= self.rest.len() && words.iter().zip(self.rest).all(|(word, token)| token.is_word(word));
-        if is_next {
-            self.rest = &self.rest[words.len()..];
-        }
-        is_next
-    }
-
-    pub(crate) fn word(&mut self, word: &str) -> bool {
-        self.words(&[word])
-    }
-
-    pub(crate) fn symbol(&mut self, symbol: &str) -> bool {
-        let is_next = self.rest.first().is_some_and(|token| token.is_symbol(symbol));
-        if is_next {
-            self.rest = &self.rest[1..];
-        }
-        is_next
-    }
-
+impl Reader<'_> {
     /// A name. SQLite takes a string for one where only a name can stand.
     pub(crate) fn name(&mut self) -> Option<String> {
         let name = match self.rest.first()? {
@@ -231,27 +194,6 @@ impl<'a> Reader<'a> {
             return Some(first);
         }
         if first.eq_ignore_ascii_case("main") { self.name() } else { None }
-    }
-
-    /// What stands between the brackets that begin here.
-    pub(crate) fn group(&mut self) -> Option<&'a [Token]> {
-        let (mut depth, all) = (0_usize, self.rest);
-        if !all.first()?.is_symbol("(") {
-            return None;
-        }
-        for (position, token) in all.iter().enumerate() {
-            depth += usize::from(token.is_symbol("("));
-            depth -= usize::from(token.is_symbol(")"));
-            if depth == 0 {
-                self.rest = &all[position + 1..];
-                return Some(&all[1..position]);
-            }
-        }
-        None
-    }
-
-    pub(crate) fn skip(&mut self) {
-        self.rest = self.rest.get(1..).unwrap_or_default();
     }
 }
 

@@ -1,22 +1,22 @@
 //! ADD COLUMN: the server notes the column in its catalog only; values, keys and references come after.
 
-use crate::draft::{Draft, Drafts, switch};
+use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm, dropped};
-use crate::rules::mysql::column::fill::{self, Fill};
-use crate::rules::mysql::column::{self, New, shown, types};
-use crate::rules::mysql::index::key::KeyKind;
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, nothing, on, refuse_taken, step};
+use crate::rules::mysql::column::{self, New, fill, types};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
+use crate::rules::mysql::index::key::{Key, KeyKind};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::{apply, constraint, index, known};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
-    let shown = shown(&found.name, &new.name);
+    let shown = found.shown(&new.name);
     if if_not_exists && known::column(&found.table, &new.name).is_some() {
-        return Ok(nothing(&found.name, format!("{shown} is there already: nothing is done")));
+        return Ok(nothing(&found, format!("{shown} is there already: nothing is done")));
     }
     refuse_taken(found, &new.name)?;
     refuse_copies(found, new)?;
@@ -28,14 +28,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
     }
     let plain = New { unique: false, primary: false, references: None, ..new.clone() };
     let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]);
-    drafts.hazards.extend(algorithm::versions_hazard(rule.target, &found.name));
-    let mut table = found.table.clone();
-    apply::add_column(rule.target.engine, &found.name, &mut table, &plain);
-    *rule.table_mut(&found.name) = table;
+    drafts = drafts.with_hazards(algorithm::versions_hazard(rule.target, &found.name));
+    apply::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
     if new.unique {
         let now = rule.found(&found.name)?;
-        drafts.append(index::add(rule, &now, &apply::single(KeyKind::Unique, &new.name))?);
+        drafts.append(index::add(rule, &now, &Key::single(KeyKind::Unique, &new.name))?);
     }
     if let Some(key) = &new.references {
         match rule.target.engine {
@@ -43,16 +41,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
                 let now = rule.found(&found.name)?;
                 drafts.append(constraint::add_foreign_key(rule, &now, key)?);
             }
-            _ => drafts
-                .hazards
-                .push(format!("MySQL reads REFERENCES behind column {} and makes no foreign key", new.name)),
+            _ => {
+                drafts.warn(format!("MySQL reads REFERENCES behind column {} and makes no foreign key", new.name))
+            }
         }
     }
     Ok(drafts)
 }
 
 fn refuse_copies(found: &Found, new: &New) -> Result<(), Refusal> {
-    let shown = shown(&found.name, &new.name);
+    let shown = found.shown(&new.name);
     let what = if new.auto_increment {
         "a column that counts"
     } else if new.generated.as_ref().is_some_and(|(_, stored)| *stored) {
@@ -84,58 +82,45 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
             filled(rule, found, new, &expression)
         }
         None if needs_value => with_implicit(rule, found, new),
-        None => Ok(on(
-            &found.name,
-            vec![
-                added(rule, found, new)
-                    .why("The server notes the column and its default in its catalog, and writes no row."),
-            ],
-        )),
+        None => {
+            let why = "The server notes the column and its default in its catalog, and writes no row.";
+            Ok(on(found, vec![added(rule, found, new).why(why)]))
+        }
     }
 }
 
 /// `ADD COLUMN`, done in the server's catalog only.
 fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
-    let name = format!("add {}", shown(&found.name, &new.name));
+    let name = format!("add {}", found.shown(&new.name));
     let clause = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-    let forward = algorithm::alter(
-        rule.target,
-        &found.name,
-        &clause,
-        algorithm::add_column(rule.target, new.position.is_some()),
-    );
-    let added = step(&name, Phase::Expand, vec![forward], Some(vec![dropped(rule, found, &new.name)]))
-        .holds(&found.name, EXCLUSIVE);
+    let forward = rule.alter(&found, clause, algorithm::add_column(rule.target, new.position.is_some()));
+    let added = found.ddl(&name, Phase::Expand, forward, dropped(rule, found, &new.name));
     algorithm::with_room_for_versions(added, rule.target, &found.name)
 }
 
 /// NOT NULL and no default: rows that are there get what the server itself would put in; so do those that clients of an older
 /// release write, until there are none.
 fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
-    let shown = shown(&found.name, &new.name);
+    let shown = found.shown(&new.name);
     let Some(value) = types::implicit(rule.target.engine, &new.data_type) else {
         return Err(needs_values(&shown, new));
     };
     let first = New { default: Some(value.clone()), ..new.clone() };
-    let change = |what: &str| {
-        let clause = format!("ALTER COLUMN {} {what}", q(&new.name));
-        vec![algorithm::alter(rule.target, &found.name, &clause, Algorithm::Instant)]
-    };
-    let back = change(&format!("SET DEFAULT {value}"));
-    let mut strict = step(&format!("no default for {shown}"), Phase::Contract, change("DROP DEFAULT"), Some(back))
-        .holds(&found.name, EXCLUSIVE)
+    let [drop, back] = [None, Some(&*value)].map(|default| rule.set_default(found, &new.name, default));
+    let mut strict = found
+        .ddl(format!("no default for {shown}"), Phase::Contract, drop, back)
         .why("No client is left that leaves the column out.");
     strict = strict.restored_at_once();
     let steps = vec![
         added(rule, found, &first).why(
             "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.",
         ),
-        switch(Phase::SwitchWrites, &format!("write {shown}")),
+        switch(Phase::SwitchWrites, format!("write {shown}")),
         strict,
     ];
-    let mut drafts = Drafts { as_written: Some(lock::impact(&found.name, EXCLUSIVE)), ..on(&found.name, steps) };
-    drafts.hazards.push(format!("as written every client that leaves {shown} out fails from that moment on"));
-    drafts.hazards.push(format!(
+    let mut drafts = on(&found, steps).instead_of(EXCLUSIVE.on(&found));
+    drafts.warn(format!("as written every client that leaves {shown} out fails from that moment on"));
+    drafts.warn(format!(
         "rows that are there get {value}, which is what the server puts in; `-- lockstep: backfill {} = ...` gives them another value",
         q(&new.name)
     ));
@@ -151,13 +136,8 @@ fn needs_values(shown: &str, new: &New) -> Refusal {
 
 /// First without values; then they come in batches.
 fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planned {
-    let (shown, rows) = (shown(&found.name, &new.name), rule.rows(&found.name));
-    let nullable = New {
-        not_null: false,
-        default: new.default.clone().filter(|_| types::is_stable(new.default.as_deref())),
-        ..new.clone()
-    };
-    let first = New { default: None, ..nullable.clone() };
+    let (shown, rows) = (found.shown(&new.name), found.rows);
+    let first = New { not_null: false, default: None, ..new.clone() };
     let add = added(rule, found, &first).why("First without values, so that no row is written.");
     let mut with = found.clone();
     known::put_column(&mut with.table, rule.target.engine, &first);
@@ -165,7 +145,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
     if let Some(default) = new.default.as_deref().filter(|default| !new.not_null || *default == expression) {
         // Rows to come have the default, whoever leaves the column out: no trigger is needed, and no client has to know.
         steps.push(set_default(rule, found, &first, default));
-        steps.push(fill::backfill(&with, &new.name, expression, rows)?);
+        steps.push(fill::backfill(&with, &new.name, expression)?);
         if new.not_null {
             let nullable = New { not_null: false, position: None, ..new.clone() };
             known::change_column(&mut with.table, rule.target.engine, &new.name, &nullable);
@@ -175,22 +155,19 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         hazards.push(format!(
             "an UPDATE by a running release that changes what {shown} is made of does not change {shown}: compare before you drop the former"
         ));
-        let fill = Fill { column: new, expression, revert: Some(Action::Nothing) };
-        steps.extend(fill::steps(rule, &with, &fill)?);
+        steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
     } else {
-        steps.push(switch(Phase::SwitchWrites, &format!("write {shown}")));
-        steps.push(fill::backfill(&with, &new.name, expression, rows)?);
+        steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
+        steps.push(fill::backfill(&with, &new.name, expression)?);
     }
-    let as_written =
-        if new.default.is_some() { lock::copy(&found.name, rows) } else { lock::impact(&found.name, EXCLUSIVE) };
-    Ok(Drafts { as_written: Some(as_written), hazards, ..on(&found.name, steps) })
+    let as_written = if new.default.is_some() { COPY.rewriting(&found, rows) } else { EXCLUSIVE.on(&found) };
+    Ok(on(&found, steps).instead_of(as_written).with_hazards(hazards))
 }
 
 fn set_default(rule: &Rule<'_>, found: &Found, new: &New, default: &str) -> Draft {
-    let alter = |clause: &str| vec![algorithm::alter(rule.target, &found.name, clause, Algorithm::Instant)];
-    let set = alter(&column::set_default(rule.target.engine, new, default));
-    let unset = alter(&format!("ALTER COLUMN {} SET DEFAULT NULL", q(&new.name)));
-    step(&format!("default of {}", shown(&found.name, &new.name)), Phase::Expand, set, Some(unset))
-        .holds(&found.name, EXCLUSIVE)
+    let set = rule.alter(found, column::set_default(rule.target.engine, new, default), Algorithm::Instant);
+    let unset = rule.set_default(found, &new.name, Some("NULL"));
+    found
+        .ddl(format!("default of {}", found.shown(&new.name)), Phase::Expand, set, unset)
         .why("The default counts for rows to come.")
 }

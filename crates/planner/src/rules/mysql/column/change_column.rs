@@ -7,33 +7,33 @@ use crate::plan::{Refusal, Target};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::apply::{self, in_place};
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, New, bytes_max, charset_of, convert, fill, rename_column, shown, types};
-use crate::rules::mysql::index::key::KeyKind;
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, bare, on, refuse_taken, step};
+use crate::rules::mysql::column::{self, New, bytes_max, charset_of, convert, fill, rename_column, types};
+use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken, step};
+use crate::rules::mysql::index::key::{Key, KeyKind};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::text::same;
 use crate::rules::mysql::{constraint, index, known, undo};
-use crate::script::Directive;
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::backfill;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{ClientRequirement, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
     let there = found.column(from)?.clone();
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if !same(from, &new.name) {
         refuse_taken(found, &new.name)?;
     }
     let keys = New { unique: false, primary: false, references: None, ..new.clone() };
     let mut drafts = without_keys(rule, found, &there, &keys)?;
-    if new.primary && !known::primary_key(&found.table).is_some_and(|key| key.iter().any(|name| same(name, from)))
-    {
+    if new.primary && !known::is_of_key(&found.table, from) {
         return Err(Refusal::new(format!("{shown} is not of the primary key"), "write ADD PRIMARY KEY"));
     }
     if new.unique {
         let now = rule.found(&found.name)?;
-        drafts.append(index::add(rule, &now, &apply::single(KeyKind::Unique, &new.name))?);
+        drafts.append(index::add(rule, &now, &Key::single(KeyKind::Unique, &new.name))?);
     }
     Ok(drafts)
 }
@@ -42,7 +42,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) ->
 pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refusal> {
     let there = found.column(from)?;
     let made = in_place(target, found, there, new);
-    let shown = shown(&found.name, from);
+    let shown = found.shown(from);
     if column::counts(there) && !column::counts(&made) {
         return Err(Refusal::new(
             format!(
@@ -58,7 +58,7 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
             ),
             format!(
                 "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT`",
-                q(&found.name),
+                found.sql(),
                 q(from)
             ),
         )),
@@ -67,12 +67,8 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
 }
 
 fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
-    let as_directive = rule.statement.directives.iter().find_map(|directive| match directive {
-        Directive::As { column, using, back } => Some((bare(column).to_owned(), using.clone(), back.clone())),
-        _ => None,
-    });
-    if let Some((called, using, back)) = as_directive {
-        return convert::called(rule, found, there, new, (&called, &using, &back));
+    if let Some((called, using, back)) = rule.statement.conversion() {
+        return convert::called(rule, found, there, new, (bare(called), using, back));
     }
     let needed = needed(rule.target, found, there, new)?;
     if !there.name.eq(&new.name) && !same(&there.name, &new.name) {
@@ -89,7 +85,7 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
 /// What the server needs to give the column its new definition; an error where no way is safe.
 fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refusal> {
     let made = in_place(target, found, there, new);
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if there.generated.is_some() || new.generated.is_some() {
         if made.generated == there.generated && made.data_type == there.data_type {
             return Ok(algorithm::catalog_only(target));
@@ -172,7 +168,7 @@ fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) ->
         return Algorithm::Instant;
     }
     let (old, new) = (charset_of(old), charset_of(new));
-    let widens = old == "utf8mb3" && new == "utf8mb4" && same_length_bytes(&there.data_type);
+    let widens = old == "utf8mb3" && new == "utf8mb4" && charset::same_length_bytes(&there.data_type);
     match target.engine {
         Engine::Mariadb if old == new || widens => {
             charset::in_place(&found.table, there).unwrap_or(Algorithm::Copy)
@@ -181,61 +177,46 @@ fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) ->
     }
 }
 
-/// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4.
-fn same_length_bytes(data_type: &str) -> bool {
-    let (name, arguments, _) = types::parts(data_type);
-    let length: u32 = arguments.parse().unwrap_or(0);
-    name != "varchar" || (length.saturating_mul(3) <= 255) == (length.saturating_mul(4) <= 255)
-}
-
 /// One statement.
 fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Planned {
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
     let is_set_not_null = there.nullable && !made.nullable;
-    let rows = rule.rows(&found.name);
+    let rows = found.rows;
     if is_set_not_null && let Some(expression) = rule.backfill_of(&there.name).map(str::to_owned) {
         return filled(rule, found, there, new, &expression);
     }
     let mut step = change(rule, found, there, new, algorithm);
     let mut steps = Vec::new();
     if is_set_not_null {
-        step = step.only_if(
-            &format!("every row has a value in {shown}"),
-            format!("SELECT * FROM {} WHERE {} IS NULL", q(&found.name), q(&there.name)),
-        );
+        step.require([found.no_null(&there.name)]);
         step.step.phase = Phase::Validate;
-        steps.push(
-            switch(Phase::SwitchWrites, &format!("write no NULL into {shown}")).why(
-                "Clients of an older release may write NULL; the next step waits until none of them is left.",
-            ),
-        );
+        steps.push(backfill::forbid_null(&shown));
     }
     if let Some(check) =
         new.check.as_ref().filter(|_| column::option(there, "check") != column::option(&made, "check"))
     {
-        let violations = format!("SELECT * FROM {} WHERE NOT ({check})", q(&found.name));
-        step = step.only_if(&format!("every row of {} fulfils the check of {shown}", found.name), violations);
+        let violations = format!("SELECT * FROM {} WHERE NOT ({check})", found.sql());
+        step = step.only_if(&format!("every row of {found} fulfils the check of {shown}"), violations);
     }
     steps.push(step);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, new);
-    let mut drafts = on(&found.name, steps);
+    known::change_column(rule.table_mut(&found), engine, &there.name, new);
+    let mut drafts = on(&found, steps);
     if algorithm != Algorithm::Instant {
-        drafts.as_written = Some(lock::copy(&found.name, rows)).filter(|_| is_set_not_null);
+        drafts.as_written = Some(COPY.rewriting(&found, rows)).filter(|_| is_set_not_null);
     }
     if is_narrower(found, there, &made) {
-        drafts.hazards.push(format!(
-            "a rollback copies {} while writes wait, and fails when a value does not fit {} any more",
-            found.name,
+        drafts.warn(format!(
+            "a rollback copies {found} while writes wait, and fails when a value does not fit {} any more",
             shown_type(found, there, &made)
         ));
     }
     if is_copied_back(rule.target, there, &made) {
-        drafts.hazards.push(format!("a rollback copies {} while writes wait", found.name));
+        drafts.warn(format!("a rollback copies {found} while writes wait"));
     }
     if !there.nullable && made.nullable {
-        drafts.hazards.push(format!(
+        drafts.warn(format!(
             "clients of an older release may not expect NULL in {shown}; rows with NULL stand in the way of a rollback"
         ));
     }
@@ -269,12 +250,12 @@ fn same_width(one: &Column, other: &Column) -> bool {
 }
 
 fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Draft {
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
     let place = if new.position.is_some() { undo::place(&found.table, &there.name) } else { String::new() };
     let modify = |from: &str, to: &str, definition: &str, algorithm| {
         let head = if from == to { "MODIFY COLUMN".to_owned() } else { format!("CHANGE COLUMN {}", q(from)) };
-        vec![algorithm::alter(rule.target, &found.name, &format!("{head} {} {definition}", q(to)), algorithm)]
+        vec![rule.alter(&found, format!("{head} {} {definition}", q(to)), algorithm)]
     };
     let is_narrower = is_narrower(found, there, &made);
     let back = if is_narrower || is_copied_back(rule.target, there, &made) { Algorithm::Copy } else { algorithm };
@@ -284,54 +265,48 @@ fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: 
         Algorithm::Instant => "Changes the server's catalog only.",
         _ => "Done online.",
     };
-    step(&format!("change {shown}"), Phase::Expand, forward, Some(revert))
-        .holds(&found.name, algorithm.mode())
-        .goes_through(if algorithm == Algorithm::Instant { None } else { rule.rows(&found.name) })
+    step(format!("change {shown}"), Phase::Expand, forward, revert)
+        .holds(&found, algorithm.mode())
+        .goes_through(if algorithm == Algorithm::Instant { None } else { found.rows })
         .why(why)
 }
 
 /// NOT NULL, with values for the rows that have none.
 fn filled(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, expression: &str) -> Planned {
-    let reverts =
-        rule.statement.revert_by_directive("nothing tells the filled rows from those that had a value")?;
-    let revert = reverts.map(|statements| Action::Statements { statements, transactional: true });
-    let rows = rule.rows(&found.name);
-    let steps = fill::steps(rule, found, &fill::Fill { column: new, expression, revert })?;
+    let rows = found.rows;
+    let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, new);
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::copy(&found.name, rows));
+    known::change_column(rule.table_mut(&found), engine, &there.name, new);
+    let mut drafts = on(&found, steps);
+    drafts.as_written = Some(COPY.rewriting(&found, rows));
     Ok(drafts)
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
 pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<&str>) -> Planned {
     let there = found.column(name)?.clone();
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if there.generated.is_some() {
         return Err(Refusal::new(format!("{shown} is computed, it has no default"), "leave the clause out"));
     }
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found.name), &clause);
-    let alter = |clause: String| vec![algorithm::alter(rule.target, &found.name, &clause, Algorithm::Instant)];
-    let forward = match value {
-        Some(value) => alter(format!("ALTER COLUMN {} SET DEFAULT {value}", q(&there.name))),
-        None => alter(format!("ALTER COLUMN {} DROP DEFAULT", q(&there.name))),
-    };
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    let forward = rule.set_default(found, &there.name, value);
+    let revert = rule.alter(found, undo::default(&there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };
-    let mut changed = step(&format!("{verb} {shown}"), Phase::Expand, forward, Some(alter(undo::default(&there))))
-        .holds(&found.name, EXCLUSIVE)
+    let mut changed = found
+        .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)
         .why("A default counts for rows to come: no row is looked at.");
     if value.is_some() || there.nullable || there.default.is_none() {
-        return Ok(on(&found.name, vec![changed]));
+        return Ok(on(&found, vec![changed]));
     }
     // Clients that leave the column out would fail.
     changed.step.phase = Phase::Contract;
-    changed.step.requires = lockstep_core::step::ClientRequirement::Understands;
-    let steps = vec![switch(Phase::SwitchWrites, &format!("write {shown}")), changed];
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::impact(&found.name, EXCLUSIVE));
-    drafts.hazards.push(format!("as written every client that leaves {shown} out fails from that moment on"));
+    changed.step.requires = ClientRequirement::Understands;
+    let steps = vec![switch(Phase::SwitchWrites, format!("write {shown}")), changed];
+    let mut drafts = on(&found, steps);
+    drafts.as_written = Some(EXCLUSIVE.on(&found));
+    drafts.warn(format!("as written every client that leaves {shown} out fails from that moment on"));
     Ok(drafts.of_columns(&[&there.name]))
 }
 

@@ -5,22 +5,22 @@
 
 use crate::name::backquote as q;
 use crate::plan::Refusal;
-use crate::rules::mysql::column::{self, bytes_max, charset_of, shown, types};
-use crate::rules::mysql::rule::Found;
+use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
+use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::table::copy::collation;
 use crate::rules::mysql::{known, text};
 use lockstep_core::schema::{Column, Table};
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
 pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refusal> {
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let (from, to) = (&there.data_type, &made.data_type);
     if column::is_json(made) && !column::is_json(there) {
         return Err(Refusal::new(
             format!("what running releases write into {shown} need not be JSON, and would be refused"),
             format!(
                 "see that they write JSON only, and then: `ALTER TABLE {} ADD CHECK (json_valid({}))`, which is all that `json` means",
-                q(&found.name),
+                found.sql(),
                 q(&there.name)
             ),
         ));
@@ -90,7 +90,7 @@ pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refusa
             return Err(Refusal::new(
                 format!(
                     "the server does not find the values of {} again in another character set",
-                    shown(&found.name, &there.name)
+                    found.shown(&there.name)
                 ),
                 "make it a varchar before",
             ));

@@ -1,18 +1,20 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
 
-use crate::draft::{Draft, INSERT_FAILS, switch, two_forms};
+use crate::draft::{Draft, INSERT_FAILS, two_forms};
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
-use crate::rules::mysql::column::{self, New, Position, conversion, fill, rename_column, shown, types};
-use crate::rules::mysql::lock::{self, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, on, refuse_taken, step};
+use crate::rules::mysql::column::{self, New, Position, conversion, fill, rename_column, types};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
+use crate::rules::mysql::lock::COPY;
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
 use crate::rules::mysql::{apply, known, undo};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::shadow_column;
 use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Assertion, Phase};
+use lockstep_core::step::Phase;
 
 /// A directive says how values go to and fro, and what the new form is called.
 pub(crate) fn called(
@@ -33,10 +35,10 @@ pub(crate) fn called(
     let named = New { name: called.to_owned(), ..new.clone() };
     let mut drafts =
         rename_column::beside(rule, found, there, &named, &format!("({using})"), &format!("({back})"))?;
-    drafts.as_written = Some(lock::copy(&found.name, rule.rows(&found.name)));
-    drafts.hazards.push(format!(
+    drafts.as_written = Some(COPY.rewriting(&found, found.rows));
+    drafts.warn(format!(
         "the column is called {} in the end, so that clients tell the two forms apart",
-        shown(&found.name, called)
+        found.shown(called)
     ));
     Ok(drafts)
 }
@@ -48,11 +50,11 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let made = apply::in_place(rule.target, found, there, new);
     conversion::check(found, there, &found.table, &made)?;
     if new.not_null {
-        algorithm::refuse_copied_not_null(rule.target, &shown(&found.name, &there.name), &new.data_type)?;
+        algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
     }
     if column::option(there, "auto_increment").is_none() && new.auto_increment {
         return Err(Refusal::new(
-            format!("making {} count copies the whole table while writes wait", shown(&found.name, &there.name)),
+            format!("making {} count copies the whole table while writes wait", found.shown(&there.name)),
             "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
         ));
     }
@@ -84,7 +86,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let carried = twin::carried(found, &there.name, &other, |name| twin::own(found, name))?;
     let kept = twin::carried(found, &there.name, &other, str::to_owned)?;
     let new_moves = new.on_update.is_some();
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let twin = |new: &New, form: &str, carried: &twin::Carried| Twin {
         found,
         new: new.clone(),
@@ -97,69 +99,47 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         moving: new_moves.then(|| there.name.clone()),
     };
     let (come, go) = (twin(&coming, "new", &carried), twin(&going, "old", &kept));
-    let rows = rule.rows(&found.name);
+    let rows = found.rows;
     let made = &new.data_type;
-    let mut steps = twin::introduce(rule, &come)?;
     let (what, differs) = differs(there, new, &other);
-    steps.push(twin::proof(found, &there.name, what, &differs, rows));
-    steps.push(switch(Phase::SwitchWrites, &format!("write {shown} as {made}")));
-    steps.push(switch(Phase::SwitchReads, &format!("read {shown} as {made}")));
+    let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(rows);
+    let mut steps = twin::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
         || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
-    let fits = if is_set_by_server { None } else { fits(found, there) };
+    let misfits = conversion::not_exactly(&there.data_type, &q(&there.name)).filter(|_| !is_set_by_server);
+    let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
     let came_back = came_back(found, there, new, &other, is_set_by_server);
-    steps.push(came_back.clone());
-    steps.push(swap(rule, found, [&old, new], [&coming, &going]));
-    steps.push(came_back);
-    let mut retired = twin::retire(rule, &go)?;
-    let last = retired.len().saturating_sub(1);
-    retired.splice(last..last, fits.clone());
-    steps.extend(retired);
-    let names: Vec<Option<String>> = kept.indexes.iter().map(|key| key.name.clone()).collect();
-    steps.extend(twin::renamed(rule, found, &carried, &names, &[]));
+    steps.extend([came_back.clone(), swap(rule, found, [&old, new], [&coming, &going]), came_back]);
+    let mut retired = twin::build(rule, &go)?.retire();
+    retired.release.extend(fits.clone());
+    steps.extend(retired.steps());
+    steps.extend(twin::renamed(rule, found, &carried, &kept));
     let holds_more = fits.is_some();
     steps.extend(fits);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, new);
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::copy(&found.name, rows));
+    known::change_column(rule.table_mut(&found), engine, &there.name, new);
+    let mut drafts = on(&found, steps);
+    drafts.as_written = Some(COPY.rewriting(&found, rows));
     let until = if holds_more {
         "only after the swap, and once it has any, nothing can be rolled back"
     } else {
         "only once the old form is gone"
     };
-    drafts.hazards.push(format!("{shown} takes values that do not fit {} {until}", there.data_type));
-    drafts.hazards.push(format!(
+    drafts.warn(format!("{shown} takes values that do not fit {} {until}", there.data_type));
+    drafts.warn(format!(
         "clients that understand the change read and write {shown} as {} and as {made}",
         there.data_type
     ));
     if !is_hidden {
-        drafts.hazards.push(two_forms(&shown, INSERT_FAILS));
+        drafts.warn(two_forms(&shown, INSERT_FAILS));
     }
     Ok(drafts.of_columns(&[&there.name]))
 }
 
-/// A rollback begins with this: values that the old form does not hold would fail in the middle of it, and so would clients' writes.
-fn fits(found: &Found, there: &Column) -> Option<Draft> {
-    let (table, column, shown) = (q(&found.name), q(&there.name), shown(&found.name, &there.name));
-    let condition = conversion::not_exactly(&there.data_type, &column)?;
-    let assertion = Assertion {
-        name: format!("every value of {shown} is one of {}", there.data_type),
-        violations_query: format!("SELECT * FROM {table} WHERE {condition}"),
-        names_remedies: false,
-    };
-    let revert = Action::Assert { assertions: vec![assertion] };
-    Some(
-        Draft::new(&format!("values of {shown}"), Phase::Contract, Action::Nothing, Some(revert))
-            .why("Nothing is done; a rollback begins here, and only if every value has an old form.")
-            .restored_at_once(),
-    )
-}
-
 /// A rollback goes on only if both forms have the same: before they change places, and after that.
 fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_server: bool) -> Draft {
-    let (shown, own, other) = (shown(&found.name, &there.name), q(&there.name), q(other));
+    let (own, other) = (q(&there.name), q(other));
     let kinds = [&there.data_type, &new.data_type].map(|data_type| types::parts(data_type).0);
     // A float is rounded when it is kept, and not yet when a trigger sees it.
     let is_inexact = kinds.iter().any(|kind| ["float", "double", "json"].contains(kind) || kind.ends_with("blob"));
@@ -167,24 +147,16 @@ fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_se
         true => format!("({own} IS NULL) <> ({other} IS NULL)"),
         false => format!("NOT ({own} <=> {other})"),
     };
-    let assertion = Assertion {
-        name: format!("every value of {shown} came back"),
-        violations_query: format!("SELECT * FROM {} WHERE {differs}", q(&found.name)),
-        names_remedies: false,
-    };
-    let revert = Action::Assert { assertions: vec![assertion] };
-    Draft::new(&format!("all of {shown}"), Phase::Contract, Action::Nothing, Some(revert))
+    shadow_column::came_back(found, &there.name, &differs)
         .why("Nothing is done; a rollback goes on from here only if both columns have every value.")
-        .restored_at_once()
 }
 
 /// A foreign key wants the same type on both sides.
 fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refusal> {
-    let own = known::foreign_keys(&found.table);
-    match own.iter().find(|(_, key)| key.columns.iter().any(|column| same(column, &there.name))) {
+    match known::foreign_keys_on(&found.table, &there.name).next() {
         None => Ok(()),
         Some((name, key)) => Err(Refusal::new(
-            format!("foreign key {name} needs {} to be as {} is", shown(&found.name, &there.name), key.target),
+            format!("foreign key {name} needs {} to be as {} is", found.shown(&there.name), key.target),
             "drop the foreign key before, and add it after both sides have their new form",
         )),
     }
@@ -199,32 +171,28 @@ fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: 
             leaves.definition(),
             stays.definition()
         );
-        vec![algorithm::alter(rule.target, &found.name, &clause, algorithm)]
+        vec![rule.alter(&found, clause, algorithm)]
     };
     let is_catalog_only = !old.not_null && !new.not_null;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
     let is_copied_back = old.not_null && algorithm::copies_for_not_null(rule.target, &old.data_type);
     let back = if is_copied_back { Algorithm::Copy } else { algorithm };
     let place = if new.position.is_some() { undo::place(&found.table, &old.name) } else { String::new() };
-    let shown = shown(&found.name, &old.name);
+    let shown = found.shown(&old.name);
     let mut draft = step(
-        &format!("swap the forms of {shown}"),
+        format!("swap the forms of {shown}"),
         Phase::Contract,
         change(new, going, new.place(), algorithm),
-        Some(change(old, coming, place, back)),
+        change(old, coming, place, back),
     )
-    .holds(&found.name, algorithm.mode())
-    .goes_through(if is_catalog_only { None } else { rule.rows(&found.name) })
+    .holds(&found, algorithm.mode())
+    .goes_through(if is_catalog_only { None } else { found.rows })
     .why("Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.");
     if new.not_null {
-        draft = draft.only_if(
-            &format!("every row has a value in {shown}"),
-            format!("SELECT * FROM {} WHERE {other} IS NULL", q(&found.name)),
-        );
+        draft.require([found.no_row(format!("every row has a value in {shown}"), format!("{other} IS NULL"))]);
     }
     draft = draft.restored_at_once();
     draft.step.restores_at_once = is_catalog_only;
-    draft.joins = false;
     draft
 }
 

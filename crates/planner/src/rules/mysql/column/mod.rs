@@ -163,42 +163,24 @@ pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
 impl New {
     /// What stands behind the column's name in a statement. Keys and references are statements of their own.
     pub(crate) fn definition(&self) -> String {
-        let mut text = if self.is_json { "json".to_owned() } else { self.data_type.clone() };
-        let mut push = |more: String| {
-            text.push(' ');
-            text.push_str(&more);
-        };
-        if let Some(charset) = self.charset.as_ref().filter(|_| !self.is_json) {
-            push(format!("CHARACTER SET {charset}"));
-        }
-        if let Some(collation) = &self.collation {
-            push(format!("COLLATE {collation}"));
-        }
-        if let Some((expression, stored)) = &self.generated {
-            push(format!("GENERATED ALWAYS AS ({expression}) {}", if *stored { "STORED" } else { "VIRTUAL" }));
-        }
-        if self.generated.is_none() || self.not_null {
-            push(if self.not_null { "NOT NULL" } else { "NULL" }.to_owned());
-        }
-        if let Some(default) = &self.default {
-            push(format!("DEFAULT {default}"));
-        }
-        if let Some(on_update) = &self.on_update {
-            push(format!("ON UPDATE {on_update}"));
-        }
-        if self.auto_increment {
-            push("AUTO_INCREMENT".to_owned());
-        }
-        if self.invisible {
-            push("INVISIBLE".to_owned());
-        }
-        if let Some(comment) = &self.comment {
-            push(format!("COMMENT {comment}"));
-        }
-        if let Some(check) = &self.check {
-            push(format!("CHECK ({check})"));
-        }
-        text
+        let kept = |stored: bool| if stored { "STORED" } else { "VIRTUAL" };
+        let null = if self.not_null { Some("NOT NULL") } else { self.generated.is_none().then_some("NULL") };
+        let parts = [
+            Some(if self.is_json { "json".to_owned() } else { self.data_type.clone() }),
+            self.charset.as_ref().filter(|_| !self.is_json).map(|charset| format!("CHARACTER SET {charset}")),
+            self.collation.as_ref().map(|collation| format!("COLLATE {collation}")),
+            self.generated
+                .as_ref()
+                .map(|(from, stored)| format!("GENERATED ALWAYS AS ({from}) {}", kept(*stored))),
+            null.map(str::to_owned),
+            self.default.as_ref().map(|default| format!("DEFAULT {default}")),
+            self.on_update.as_ref().map(|value| format!("ON UPDATE {value}")),
+            self.auto_increment.then(|| "AUTO_INCREMENT".to_owned()),
+            self.invisible.then(|| "INVISIBLE".to_owned()),
+            self.comment.as_ref().map(|comment| format!("COMMENT {comment}")),
+            self.check.as_ref().map(|check| format!("CHECK ({check})")),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// What stands behind the definition: where the column comes to stand.
@@ -264,7 +246,6 @@ pub(crate) fn default_collation(charset: &str) -> String {
         "utf8" | "utf8mb3" => "utf8mb3_general_ci".to_owned(),
         "latin1" => "latin1_swedish_ci".to_owned(),
         "binary" => "binary".to_owned(),
-        "ascii" | "ucs2" | "utf16" | "utf32" | "utf8mb4" => format!("{charset}_general_ci"),
         other => format!("{other}_general_ci"),
     }
 }
@@ -352,9 +333,9 @@ pub(crate) fn definition_of(column: &Column) -> String {
     text
 }
 
-/// For texts: the table and the column.
-pub(crate) fn shown(table: &str, column: &str) -> String {
-    format!("{table}.{column}")
+/// The clause that gives a column the definition that it has in the catalog.
+pub(crate) fn modify(column: &Column) -> String {
+    format!("MODIFY COLUMN {} {}", q(&column.name), definition_of(column))
 }
 
 /// The present time as MySQL prints it.

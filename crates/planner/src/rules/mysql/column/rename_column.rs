@@ -1,33 +1,31 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
-use crate::draft::{Draft, Drafts, INSERT_FAILS, switch, two_forms};
+use crate::draft::{Draft, INSERT_FAILS, assertion, two_forms};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
-use crate::rules::mysql::column::{self, New, Position, fill, shown, types};
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, on, refuse_taken, step};
+use crate::rules::mysql::column::{self, New, Position, fill, types};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::{mentions, same, with_columns};
 use crate::rules::mysql::{apply, known};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::{removal, shadow_column};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     let there = found.column(from)?.clone();
     if same(from, to) {
-        let clause = |from: &str, to: &str| {
-            let clause = format!("RENAME COLUMN {} TO {}", q(from), q(to));
-            vec![algorithm::alter(rule.target, &found.name, &clause, algorithm::catalog_only(rule.target))]
-        };
-        let name = format!("rename {}", shown(&found.name, from));
-        let step = step(&name, Phase::Expand, clause(&there.name, to), Some(clause(to, &there.name)))
-            .holds(&found.name, EXCLUSIVE)
+        let clause = |from: &str, to: &str| rule.rename(found, "COLUMN", from, to);
+        let name = format!("rename {}", found.shown(from));
+        let step = found
+            .ddl(&name, Phase::Expand, clause(&there.name, to), clause(to, &there.name))
             .why("Names of columns have no case: no client can tell.");
-        known::rename_column(rule.table_mut(&found.name), from, to);
-        return Ok(on(&found.name, vec![step]));
+        known::rename_column(rule.table_mut(&found), from, to);
+        return Ok(on(&found, vec![step]));
     }
     refuse_taken(found, to)?;
     let new = fill::as_new(found, from).map(|new| renamed_in(&new, from, to));
@@ -59,7 +57,7 @@ pub(crate) fn beside(
         [(!there.nullable, &there.name, &there.data_type), (new.not_null, &new.name, &new.data_type)]
     {
         if is_set {
-            algorithm::refuse_copied_not_null(rule.target, &shown(&found.name, name), data_type)?;
+            algorithm::refuse_copied_not_null(rule.target, &found.shown(name), data_type)?;
         }
     }
     let new = &New {
@@ -73,7 +71,7 @@ pub(crate) fn beside(
     let triggers = triggers(found, there, &both, [using, back], is_plain);
     let twin = |new: &New, name: &str, using: &str, carried: &twin::Carried, default: Option<String>| Twin {
         found,
-        shown: shown(&found.name, &new.name),
+        shown: found.shown(&new.name),
         new: New { default: None, ..new.clone() },
         using: using.to_owned(),
         // Not those without a value only: before the triggers are there, a client gives the column its default.
@@ -90,14 +88,12 @@ pub(crate) fn beside(
     let come = twin(&both.new, &new.name, using, &carried, both.new.default.clone());
     let mut go = twin(&both.old, &there.name, back, &kept, both.old.default.clone());
     go.moving = new.on_update.is_some().then(|| new.name.clone());
-    let shown_new = shown(&found.name, &new.name);
-    let rows = rule.rows(&found.name);
+    let shown_new = found.shown(&new.name);
+    let rows = found.rows;
     let differs = format!("NOT ({} <=> {using})", q(&new.name));
     let same_values = format!("every row has the same in {} and {}", new.name, there.name);
-    let mut steps = twin::introduce(rule, &come)?;
-    if let Some((name, query)) = same_default(found, there, &both, using)? {
-        steps[0] = steps[0].clone().only_if(&name, query);
-    }
+    let mut built = twin::build(rule, &come)?;
+    built.add.require(same_default(found, there, &both, using)?);
     let is_moment = |data_type: &str| types::parts(data_type).0 == "timestamp";
     if is_moment(&there.data_type) != is_moment(&new.data_type) {
         // In the hour that comes twice a year, two moments have one text.
@@ -106,24 +102,18 @@ pub(crate) fn beside(
         };
         let (winter, summer) = (offset("'2024-01-15 12:00:00'"), offset("'2024-07-15 12:00:00'"));
         let query = format!("SELECT @@GLOBAL.time_zone AS time_zone FROM DUAL WHERE NOT ({winter} <=> {summer})");
-        steps[0] = steps[0].clone().only_if("the server's time zone has the same offset all year", query);
+        built.add.require([assertion("the server's time zone has the same offset all year", query)]);
     }
-    steps.push(twin::proof(found, &new.name, same_values, &differs, rows));
-    steps.push(switch(Phase::SwitchWrites, &format!("write {shown_new}")));
-    steps.push(switch(Phase::SwitchReads, &format!("read {shown_new}")));
+    let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(rows);
+    let mut steps = built.introduce(compare, &shown_new);
     steps.extend(settled(rule, found, there, new, &both));
-    steps.extend(twin::retire(rule, &go)?);
-    let names: Vec<Option<String>> = kept.indexes.iter().map(|key| key.name.clone()).collect();
-    steps.extend(twin::renamed(rule, found, &carried, &names, &kept.foreign_keys));
+    steps.extend(twin::build(rule, &go)?.retire().steps());
+    steps.extend(twin::renamed(rule, found, &carried, &kept));
     let (engine, position) = (rule.target.engine, None);
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, &New { position, ..new.clone() });
-    let mut drafts = Drafts { as_written: Some(lock::impact(&found.name, EXCLUSIVE)), ..on(&found.name, steps) };
-    drafts.hazards.push(format!(
-        "as written every client that says {} fails from that moment on",
-        shown(&found.name, &there.name)
-    ));
-    drafts.hazards.push(two_forms(&shown_new, INSERT_FAILS));
-    drafts.hazards.extend(untold(found, there, new, &both));
+    known::change_column(rule.table_mut(&found), engine, &there.name, &New { position, ..new.clone() });
+    let mut drafts = removal::of_name(found, found.shown(&there.name), steps);
+    drafts.warn(two_forms(&shown_new, INSERT_FAILS));
+    drafts = drafts.with_hazards(untold(found, there, new, &both));
     Ok(drafts.of_columns(&[&there.name, &new.name]))
 }
 
@@ -136,7 +126,7 @@ fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refusal> {
             return Err(Refusal::new(
                 format!(
                     "foreign key {name} writes {} by itself, and triggers do not see that",
-                    shown(&found.name, column)
+                    found.shown(column)
                 ),
                 "use other columns in the directive, or drop the foreign key before and add it after",
             ));
@@ -152,12 +142,12 @@ fn refuse_default_of_moment(found: &Found, there: &Column, new: &New) -> Result<
     if !is_moment || new.not_null || !there.nullable || !new.default.as_ref().is_some_and(is_text) {
         return Ok(());
     }
-    let (table, column) = (q(&found.name), q(&there.name));
+    let (table, column) = (found.sql(), q(&there.name));
     Err(Refusal::new(
         format!(
             "{} has a moment as its default, which sessions of other time zones read as another one: whether a client gave the column could \
              not be told",
-            shown(&found.name, &there.name)
+            found.shown(&there.name)
         ),
         format!(
             "take the default away in a change before, and set it again in one after: `ALTER TABLE {table} ALTER COLUMN {column} DROP DEFAULT`"
@@ -180,12 +170,12 @@ pub(crate) fn refuse_other_default(
     if plain(&made.default) == plain(&there.default) {
         return Ok(());
     }
-    let (table, column) = (q(&found.name), q(&there.name));
+    let (table, column) = (found.sql(), q(&there.name));
     let default = new.default.as_ref().map_or("DROP DEFAULT".to_owned(), |value| format!("SET DEFAULT {value}"));
     Err(Refusal::new(
         format!(
             "{} gets another name and another default in one statement, and clients of both names share one value",
-            shown(&found.name, &there.name)
+            found.shown(&there.name)
         ),
         format!(
             "change the default in a statement before it: `ALTER TABLE {table} ALTER COLUMN {column} {default}`"
@@ -194,19 +184,14 @@ pub(crate) fn refuse_other_default(
 }
 
 /// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
-fn same_default(
-    found: &Found,
-    there: &Column,
-    both: &Both,
-    using: &str,
-) -> Result<Option<(String, String)>, Refusal> {
+fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Result<Option<Assertion>, Refusal> {
     let Some(new) = both.new.default.as_ref().filter(|_| using != q(&there.name)) else { return Ok(None) };
     let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
         return Err(Refusal::new(
             format!(
                 "{} is made of {} too, so a client that writes its default would be taken for somebody who left it out",
-                shown(&found.name, &both.new.name),
+                found.shown(&both.new.name),
                 other.name
             ),
             "leave the default out here, and set it in a change after this one",
@@ -215,12 +200,12 @@ fn same_default(
     let old = there.default.clone().unwrap_or_else(|| "NULL".to_owned());
     let using = with_columns(using, "", |name| same(name, &there.name).then(|| old.clone()));
     let name = format!("the default of {} is what the directive makes of that of {}", both.new.name, there.name);
-    Ok(Some((name, format!("SELECT {new} AS new_default FROM DUAL WHERE NOT ({using} <=> {new})"))))
+    Ok(Some(assertion(name, format!("SELECT {new} AS new_default FROM DUAL WHERE NOT ({using} <=> {new})"))))
 }
 
 /// What the triggers cannot tell apart while both columns are there.
 fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<String> {
-    let (old, new_shown) = (shown(&found.name, &there.name), shown(&found.name, &new.name));
+    let (old, new_shown) = (found.shown(&there.name), found.shown(&new.name));
     let mut hazards = Vec::new();
     if there.nullable && there.default.is_some() && both.new.default.is_none() {
         hazards.push(format!(
@@ -255,11 +240,7 @@ impl Both {
         let is_stable = types::is_stable(new.default.as_deref());
         let old = fill::as_new(found, &there.name).unwrap_or_default();
         let is_moved = new.position != Some(Position::After(there.name.clone()));
-        let at = found.table.columns.iter().position(|known| same(&known.name, &there.name)).unwrap_or(0);
-        let original = match at.checked_sub(1) {
-            Some(before) => Position::After(found.table.columns[before].name.clone()),
-            None => Position::First,
-        };
+        let original = known::position(&found.table, &there.name);
         let new = New {
             not_null: false,
             default: new.default.clone().filter(|_| is_stable && !new.not_null && there.nullable),
@@ -294,25 +275,17 @@ fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Bot
             q(&new.name),
             q(&there.name)
         );
-        vec![algorithm::alter(rule.target, &found.name, &clause, algorithm)]
+        vec![rule.alter(&found, clause, algorithm)]
     };
     let is_catalog_only = !new.not_null && there.nullable;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
-    let shown = shown(&found.name, &new.name);
-    let mut draft = step(
-        &format!("settle {shown}"),
-        Phase::Contract,
-        modify(&last.0, &last.1, algorithm),
-        Some(modify(&first.0, &first.1, algorithm)),
-    )
-    .holds(&found.name, algorithm.mode())
-    .goes_through(if is_catalog_only { None } else { rule.rows(&found.name) })
+    let shown = found.shown(&new.name);
+    let mut draft = step(format!("settle {shown}"), Phase::Contract, modify(&last.0, &last.1, algorithm), modify(&first.0, &first.1, algorithm))
+    .holds(&found, algorithm.mode())
+    .goes_through(if is_catalog_only { None } else { found.rows })
     .why("No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.");
     if new.not_null {
-        draft = draft.only_if(
-            &format!("every row has a value in {shown}"),
-            format!("SELECT * FROM {} WHERE {} IS NULL", q(&found.name), q(&new.name)),
-        );
+        draft.require([found.no_null(&new.name)]);
     }
     draft = draft.restored_at_once();
     draft.step.restores_at_once = is_catalog_only;

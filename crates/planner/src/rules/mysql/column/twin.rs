@@ -1,21 +1,20 @@
-//! Two columns that hold the same, each in its own form, while clients move from the one to the other.
-//!
-//! Making the second column and taking the first away are mirror images: each step of the one, with its two directions exchanged
-//! and in reverse order, is a step of the other. So the way back is as careful as the way there.
+//! These engines' statements for a [`ShadowColumn`]: the column, and the keys that are carried over to it.
 
-use crate::draft::{self, BATCH_ROWS_MAX, Draft};
+use crate::draft::Draft;
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::column::{self, New, fill, shown};
+use crate::rules::mysql::column::{self, New, fill};
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key};
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks, ONLINE, ROWS};
-use crate::rules::mysql::rule::{Found, Rule, step};
+use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::sync::{self, Trigger};
-use crate::rules::mysql::text::{mentions, same};
+use crate::rules::mysql::text::{includes, mentions, same};
 use crate::rules::mysql::{constraint, known};
+use crate::rules::strategy::backfill;
+use crate::rules::strategy::shadow_column::ShadowColumn;
 use lockstep_core::schema::{Column, ConstraintKind};
-use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use lockstep_core::step::{Phase, RowWrite};
 
 /// A column beside another one.
 pub(crate) struct Twin<'a> {
@@ -70,7 +69,7 @@ pub(crate) fn carried(
         }
         if algorithm::blocks(key.kind) {
             return Err(Refusal::new(
-                format!("index {name} of {} could be built again only while writes wait", found.name),
+                format!("index {name} of {found} could be built again only while writes wait"),
                 "drop it before, and make it again after",
             ));
         }
@@ -85,7 +84,7 @@ pub(crate) fn carried(
         carried.indexes.push(key);
     }
     for (name, mut key) in known::foreign_keys(&found.table) {
-        if key.columns.iter().any(|known| same(known, column)) {
+        if includes(&key.columns, column) {
             key.columns.iter_mut().filter(|known| same(known, column)).for_each(|known| other.clone_into(known));
             carried.foreign_keys.push((naming(&name), key));
         }
@@ -95,7 +94,7 @@ pub(crate) fn carried(
 
 /// Refuses what cannot have a twin.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
-    let shown = shown(&found.name, &column.name);
+    let shown = found.shown(&column.name);
     let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
     let window = "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
     if column::counts(column) {
@@ -105,7 +104,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
     if column.generated.is_some() {
         return refuse(format!("{shown} is computed"), "drop it, and add it again in its new form");
     }
-    if known::primary_key(&found.table).is_some_and(|key| key.iter().any(|known| same(known, &column.name))) {
+    if known::is_of_key(&found.table, &column.name) {
         return refuse(
             format!("{shown} is of the primary key, and the server would copy the table while writes wait"),
             window,
@@ -118,10 +117,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
         );
     }
     let cascades = |key: &ForeignKey| key.rules.contains("SET ") || key.rules.contains("ON UPDATE CASCADE");
-    let own = known::foreign_keys(&found.table);
-    if let Some((name, _)) =
-        own.iter().find(|(_, key)| key.columns.iter().any(|known| same(known, &column.name)) && cascades(key))
-    {
+    if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).find(|(_, key)| cascades(key)) {
         return refuse(
             format!("foreign key {name} writes {shown} by itself, and triggers do not see that"),
             "drop the foreign key before, and add it after",
@@ -138,8 +134,7 @@ pub(crate) fn pointing_at(rule: &Rule<'_>, target: &str, column: Option<&str>) -
     rule.catalog.schema.tables.iter().find_map(|(table, known)| {
         let keys = known::foreign_keys(known);
         let hits = |key: &ForeignKey| {
-            key.target == target
-                && column.is_none_or(|column| key.target_columns.iter().any(|known| same(known, column)))
+            key.target == target && column.is_none_or(|column| includes(&key.target_columns, column))
         };
         keys.into_iter().find(|(_, key)| hits(key)).map(|(name, _)| (table.clone(), name))
     })
@@ -163,8 +158,8 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
     let trigger = table.triggers.iter().find(|(_, text)| mentions(text, column));
     let partition = table.options.get("partition by").filter(|text| mentions(text, column));
     computed
-        .map(|known| shown(&found.name, &known.name))
-        .or_else(|| default.map(|known| format!("the default of {}", shown(&found.name, &known.name))))
+        .map(|known| found.shown(&known.name))
+        .or_else(|| default.map(|known| format!("the default of {}", found.shown(&known.name))))
         .or_else(|| check.map(|(name, _)| format!("check {name}")))
         .or_else(|| trigger.map(|(name, _)| format!("trigger {name}")))
         .or_else(|| partition.map(|_| "the partitioning".to_owned()))
@@ -183,48 +178,35 @@ pub(crate) fn used_by(rule: &Rule<'_>, table: &str, column: Option<&str>) -> Opt
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn introduce(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Vec<Draft>, Refusal> {
+pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refusal> {
     let Twin { found, new, .. } = twin;
     let (table, target) = (&found.name, rule.target);
     let shown = &twin.shown;
-    let rows = rule.rows(table);
     let add = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-    let mut make =
-        vec![algorithm::alter(target, table, &add, algorithm::add_column(target, new.position.is_some()))];
+    let mut make = vec![rule.alter(table, add, algorithm::add_column(target, new.position.is_some()))];
     if let Some(default) = &twin.default {
         let clause = column::set_default(target.engine, new, default);
-        make.push(algorithm::alter(target, table, &clause, Algorithm::Instant));
+        make.push(rule.alter(table, clause, Algorithm::Instant));
     }
     make.extend(sync::create(twin.triggers));
     let mut unmake = sync::drop(twin.triggers);
     unmake.push(algorithm::dropped(rule, found, &new.name));
-    let mut steps = vec![
-        step(&format!("add {shown}"), Phase::Expand, make, Some(unmake))
-            .holds(table, EXCLUSIVE)
-            .why("The new form beside the old one; triggers write each when a client writes the other.")
-            .as_scaffolding(),
-        filled(twin, rows)?,
-    ];
-    steps[0].joins = false;
-    steps[0] = algorithm::with_room_for_versions(steps[0].clone(), target, table);
-    for key in &twin.carried.indexes {
-        let name = key.name.clone().unwrap_or_default();
-        let alter = |clause: String| vec![algorithm::alter(target, table, &clause, Algorithm::NoCopy)];
-        steps.push(
-            step(
-                &format!("index {name} of {table}"),
-                Phase::Validate,
-                alter(format!("ADD {}", key.written(&name))),
-                Some(alter(format!("DROP INDEX {}", q(&name)))),
-            )
-            .holds(table, ONLINE)
-            .goes_through(rows)
-            .why("What the old form has, the new one has too; built online."),
-        );
-    }
-    let foreign = twin.carried.foreign_keys.iter();
-    steps.extend(foreign.map(|(name, key)| foreign_key(rule, table, name, key, rows)));
-    Ok(steps)
+    let why = "The new form beside the old one; triggers write each when a client writes the other.";
+    let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why).as_scaffolding().unmerged();
+    let add = algorithm::with_room_for_versions(add, target, table);
+    let write = RowWrite::Set(fill::set(found, &new.name, &twin.using, twin.moving.as_deref()));
+    let fill =
+        backfill::fill(found, shown, found.batches(found.batch_key()?, write, Some(twin.only_where.clone())));
+    let indexes = twin.carried.indexes.iter().map(|key| {
+        let name = key.name.as_deref().unwrap_or_default();
+        let clauses = [format!("ADD {}", key.written(name)), format!("DROP INDEX {}", q(name))];
+        let [add, drop] = clauses.map(|clause| rule.alter(table, clause, Algorithm::NoCopy));
+        let step = step(format!("index {name} of {table}"), Phase::Validate, add, drop).holds(table, ONLINE);
+        step.goes_through(found.rows).why("What the old form has, the new one has too; built online.")
+    });
+    let foreign =
+        twin.carried.foreign_keys.iter().map(|(name, key)| foreign_key(rule, table, name, key, found.rows));
+    Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null: None, attach: indexes.chain(foreign).collect() })
 }
 
 /// A foreign key of a table whose rows are known to have their parents.
@@ -247,86 +229,38 @@ fn added(
     rows: Option<u64>,
 ) -> Draft {
     let drop = format!("DROP FOREIGN KEY {}", q(name));
-    let drop = algorithm::alter(rule.target, table, &drop, Algorithm::NoCopy);
-    let forward = constraint::unchecked(rule.target, table, clause);
-    step(&format!("add {name} of {table}"), Phase::Validate, forward, Some(vec![drop]))
+    let drop = rule.alter(table, drop, Algorithm::NoCopy);
+    let forward = constraint::unchecked(rule, table, clause);
+    step(format!("add {name} of {table}"), Phase::Validate, forward, drop)
         .holds(table, ONLINE)
         .holds(&key.target, EXCLUSIVE)
         .goes_through(rows)
         .why("What points from the old form points from the new one too: both hold the same, so nothing is checked again.")
 }
 
-fn filled(twin: &Twin<'_>, rows: Option<u64>) -> Result<Draft, Refusal> {
-    let backfill = Backfill {
-        table: q(&twin.found.name),
-        key: twin.found.key_to_fill()?,
-        write: RowWrite::Set(fill::set_beside(twin.found, &twin.new.name, &twin.using, twin.moving.as_deref())),
-        only_where: Some(twin.only_where.clone()),
-        batch_rows_max: BATCH_ROWS_MAX,
-    };
-    let draft = Draft::new(
-        &format!("fill {}", twin.shown),
-        Phase::Backfill,
-        Action::Backfill(backfill),
-        Some(Action::Nothing),
-    );
-    Ok(draft
-        .holds(&twin.found.name, ROWS)
-        .goes_through(rows)
-        .why("Rows are filled in short transactions, each of a few rows in the order of the key."))
-}
-
-/// Proof that a condition holds for no row.
-pub(crate) fn proof(found: &Found, column: &str, name: String, differs: &str, rows: Option<u64>) -> Draft {
-    let violations_query = format!("SELECT * FROM {} WHERE {differs}", q(&found.name));
-    let assertion = Assertion { name, violations_query, names_remedies: false };
-    constraint::proof(&format!("compare {}", shown(&found.name, column)), assertion, rows)
-        .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
-}
-
-/// The steps that take the first column away: those that would make it, the other way round.
-pub(crate) fn retire(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Vec<Draft>, Refusal> {
-    Ok(draft::retire(introduce(rule, twin)?, &twin.shown))
-}
-
 /// Gives what was carried its own names, now that they are free.
-pub(crate) fn renamed(
-    rule: &Rule<'_>,
-    found: &Found,
-    own: &Carried,
-    wanted: &[Option<String>],
-    keys: &[(String, ForeignKey)],
-) -> Option<Draft> {
-    let (target, table) = (rule.target, &found.name);
-    let rename = |from: &str, to: &str| {
-        let clause = format!("RENAME INDEX {} TO {}", q(from), q(to));
-        algorithm::alter(target, table, &clause, algorithm::catalog_only(target))
-    };
-    let drop =
-        |name: &str| algorithm::alter(target, table, &format!("DROP FOREIGN KEY {}", q(name)), Algorithm::NoCopy);
+pub(crate) fn renamed(rule: &Rule<'_>, found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
+    let table = &found.name;
+    let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
+    let drop = |name: &str| rule.alter(table, format!("DROP FOREIGN KEY {}", q(name)), Algorithm::NoCopy);
     let add = |name: &str, key: &ForeignKey| {
-        constraint::unchecked(target, table, &format!("ADD CONSTRAINT {} {}", q(name), key.definition()))
+        constraint::unchecked(rule, table, &format!("ADD CONSTRAINT {} {}", q(name), key.definition()))
     };
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
-    for (key, wanted) in own.indexes.iter().zip(wanted) {
-        let (from, to) = (key.name.clone().unwrap_or_default(), wanted.clone().unwrap_or_default());
+    for (key, wanted) in own.indexes.iter().zip(&wanted.indexes) {
+        let (from, to) = (key.name.clone().unwrap_or_default(), wanted.name.clone().unwrap_or_default());
         forward.push(rename(&from, &to));
         revert.insert(0, rename(&to, &from));
     }
-    for ((from, key), (to, _)) in own.foreign_keys.iter().zip(keys) {
+    for ((from, key), (to, _)) in own.foreign_keys.iter().zip(&wanted.foreign_keys) {
         forward.extend(add(to, key));
         forward.push(drop(from));
         revert.splice(0..0, add(from, key).into_iter().chain([drop(to)]));
     }
-    if forward.is_empty() {
-        return None;
-    }
-    Some(
-        step(&format!("names of what is on {table}"), Phase::Contract, forward, Some(revert))
-            .holds(table, EXCLUSIVE)
-            .why("Keys get the names that the statement leaves them.")
-            .restored_at_once(),
-    )
+    (!forward.is_empty()).then(|| {
+        let step = found.ddl(format!("names of what is on {table}"), Phase::Contract, forward, revert);
+        step.why("Keys get the names that the statement leaves them.").restored_at_once()
+    })
 }
 
 /// A name of our own for something that takes the place of another.

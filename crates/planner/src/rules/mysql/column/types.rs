@@ -208,7 +208,7 @@ mod tests {
 
     fn printed(engine: Engine, sql: &str) -> String {
         let list = tokens(sql);
-        read(engine, &mut Reader::new(sql, &list)).unwrap().printed
+        read(engine, &mut Reader::over(sql, &list)).unwrap().printed
     }
 
     #[test]

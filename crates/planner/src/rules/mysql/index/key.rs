@@ -2,6 +2,7 @@
 
 use crate::name::backquote as q;
 use crate::rules::mysql::text::{self, Reader, q_list};
+use crate::rules::reader::Lexeme;
 
 /// What kind of key it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -181,6 +182,17 @@ fn names(group: &Reader<'_>) -> Option<Vec<String>> {
 }
 
 impl Key {
+    /// A key on whole columns.
+    pub(crate) fn on(kind: KeyKind, name: Option<String>, columns: &[String]) -> Self {
+        let (parts, columns) = columns.iter().map(|column| (q(column), Some(column.clone()))).unzip();
+        Self { kind, name, if_not_exists: false, parts, columns, options: String::new() }
+    }
+
+    /// The key that `UNIQUE` or `PRIMARY KEY` in a column's definition means.
+    pub(crate) fn single(kind: KeyKind, column: &str) -> Self {
+        Self::on(kind, (kind == KeyKind::Primary).then(|| "PRIMARY".to_owned()), &[column.to_owned()])
+    }
+
     /// As the catalog has it.
     pub(crate) fn definition(&self, name: &str) -> String {
         let parts = self.parts.join(", ");
@@ -225,7 +237,7 @@ impl ForeignKey {
     /// Reads the catalog's definition.
     pub(crate) fn of(name: &str, definition: &str) -> Option<Self> {
         let tokens = text::tokens(definition);
-        let mut reader = Reader::new(definition, &tokens);
+        let mut reader = Reader::over(definition, &tokens);
         match read(&mut reader)? {
             Constraint::ForeignKey(key) => Some(Self { name: Some(name.to_owned()), ..key }),
             _ => None,
@@ -236,7 +248,7 @@ impl ForeignKey {
 /// Reads the catalog's definition of an index.
 pub(crate) fn of_index(definition: &str) -> Option<Key> {
     let tokens = text::tokens(definition);
-    let mut reader = Reader::new(definition, &tokens);
+    let mut reader = Reader::over(definition, &tokens);
     match read(&mut reader)? {
         Constraint::Key(key) => Some(key),
         _ => None,

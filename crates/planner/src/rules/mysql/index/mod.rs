@@ -3,17 +3,17 @@
 pub(crate) mod key;
 pub(crate) mod primary_key;
 
-use crate::catalog::Known;
-use crate::draft::{Draft, Drafts};
+use crate::draft::Draft;
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
+use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, step, table_name};
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks, ONLINE};
-use crate::rules::mysql::rule::{Found, Planned, Rule, dropping_alone, nothing, on, step, table_name};
+use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::text::{Reader, same};
 use crate::rules::mysql::{apply, constraint, known};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Index, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -33,7 +33,6 @@ pub(crate) fn kind(reader: &mut Reader<'_>) -> Option<KeyKind> {
     None
 }
 
-/// CREATE INDEX: the same as ALTER TABLE ... ADD INDEX.
 /// CREATE INDEX as a clause of ALTER TABLE, and the table.
 pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Option<Result<(String, Clause), Refusal>> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
@@ -68,36 +67,33 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     let name = known::name_of_key(&found.table, key);
     if known::index(&found.table, &name).is_some() {
         if key.if_not_exists {
-            return Ok(nothing(
-                &found.name,
-                format!("{} has an index {name} already: nothing is done", found.name),
-            ));
+            return Ok(nothing(&found, format!("{found} has an index {name} already: nothing is done")));
         }
-        return Err(Refusal::new(format!("{} has an index {name} already", found.name), "choose another name"));
+        return Err(Refusal::new(format!("{found} has an index {name} already"), "choose another name"));
     }
     for column in key.columns.iter().flatten() {
         found.column(column)?;
     }
     if algorithm::blocks(key.kind) {
         return Err(Refusal::new(
-            format!("a FULLTEXT or SPATIAL index on {} is built while writes wait", found.name),
+            format!("a FULLTEXT or SPATIAL index on {found} is built while writes wait"),
             "make it together with its table, or accept that in a window of its own with `-- lockstep: opaque` and \
              `-- lockstep: revert ...`",
         ));
     }
     if algorithm::is_of_expression(rule.target.engine, key) {
         return Err(Refusal::new(
-            format!("an index of an expression is built while writes to {} wait", found.name),
+            format!("an index of an expression is built while writes to {found} wait"),
             "add a column that is generated VIRTUAL from the expression, and an index of that column; or make the index together with \
              its table",
         ));
     }
     let named = Key { name: Some(name.clone()), ..key.clone() };
-    known::put_key(rule.table_mut(&found.name), &named);
+    known::put_key(rule.table_mut(&found), &named);
     let orders = becomes_order(found, &named);
-    let mut drafts = on(&found.name, vec![built(rule, found, &named, &name, orders)]);
+    let mut drafts = on(&found, vec![built(rule, found, &named, &name, orders)]);
     if orders {
-        drafts.hazards.push(format!("a rollback copies {} while writes wait: it has no primary key", found.name));
+        drafts.warn(format!("a rollback copies {found} while writes wait: it has no primary key"));
     }
     Ok(drafts.of_columns(&[]))
 }
@@ -110,34 +106,31 @@ fn becomes_order(found: &Found, key: &Key) -> bool {
 }
 
 fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) -> Draft {
-    let alter = |clause: String, algorithm| vec![algorithm::alter(rule.target, &found.name, &clause, algorithm)];
+    let alter = |clause: String, algorithm| vec![rule.alter(&found, clause, algorithm)];
     let (there, back) =
         if orders { (Algorithm::Inplace, Algorithm::Copy) } else { (Algorithm::NoCopy, Algorithm::NoCopy) };
     let parents = given_up(rule.target.engine, &found.table, key);
     let undone = undone(rule.target.engine, &found.name, &found.table, key, name).into_iter();
     let revert = undone.flat_map(|clause| match back {
-        Algorithm::NoCopy if !parents.is_empty() => constraint::unchecked(rule.target, &found.name, &clause),
+        Algorithm::NoCopy if !parents.is_empty() => constraint::unchecked(rule, &found.name, &clause),
         back => alter(clause, back),
     });
-    let revert = revert.collect();
+    let revert: Vec<String> = revert.collect();
     let mut step = step(
-        &format!("index {name} of {}", found.name),
+        format!("index {name} of {found}"),
         Phase::Expand,
         alter(format!("ADD {}", key.written(name)), there),
-        Some(revert),
+        revert,
     )
-    .holds(&found.name, ONLINE)
-    .goes_through(rule.rows(&found.name))
+    .holds(&found, ONLINE)
+    .goes_through(found.rows)
     .why("Built online.");
     for (foreign, _) in parents.iter().filter(|(foreign, _)| foreign.target != found.name) {
         step = step.holds(&foreign.target, EXCLUSIVE);
     }
     if key.kind == KeyKind::Unique {
         step.step.phase = Phase::Validate;
-        if let Some(columns) = key.plain_columns() {
-            let assertion = constraint::duplicates(&found.name, &columns);
-            step = step.with_precondition(assertion);
-        }
+        step.require(key.plain_columns().map(|columns| constraint::duplicates(&found.name, &columns)));
         step.why = "Built online; the server stops where it meets two rows that are the same.".to_owned();
     }
     step
@@ -188,13 +181,13 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
     let Some((name, known)) = known::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
     else {
         if if_exists {
-            return Ok(nothing(&found.name, format!("{} has no index {name}: nothing is done", found.name)));
+            return Ok(nothing(&found, format!("{found} has no index {name}: nothing is done")));
         }
         if same(name, known::PRIMARY) {
             return Err(dropping_alone(found));
         }
         return Err(Refusal::new(
-            format!("{} has no index {name}", found.name),
+            format!("{found} has no index {name}"),
             "correct the name, or plan against a database whose schema is up to date",
         ));
     };
@@ -202,17 +195,16 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
     if known.unique && known::may_order_rows(&found.table, &known::columns_of(&known)) {
         return Err(Refusal::new(
             format!(
-                "rows of {} may be in the order of {name}: dropping it copies the table while writes wait",
-                found.name
+                "rows of {found} may be in the order of {name}: dropping it copies the table while writes wait"
             ),
             "add a primary key first",
         ));
     }
-    rule.table_mut(&found.name).indexes.remove(&name);
+    rule.table_mut(&found).indexes.remove(&name);
     let step = dropped(rule, found, &name, &known);
-    let mut drafts = on(&found.name, vec![step]);
+    let mut drafts = on(&found, vec![step]);
     if known.unique {
-        drafts.hazards.push(format!(
+        drafts.warn(format!(
             "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on"
         ));
     }
@@ -221,15 +213,15 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
 
 /// A step that drops an index, and builds it again when it is undone.
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index) -> Draft {
-    let alter = |clause: String, algorithm| vec![algorithm::alter(rule.target, &found.name, &clause, algorithm)];
-    let mut step = step(
-        &format!("drop index {name} of {}", found.name),
-        Phase::Contract,
-        alter(format!("DROP INDEX {}", q(name)), Algorithm::NoCopy),
-        Some(alter(format!("ADD {}", known.definition), building(rule, known))),
-    )
-    .holds(&found.name, EXCLUSIVE)
-    .why("Queries that used it may be slow from here on; a rollback builds it again.");
+    let alter = |clause: String, algorithm| vec![rule.alter(&found, clause, algorithm)];
+    let mut step = found
+        .ddl(
+            format!("drop index {name} of {found}"),
+            Phase::Contract,
+            alter(format!("DROP INDEX {}", q(name)), Algorithm::NoCopy),
+            alter(format!("ADD {}", known.definition), building(rule, known)),
+        )
+        .why("Queries that used it may be slow from here on; a rollback builds it again.");
     if !known.unique {
         // Nobody says an index's name but in a hint.
         step.step.requires = ClientRequirement::Nothing;
@@ -258,7 +250,7 @@ fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refus
     match own.chain(pointing).find(|(_, columns)| needs(columns)) {
         None => Ok(()),
         Some((key, _)) => Err(Refusal::new(
-            format!("foreign key {key} needs index {name} of {}", found.name),
+            format!("foreign key {key} needs index {name} of {found}"),
             "drop the foreign key before, or make another index on the same columns before",
         )),
     }
@@ -274,47 +266,38 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
         return add(rule, found, key);
     }
     let old = known.definition.clone();
-    let table = rule.table_mut(&found.name);
+    let table = rule.table_mut(&found);
     table.indexes.remove(&name);
     known::put_key(table, key);
     let back = building(rule, &known);
     let alter = |added: &str, algorithm| {
         let clause = format!("DROP INDEX {}, ADD {added}", q(&name));
-        vec![algorithm::alter(rule.target, &found.name, &clause, algorithm)]
+        vec![rule.alter(&found, clause, algorithm)]
     };
     let mut step = step(
-        &format!("index {name} of {} anew", found.name),
+        format!("index {name} of {found} anew"),
         Phase::Validate,
         alter(&key.written(&name), Algorithm::NoCopy),
-        Some(alter(&old, back)),
+        alter(&old, back),
     )
-    .holds(&found.name, ONLINE)
-    .goes_through(rule.rows(&found.name))
+    .holds(&found, ONLINE)
+    .goes_through(found.rows)
     .why("The new one is built online, and takes the place of the old one in the same moment.");
-    if let (KeyKind::Unique, Some(columns)) = (key.kind, key.plain_columns()) {
-        let assertion = constraint::duplicates(&found.name, &columns);
-        step = step.with_precondition(assertion);
-    }
-    Ok(on(&found.name, vec![step]))
+    let unique = key.plain_columns().filter(|_| key.kind == KeyKind::Unique);
+    step.require(unique.map(|columns| constraint::duplicates(&found.name, &columns)));
+    Ok(on(&found, vec![step]))
 }
 
 pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     if known::index(&found.table, from).is_none() {
-        return Err(Refusal::new(format!("{} has no index {from}", found.name), "correct the name"));
+        return Err(Refusal::new(format!("{found} has no index {from}"), "correct the name"));
     }
     let clause = Clause::RenameIndex { from: from.to_owned(), to: to.to_owned() };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found.name), &clause);
-    let rename = |from: &str, to: &str| {
-        let clause = format!("RENAME INDEX {} TO {}", q(from), q(to));
-        vec![algorithm::alter(rule.target, &found.name, &clause, algorithm::catalog_only(rule.target))]
-    };
-    let name = format!("rename index {from} of {}", found.name);
-    let step = step(&name, Phase::Expand, rename(from, to), Some(rename(to, from)))
-        .holds(&found.name, EXCLUSIVE)
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
+    let name = format!("rename index {from} of {found}");
+    let step = found
+        .ddl(&name, Phase::Expand, rename(from, to), rename(to, from))
         .why("Changes the server's catalog only; nobody says an index's name but in a hint.");
-    let mut drafts: Drafts = on(&found.name, vec![step]);
-    if matches!(rule.catalog.table(&found.name), Known::Table(_)) {
-        drafts.as_written = Some(lock::impact(&found.name, EXCLUSIVE));
-    }
-    Ok(drafts)
+    Ok(on(found, vec![step]).instead_of(EXCLUSIVE.on(found)))
 }

@@ -3,16 +3,17 @@
 pub(crate) mod trigger;
 
 use crate::catalog::Known;
-use crate::draft::EVERYTHING;
-use crate::draft::{Draft, Drafts, switch};
+use crate::draft::Drafts;
 use crate::name::backquote as q;
 use crate::plan::Refusal;
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks};
+use crate::rules::mysql::dialect::{Rule, step, table_name};
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::refused;
-use crate::rules::mysql::rule::{Planned, Rule, step, table_name};
 use crate::rules::mysql::text::{self, Reader};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::removal;
 use lockstep_core::Engine;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 
 const KINDS: [&str; 6] = ["view", "trigger", "procedure", "function", "event", "sequence"];
 
@@ -77,9 +78,9 @@ pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned>
 
 fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let Made { kind, name, .. } = made;
-    let old = known(rule, kind, name);
+    let old = rule.object(kind, name);
     if old.is_some() && made.if_not_exists {
-        return nothing(format!("{kind} {name} already exists: nothing is done"));
+        return Ok(nothing_at_all(format!("{kind} {name} already exists: nothing is done")));
     }
     if old.is_some() && !made.or_replace {
         return Err(Refusal::new(format!("{kind} {name} already exists"), "drop it before, or write OR REPLACE"));
@@ -87,25 +88,16 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let drop = format!("DROP {} {}", kind.to_uppercase(), q(name));
     let revert = match &old {
-        Some(old) => vec![again(rule, kind, old)],
-        None if made.or_replace && !rule.catalog.is_complete => rule
-            .statement
-            .revert_by_directive(&format!("nothing is known of what {kind} {name} was before"))?
-            .unwrap_or_default(),
-        None => vec![drop],
+        Some(old) => Some(vec![again(rule, kind, old)]),
+        None if made.or_replace && !rule.catalog.is_complete => {
+            rule.statement.revert_by_directive(&format!("nothing is known of what {kind} {name} was before"))?
+        }
+        None => Some(vec![drop]),
     };
-    put(rule, kind, name, format!("CREATE {}", made.definition));
-    let mut draft = step(
-        &format!("{kind} {name}"),
-        Phase::Expand,
-        vec![format!("{verb} {}", made.definition)],
-        Some(revert.clone()),
-    )
-    .makes(kind, name, None)
-    .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
-    if revert.is_empty() {
-        draft.step.revert = None;
-    }
+    rule.catalog.put_object(kind, name, format!("CREATE {}", made.definition));
+    let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", made.definition), revert)
+        .makes(kind, name, None)
+        .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
     Ok(anywhere(vec![draft]))
 }
 
@@ -142,7 +134,7 @@ fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written)
     let name = &made.name;
     let there = trigger_named(rule, name);
     if there.is_some() && made.if_not_exists {
-        return nothing(format!("trigger {name} already exists: nothing is done"));
+        return Ok(nothing_at_all(format!("trigger {name} already exists: nothing is done")));
     }
     if there.is_some() {
         return Err(Refusal::new(
@@ -150,7 +142,7 @@ fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written)
             "drop it in the statement before: both are then done at once",
         ));
     }
-    if rule.catalog.is_complete && rule.catalog.table(table) == Known::Absent {
+    if rule.catalog.is_complete && rule.lacks_table(table) {
         return Err(Refusal::new(format!("there is no table {table}"), "correct the name"));
     }
     if let Known::Table(_) = rule.catalog.table(table) {
@@ -158,10 +150,10 @@ fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written)
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let draft = step(
-        &format!("trigger {name} of {table}"),
+        format!("trigger {name} of {table}"),
         Phase::Expand,
-        vec![format!("{verb} TRIGGER {} {written}", q(name))],
-        Some(vec![format!("DROP TRIGGER {}", q(name))]),
+        format!("{verb} TRIGGER {} {written}", q(name)),
+        format!("DROP TRIGGER {}", q(name)),
     )
     .holds(table, EXCLUSIVE)
     .makes("trigger", name, Some(table))
@@ -202,30 +194,23 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
     if kind == "trigger" {
         return drop_trigger(rule, name, if_exists);
     }
-    let old = known(rule, kind, name);
+    let old = rule.object(kind, name);
     if old.is_none() && if_exists && rule.catalog.is_complete {
-        return nothing(format!("there is no {kind} {name}: nothing is done"));
+        return Ok(nothing_at_all(format!("there is no {kind} {name}: nothing is done")));
     }
-    forget(rule, kind, name);
-    let reverts = rule.statement.reverts();
+    rule.catalog.drop_object(kind, name);
     // The server's own print of an event says no more whether it was on.
     let old = old.filter(|old| kind != "event" || !old.contains(" ON COMPLETION "));
     let back = old.map(|old| vec![text::executable(old.split(" (sql_mode ").next().unwrap_or(&old))]);
-    let back = if reverts.is_empty() { back } else { Some(reverts) };
-    let revert = back.map(|statements| Action::Statements { statements, transactional: false });
-    let mut dropped = step(
-        &format!("drop {kind} {name}"),
-        Phase::Contract,
-        vec![format!("DROP {} {}", kind.to_uppercase(), q(name))],
-        None,
-    )
-    .why("No client is left that needs it.");
-    dropped.step.revert = revert;
-    let is_lost = dropped.step.revert.is_none();
-    let mut drafts = anywhere(vec![switch(Phase::SwitchReads, &format!("do without {kind} {name}")), dropped])
-        .drop_object(kind, name, None);
+    let back = rule.statement.directed_revert().or(back);
+    let is_lost = back.is_none();
+    let forward = format!("DROP {} {}", kind.to_uppercase(), q(name));
+    let dropped = step(format!("drop {kind} {name}"), Phase::Contract, forward, back)
+        .why("No client is left that needs it.");
+    let mut drafts =
+        anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped]).drop_object(kind, name, None);
     if is_lost {
-        drafts.hazards.push("the last step cannot be taken back: nothing is known of what it was".to_owned());
+        drafts.warn("the last step cannot be taken back: nothing is known of what it was".to_owned());
     }
     Ok(drafts)
 }
@@ -233,28 +218,22 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
     let Some((table, text)) = trigger_named(rule, name) else {
         if if_exists && rule.catalog.is_complete {
-            return nothing(format!("there is no trigger {name}: nothing is done"));
+            return Ok(nothing_at_all(format!("there is no trigger {name}: nothing is done")));
         }
         let revert = rule.statement.revert_by_directive(&format!("nothing is known of trigger {name}"))?;
         let drop = vec![format!("DROP TRIGGER {}", q(name))];
         return Ok(anywhere(vec![
-            step(&format!("drop trigger {name}"), Phase::Expand, drop, revert)
-                .why("It does no more from here on."),
+            step(format!("drop trigger {name}"), Phase::Expand, drop, revert).why("It does no more from here on."),
         ]));
     };
     rule.table_mut(&table).triggers.remove(name);
     let back = trigger::Trigger::of(name, &text).create(&table);
-    let reverts = rule.statement.reverts();
-    let back = if reverts.is_empty() { vec![back] } else { reverts };
-    let dropped = step(
-        &format!("drop trigger {name} of {table}"),
-        Phase::Expand,
-        vec![format!("DROP TRIGGER {}", q(name))],
-        Some(back),
-    )
-    .holds(&table, EXCLUSIVE)
-    .drops_object("trigger", name, Some(&table))
-    .why("It does no more from here on; rows that are there are not looked at.");
+    let back = rule.statement.directed_revert().unwrap_or(vec![back]);
+    let dropped =
+        step(format!("drop trigger {name} of {table}"), Phase::Expand, format!("DROP TRIGGER {}", q(name)), back)
+            .holds(&table, EXCLUSIVE)
+            .drops_object("trigger", name, Some(&table))
+            .why("It does no more from here on; rows that are there are not looked at.");
     Ok(anywhere(vec![dropped]))
 }
 
@@ -264,29 +243,5 @@ pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned> 
         Some(Ok(made)) if made.kind == "view" => Some(of_kind(rule, &Made { or_replace: true, ..made })),
         Some(Err(refusal)) => Some(Err(refusal)),
         _ => refused::other_altered(&reader),
-    }
-}
-
-/// Objects may use any table: no statement overtakes one that makes or drops them.
-fn anywhere(steps: Vec<Draft>) -> Drafts {
-    Drafts { steps, touches: vec![EVERYTHING.to_owned()], ..Drafts::default() }
-}
-
-fn nothing(hazard: String) -> Planned {
-    Ok(Drafts { hazards: vec![hazard], ..Drafts::default() })
-}
-
-/// The catalog's object of this kind and name.
-pub(crate) fn known(rule: &Rule<'_>, kind: &str, name: &str) -> Option<String> {
-    rule.catalog.schema.objects.get(kind)?.get(name).cloned()
-}
-
-fn put(rule: &mut Rule<'_>, kind: &str, name: &str, definition: String) {
-    rule.catalog.schema.objects.entry(kind.to_owned()).or_default().insert(name.to_owned(), definition);
-}
-
-fn forget(rule: &mut Rule<'_>, kind: &str, name: &str) {
-    if let Some(objects) = rule.catalog.schema.objects.get_mut(kind) {
-        objects.remove(name);
     }
 }

@@ -5,8 +5,8 @@
 
 use crate::draft::Draft;
 use crate::name::{backquote as q, own};
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::step;
+use crate::rules::mysql::dialect::step;
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{executable, literal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
@@ -88,7 +88,7 @@ pub(crate) fn named(table: &Table, name: &str, old: &str) -> Option<Draft> {
         revert.splice(0..0, [trigger.create_on_copy(name, name), drop(trigger.name), trigger.create(old)]);
     }
     let mut named = (!forward.is_empty())
-        .then(|| step(&format!("triggers of {name}"), Phase::Contract, forward, Some(revert)))?
+        .then(|| step(format!("triggers of {name}"), Phase::Contract, forward, revert))?
         .holds(name, EXCLUSIVE)
         .why("They fired for the copy under other names from the moment on at which it had the name.");
     named = named.restored_at_once();

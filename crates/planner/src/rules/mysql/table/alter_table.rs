@@ -6,16 +6,13 @@ use crate::name::backquote as q;
 use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column};
+use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, refuse_taken, table_name};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::index::{self, primary_key};
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{
-    Found, Planned, Rule, dropping_alone, nothing, on, refuse_taken, step, table_name,
-};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::text::{Reader, same};
 use crate::rules::mysql::{apply, constraint, known, refused, undo};
-use crate::script::Directive;
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 
@@ -33,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
         Ok(clauses) => clauses,
         Err(text) => return Some(Err(refused::clause(&text))),
     };
-    if if_exists && rule.catalog.table(&name) == Known::Absent {
+    if if_exists && rule.lacks_table(&name) {
         return Some(Ok(nothing(&name, format!("there is no table {name}: nothing is done"))));
     }
     Some(of_clauses(rule, &name, clauses))
@@ -66,7 +63,7 @@ pub(crate) fn of_clauses(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Claus
     if rule.rows(name) == Some(0) && clauses.iter().all(asks_nothing_of_clients) {
         return while_empty(rule, &found, &clauses);
     }
-    if rule.statement.directives.iter().any(|directive| matches!(directive, Directive::As { .. })) {
+    if rule.statement.conversion().is_some() {
         return Err(refusal);
     }
     in_use(rule, name, clauses, Heavy::Copied)
@@ -95,8 +92,8 @@ fn asks_nothing_of_clients(clause: &Clause) -> bool {
 fn while_empty(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
     let mut drafts = at_once(rule, found, clauses)?;
     for draft in &mut drafts.steps {
-        let query = format!("SELECT * FROM {} LIMIT 1", q(&found.name));
-        *draft = draft.clone().only_if(&format!("table {} is empty", found.name), query).why(
+        let query = format!("SELECT * FROM {} LIMIT 1", found.sql());
+        *draft = draft.clone().only_if(&format!("table {found} is empty"), query).why(
             "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.",
         );
         draft.joins = false;
@@ -142,26 +139,26 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
         refuse_absent(found, &table, clause)?;
         let clauses = undo::clause(engine, &found.name, &table, clause);
         let statements = clauses.unwrap_or_default().into_iter();
-        undone.splice(0..0, statements.map(|clause| format!("ALTER TABLE {} {clause}", q(&found.name))));
+        undone.splice(0..0, statements.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
         apply::clause(engine, &found.name, &mut table, clause);
     }
-    *rule.table_mut(&found.name) = table;
+    *rule.table_mut(&found) = table;
     let mut touches = vec![found.name.clone()];
     for clause in clauses {
         if let Clause::RenameTable { to } = clause {
             rename_table::one(rule, &found.name, to)?;
-            undone.insert(0, format!("RENAME TABLE {} TO {}", q(to), q(&found.name)));
+            undone.insert(0, format!("RENAME TABLE {} TO {}", q(to), found.sql()));
             touches.push(to.clone());
         }
     }
     let forward = vec![rule.statement.sql.clone()];
-    let mut step = step(&format!("alter {}", found.name), Phase::Expand, forward, Some(undone.clone()))
-        .holds(&found.name, EXCLUSIVE)
+    let mut step = found
+        .ddl(format!("alter {found}"), Phase::Expand, forward, undone.clone())
         .why("The table is new: nobody waits for it.");
     if undone.is_empty() {
         step.step.revert = Some(Action::Nothing);
     }
-    Ok(Drafts { touches, ..on(&found.name, vec![step]) })
+    Ok(Drafts { touches, ..on(&found, vec![step]) })
 }
 
 /// What the statement is about must be there.

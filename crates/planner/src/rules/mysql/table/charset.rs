@@ -5,11 +5,11 @@ use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, charset_of, default_collation, types};
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key;
-use crate::rules::mysql::lock::{self, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, nothing, on, step};
-use crate::rules::mysql::text::{mentions, same};
-use crate::rules::mysql::{apply, known};
+use crate::rules::mysql::text::{includes, mentions};
+use crate::rules::mysql::{apply, known, lock};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Index, Table};
 use lockstep_core::step::Phase;
@@ -25,9 +25,9 @@ pub(crate) fn convert(
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
     let of = |column: &Column| column::option(column, "collate").map(str::to_owned).or_else(|| own.clone());
     if own.as_deref() == Some(&wanted) && texts.iter().all(|column| of(column).as_deref() == Some(&wanted)) {
-        return Ok(nothing(&found.name, format!("{} is in {wanted} already: nothing is done", found.name)));
+        return Ok(nothing(&found, format!("{found} is in {wanted} already: nothing is done")));
     }
-    let rows = rule.rows(&found.name);
+    let rows = found.rows;
     let is_free =
         |column: &&Column| of(column).as_deref() == Some(&wanted) || in_place(&found.table, column).is_some();
     let keeps = |column: &&Column| {
@@ -38,29 +38,28 @@ pub(crate) fn convert(
     };
     if rule.target.engine != Engine::Mariadb || !texts.iter().all(|column| keeps(column) && is_free(column)) {
         return Err(Refusal::new(
-            format!("converting {} copies the whole table while writes wait", found.name),
+            format!("converting {found} copies the whole table while writes wait"),
             format!(
                 "convert it column by column, `ALTER TABLE {} MODIFY ... CHARACTER SET ...`, then `DEFAULT CHARACTER SET` for the table; or \
                  accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-                q(&found.name)
+                found.sql()
             ),
         ));
     }
     let clause = Clause::Convert { charset: charset.map(str::to_owned), collation: collation.map(str::to_owned) };
     let back = back(&found.table).join(", ");
     let written = format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted));
-    let forward = vec![algorithm::alter(rule.target, &found.name, &written, Algorithm::NoCopy)];
-    let revert = vec![algorithm::alter(rule.target, &found.name, &back, Algorithm::Copy)];
-    let step = step(&format!("convert {}", found.name), Phase::Expand, forward, Some(revert))
-        .holds(&found.name, Algorithm::NoCopy.mode())
+    let forward = vec![rule.alter(&found, written, Algorithm::NoCopy)];
+    let revert = vec![rule.alter(&found, back, Algorithm::Copy)];
+    let step = step(format!("convert {found}"), Phase::Expand, forward, revert)
+        .holds(&found, Algorithm::NoCopy.mode())
         .goes_through(rows)
         .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found.name), &clause);
-    let mut drafts = on(&found.name, vec![step]);
-    drafts.as_written = Some(lock::impact(&found.name, lock::ONLINE));
-    drafts.hazards.push(format!(
-        "a rollback copies {} while writes wait, and fails on characters that the old set does not have",
-        found.name
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    let mut drafts = on(&found, vec![step]);
+    drafts.as_written = Some(lock::ONLINE.on(&found));
+    drafts.warn(format!(
+        "a rollback copies {found} while writes wait, and fails on characters that the old set does not have"
     ));
     Ok(drafts)
 }
@@ -69,13 +68,12 @@ pub(crate) fn convert(
 /// or writes wait while an index on words is built.
 pub(crate) fn in_place(table: &Table, column: &Column) -> Option<Algorithm> {
     let kind = types::parts(&column.data_type).0;
-    let orders_rows = clustered_by(table).is_some_and(|key| key.iter().any(|name| same(name, &column.name)));
+    let orders_rows = clustered_by(table).is_some_and(|key| includes(&key, &column.name));
     let indexes: Vec<&Index> =
         table.indexes.values().filter(|index| mentions(&index.definition, &column.name)).collect();
     let is_of_words =
         |index: &&Index| key::of_index(&index.definition).is_none_or(|key| algorithm::blocks(key.kind));
-    let is_pointing =
-        known::foreign_keys(table).iter().any(|(_, key)| key.columns.iter().any(|name| same(name, &column.name)));
+    let is_pointing = known::foreign_keys_on(table, &column.name).next().is_some();
     match kind {
         "enum" | "set" => None,
         _ if orders_rows || is_pointing || indexes.iter().any(is_of_words) => None,
@@ -118,14 +116,14 @@ fn in_full(column: &Column, own: Option<&str>) -> String {
     column::definition_of(&column)
 }
 
-/// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4. A text has room for as many bytes as before.
-fn stays(data_type: &str) -> bool {
+/// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4.
+pub(crate) fn same_length_bytes(data_type: &str) -> bool {
     let (name, arguments, _) = types::parts(data_type);
     let length: u32 = arguments.parse().unwrap_or(0);
-    match name {
-        "varchar" => (length.saturating_mul(3) <= 255) == (length.saturating_mul(4) <= 255),
-        // CONVERT makes the next larger kind of text of these.
-        "text" | "tinytext" | "mediumtext" => false,
-        _ => true,
-    }
+    name != "varchar" || (length.saturating_mul(3) <= 255) == (length.saturating_mul(4) <= 255)
+}
+
+/// True when values are stored as before. Of a text type, CONVERT makes the next larger one.
+fn stays(data_type: &str) -> bool {
+    same_length_bytes(data_type) && !matches!(types::parts(data_type).0, "text" | "tinytext" | "mediumtext")
 }

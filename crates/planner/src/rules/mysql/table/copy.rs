@@ -6,18 +6,19 @@
 //! row that is to go is put first. And none writes over a row with another key: where a unique key of the second table meets one, the
 //! key is set to NULL, which the server refuses, so that a row is never lost in silence.
 
-use crate::draft::{BATCH_ROWS_MAX, Draft};
+use crate::draft::{Draft, assertion};
 use crate::name::{backquote as q, own};
 use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::known;
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks, ROWS};
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::rule::{Found, step};
-use crate::rules::mysql::text::{literal, same};
+use crate::rules::mysql::text::{includes, literal};
+use crate::rules::strategy::backfill;
+use crate::rules::strategy::table_copy::TableCopy;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use lockstep_core::step::{Assertion, Phase, RowWrite};
 
 /// Rows that go from one table into another.
 pub(crate) struct Copy<'a> {
@@ -58,7 +59,7 @@ impl Copy<'_> {
     }
 
     fn is_key(&self, column: &Column) -> bool {
-        self.key.iter().any(|key| same(key, &column.name))
+        includes(&self.key, &column.name)
     }
 
     /// `a = NEW.a AND ...`
@@ -179,8 +180,11 @@ impl Copy<'_> {
     }
 
     /// Steps that make the second table, fill it, and prove that it holds the same.
-    pub(crate) fn steps(&self, rows: Option<u64>) -> Vec<Draft> {
-        vec![self.made(), self.filled(rows), self.proven(rows)]
+    pub(crate) fn steps(&self, attach: Vec<Draft>) -> TableCopy {
+        let compare = Draft::proof(format!("compare {}", self.label), self.is_whole())
+            .goes_through(self.from.rows)
+            .why("Nothing goes on unless both tables hold exactly the same rows.");
+        TableCopy { make: self.made(), fill: self.filled(), attach, compare }
     }
 
     fn made(&self) -> Draft {
@@ -192,38 +196,18 @@ impl Copy<'_> {
         forward.extend(self.triggers());
         let mut revert = self.drop_triggers();
         revert.push(format!("DROP TABLE {to}"));
-        let mut made = step(&format!("make {}", self.label), Phase::Expand, forward, Some(revert))
-            .holds(from, EXCLUSIVE)
-            .why("A second table takes the other form while it is empty. Triggers bring every write over.")
-            .as_scaffolding();
-        made.joins = false;
-        made
+        let why = "A second table takes the other form while it is empty. Triggers bring every write over.";
+        self.from.ddl(format!("make {}", self.label), Phase::Expand, forward, revert).why(why).unmerged()
     }
 
-    fn filled(&self, rows: Option<u64>) -> Draft {
+    fn filled(&self) -> Draft {
         let (columns, values) = (self.list(|(_, to)| q(&to.name)), self.list(|(from, _)| q(&from.name)));
-        let backfill = Backfill {
-            table: q(&self.from.name),
-            key: self.key.clone(),
-            write: RowWrite::Insert {
-                select: format!("INSERT INTO {} ({columns}) SELECT {values}", q(&self.to)),
-                end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)),
-            },
-            only_where: None,
-            batch_rows_max: BATCH_ROWS_MAX,
+        let write = RowWrite::Insert {
+            select: format!("INSERT INTO {} ({columns}) SELECT {values}", q(&self.to)),
+            end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)),
         };
-        let action = Action::Backfill(backfill);
-        Draft::new(&format!("fill {}", self.label), Phase::Backfill, action, Some(Action::Nothing))
-            .holds(&self.from.name, ROWS)
-            .goes_through(rows)
+        backfill::fill(self.from, &self.label, self.from.batches(self.key.clone(), write, None))
             .why("Rows are copied in short transactions, each of a few rows in the order of the key.")
-    }
-
-    fn proven(&self, rows: Option<u64>) -> Draft {
-        let action = Action::Assert { assertions: self.is_whole() };
-        Draft::new(&format!("compare {}", self.label), Phase::Validate, action, Some(Action::Nothing))
-            .goes_through(rows)
-            .why("Nothing goes on unless both tables hold exactly the same rows.")
     }
 
     /// That both tables hold the same.
@@ -244,7 +228,7 @@ impl Copy<'_> {
             q(to)
         );
         let name = format!("every row of {from} is in {to} as it is");
-        vec![Assertion { name, violations_query, names_remedies: false }, self.is_as_long()]
+        vec![assertion(name, violations_query), self.is_as_long()]
     }
 
     /// Of all rows of one side; `None` where equal values need not be equal as texts.
@@ -272,16 +256,15 @@ impl Copy<'_> {
     /// With a copy of every row, there is then no other one.
     pub(crate) fn is_as_long(&self) -> Assertion {
         let (from, to) = (&self.from.name, &self.to);
-        Assertion {
-            name: format!("{to} has as many rows as {from}"),
-            violations_query: format!(
+        assertion(
+            format!("{to} has as many rows as {from}"),
+            format!(
                 "SELECT rows_of.* FROM (SELECT (SELECT count(*) FROM {}) AS copied, (SELECT count(*) FROM {}) AS expected) AS rows_of \
                  WHERE copied <> expected",
                 q(to),
                 q(from)
             ),
-            names_remedies: false,
-        }
+        )
     }
 
     /// Two columns hold the same, as far as they can be compared. To the byte where they are text.

@@ -5,11 +5,12 @@ use crate::name::backquote as q;
 use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, twin};
-use crate::rules::mysql::index::key::{self, Constraint, ForeignKey};
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Planned, Rule, nothing, on, step, table_name};
+use crate::rules::mysql::dialect::{Rule, step, table_name};
+use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{self, Reader, Token, same};
 use crate::rules::mysql::{apply, constraint, known, refused};
+use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
@@ -72,26 +73,24 @@ fn drafts(
     };
     // A table that is pointed at before it is there is gone again before those that point at it.
     let is_awaited = twin::pointing_at(rule, name, None).is_some();
-    let mut create = step(
-        &format!("create {name}"),
+    let create = step(
+        format!("create {name}"),
         Phase::Expand,
         checked(format!("CREATE TABLE {written}"), to_come.is_empty()),
-        Some(checked(format!("DROP TABLE {}", q(name)), !is_awaited)),
+        checked(format!("DROP TABLE {}", q(name)), !is_awaited),
     )
     .why("Nobody uses a table that was not there.")
     .creates(name);
     let is_in_use = |target: &&String| !rule.catalog.is_created_here(target) && !to_come.contains(target);
-    for target in targets.iter().filter(is_in_use) {
-        create = create.holds(target, EXCLUSIVE);
-    }
+    let create = create.holds_all(targets.iter().filter(is_in_use), EXCLUSIVE);
     rule.catalog.create_table(name, table);
     let mut drafts = on(name, vec![create]);
     drafts.touches.extend(targets);
-    drafts.hazards.extend(to_come.iter().map(|target| {
+    drafts = drafts.with_hazards(to_come.iter().map(|target| {
         format!("{name} points at {target}, which comes later: until then it takes no row that points there")
     }));
     if may_be_there {
-        drafts.hazards.push(format!(
+        drafts.warn(format!(
             "IF NOT EXISTS is left out: a table {name} that is there already would not be this one"
         ));
     }
@@ -100,7 +99,7 @@ fn drafts(
 
 /// What a new table points at that is not there yet, as dumps write it with `foreign_key_checks = 0`.
 fn to_come(rule: &Rule<'_>, targets: &[String]) -> Result<Vec<String>, Refusal> {
-    let absent = targets.iter().filter(|target| rule.catalog.table(target) == Known::Absent);
+    let absent = targets.iter().filter(|target| rule.lacks_table(target));
     let to_come = absent.map(|target| match rule.later.iter().any(|statement| creates(statement, target)) {
         true => Ok(target.clone()),
         false => Err(constraint::points_at_nothing(target)),
@@ -111,7 +110,7 @@ fn to_come(rule: &Rule<'_>, targets: &[String]) -> Result<Vec<String>, Refusal> 
 fn creates(statement: &Statement, name: &str) -> bool {
     // CREATE TABLE IF NOT EXISTS name
     let tokens = text::first_tokens(&statement.sql, 6);
-    let mut reader = Reader::new(&statement.sql, &tokens);
+    let mut reader = Reader::over(&statement.sql, &tokens);
     let is_create = reader.words(&["create", "table"]);
     reader.words(&["if", "not", "exists"]);
     is_create && reader.name().is_some_and(|created| created == name)
@@ -210,10 +209,10 @@ fn filled(rule: &Rule<'_>, name: &str, mut table: Table, elements: Vec<Element>)
             let alone = column::New { references: None, unique: false, primary: false, ..(**new).clone() };
             apply::add_column(engine, name, &mut table, &alone);
             if new.primary {
-                keys.push(apply::single(key::KeyKind::Primary, &new.name));
+                keys.push(Key::single(key::KeyKind::Primary, &new.name));
             }
             if new.unique {
-                keys.push(apply::single(key::KeyKind::Unique, &new.name));
+                keys.push(Key::single(key::KeyKind::Unique, &new.name));
             }
             foreign.extend(references.filter(|_| engine == lockstep_core::Engine::Mariadb));
         }

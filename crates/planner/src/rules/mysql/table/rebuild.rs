@@ -8,19 +8,21 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
-use crate::draft::{Draft, switch};
+use crate::draft::{Draft, catalog_assertion};
 use crate::name::{backquote as q, own};
 use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
-use crate::rules::mysql::column::{self, charset_of, conversion, twin, types};
+use crate::rules::mysql::column::{charset_of, conversion, twin, types};
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, KeyKind};
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::rule::{Found, Planned, Rule, on, step};
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::table::copy::{Copy, collation};
-use crate::rules::mysql::text::{literal, same};
+use crate::rules::mysql::text::{includes, literal, same};
 use crate::rules::mysql::{algorithm, apply, constraint, known};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::shadow_column;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
@@ -62,7 +64,7 @@ struct Form {
 }
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
-    let key = found.key_to_fill()?;
+    let key = found.batch_key()?;
     refuse(rule, found)?;
     let mut form = form(rule, found, clauses)?;
     let kept = kept_indexes(found);
@@ -93,30 +95,24 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     // A key that points at its own table points at the copy there.
     let on_copy = own_keys.iter().map(|(own, key)| {
         let target = if key.target == *name { &names.copy } else { &key.target };
-        (own.clone(), ForeignKey { target: target.clone(), ..key.clone() })
+        twin::foreign_key(rule, &names.copy, own, &ForeignKey { target: target.clone(), ..key.clone() }, rows)
     });
-    let mut steps = introduce(rule, &come, &on_copy.collect::<Vec<_>>(), rows);
-    for (name, query) in conditions(found, clauses) {
-        steps[0] = steps[0].clone().only_if(&name, query);
-    }
+    let mut copy = come.steps(on_copy.collect());
+    copy.make.require(conditions(found, clauses));
+    let mut steps = copy.steps();
     if !changed.is_empty() {
-        let what = changed.join(", ");
-        steps.push(switch(Phase::SwitchWrites, &format!("write {what} in the new form")));
-        steps.push(switch(Phase::SwitchReads, &format!("read {what} in the new form")));
+        steps.extend(shadow_column::switches(&format!("{} in the new form", changed.join(", "))));
     }
-    let mut last = vec![];
-    for (known, key) in &foreign {
-        let mut dropped = twin::without(rule, found, known, key, rows);
-        dropped.why = "The copy has the same key, and every row that is written is checked there.".to_owned();
-        last.push(dropped);
-    }
+    let why = "The copy has the same key, and every row that is written is checked there.";
+    let mut last =
+        Vec::from_iter(foreign.iter().map(|(known, key)| twin::without(rule, found, known, key, rows).why(why)));
     last.extend(children.iter().map(|child| child.points_at_copy(rule, &names)));
     last.extend([names.noted(), names.swap(&come)]);
     last.extend(trigger::named(&found.table, name, &names.old));
     last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
     last.push(names.gone());
-    let carried = twin::Carried { indexes: Vec::new(), foreign_keys: own_keys };
-    last.extend(twin::renamed(rule, found, &carried, &[], &foreign));
+    let carried = |foreign_keys| twin::Carried { indexes: Vec::new(), foreign_keys };
+    last.extend(twin::renamed(rule, found, &carried(own_keys), &carried(foreign.clone())));
     if changed.is_empty() {
         // Nobody can tell.
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
@@ -130,8 +126,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     let mut drafts = on(name, steps);
     drafts.touches.extend(foreign.into_iter().map(|(_, key)| key.target));
     drafts.touches.extend(children.into_iter().map(|child| child.table));
-    drafts.as_written = Some(lock::copy(name, rows));
-    drafts.hazards = hazards;
+    drafts.as_written = Some(COPY.rewriting(name, rows));
+    drafts = drafts.with_hazards(hazards);
     Ok(drafts)
 }
 
@@ -152,15 +148,6 @@ fn hazards(name: &str, come: &Copy<'_>) -> Vec<String> {
     hazards
 }
 
-/// Steps that make the second table, with everything on it.
-fn introduce(rule: &Rule<'_>, copy: &Copy<'_>, foreign: &[(String, ForeignKey)], rows: Option<u64>) -> Vec<Draft> {
-    let mut steps = copy.steps(rows);
-    let proof = steps.pop();
-    steps.extend(foreign.iter().map(|(name, key)| twin::foreign_key(rule, &copy.to, name, key, rows)));
-    steps.extend(proof);
-    steps
-}
-
 fn altered(table: &str, clauses: &[String], partitions: Option<&String>) -> Vec<String> {
     let clauses = Some(clauses.join(", ")).filter(|text| !text.is_empty());
     clauses.iter().chain(partitions).map(|text| format!("ALTER TABLE {} {text}", q(table))).collect()
@@ -172,7 +159,7 @@ fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
         let old = known::column(&found.table, &column.name);
         old.is_some_and(|old| old.data_type != column.data_type) && !types::is_text(&column.data_type)
     };
-    becomes.columns.iter().filter(is_other).map(|column| column::shown(&found.name, &column.name)).collect()
+    becomes.columns.iter().filter(is_other).map(|column| found.shown(&column.name)).collect()
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
@@ -226,7 +213,7 @@ impl Child {
         let key = ForeignKey { target: target.to_owned(), ..self.key.clone() };
         let [from, to] = names.map(q);
         let clause = format!("DROP FOREIGN KEY {from}, ADD CONSTRAINT {to} {}", key.definition());
-        constraint::unchecked(rule.target, &self.table, &clause)
+        constraint::unchecked(rule, &self.table, &clause)
     }
 
     fn own_name(&self) -> String {
@@ -251,7 +238,7 @@ impl Child {
     }
 
     fn step(&self, names: &Names, name: &str, forward: Vec<String>, revert: Vec<String>) -> Draft {
-        let mut draft = step(name, Phase::Contract, forward, Some(revert))
+        let mut draft = step(name, Phase::Contract, forward, revert)
             .holds(&self.table, EXCLUSIVE)
             .holds(&names.table, EXCLUSIVE);
         draft = draft.restored_at_once();
@@ -271,21 +258,18 @@ fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child
                     |table| known::column(table, column).map(|found| (&found.data_type, collation(table, found)));
                 form(&found.table) == form(becomes)
             };
-            let reason = match key.target_columns.iter().find(|column| !is_same(column)) {
-                Some(column) => {
-                    format!("foreign key {name} of {table} needs {} as it is", column::shown(&found.name, column))
-                }
-                None => {
-                    if *table != found.name {
-                        children.push(Child { table: table.clone(), name, key });
-                    }
-                    continue;
-                }
-            };
-            return Err(Refusal::new(
-                format!("{} would have to be copied, and {reason}", found.name),
-                "drop the foreign key before, and add it after",
-            ));
+            if let Some(column) = key.target_columns.iter().find(|column| !is_same(column)) {
+                return Err(Refusal::new(
+                    format!(
+                        "{found} would have to be copied, and foreign key {name} of {table} needs {} as it is",
+                        found.shown(column)
+                    ),
+                    "drop the foreign key before, and add it after",
+                ));
+            }
+            if *table != found.name {
+                children.push(Child { table: table.clone(), name, key });
+            }
         }
     }
     Ok(children)
@@ -303,11 +287,7 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
     let (old, new) = (unique(&found.table), unique(becomes));
     if !new.iter().any(|columns| is_same(columns, key)) {
         return Err(Refusal::new(
-            format!(
-                "{} would have no key on {} any more, by which its rows are copied",
-                found.name,
-                key.join(", ")
-            ),
+            format!("{found} would have no key on {} any more, by which its rows are copied", key.join(", ")),
             "keep that key in this statement, and drop it in one after it",
         ));
     }
@@ -389,19 +369,16 @@ fn named(table: &Table, engine: Engine, name: &str, clause: &Clause) -> Clause {
 fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), Refusal> {
     let Clause::Change { from, new } = clause else { return Ok(()) };
     let there = Found { table: before.clone(), ..found.clone() }.column(from)?.clone();
-    let is_foreign = |(_, key): &(String, ForeignKey)| key.columns.iter().any(|column| same(column, from));
+    let is_foreign = |(_, key): &(String, ForeignKey)| includes(&key.columns, from);
     if there.nullable && new.not_null {
         return Err(Refusal::new(
-            format!(
-                "{} becomes NOT NULL, and the table is copied for another change of it",
-                column::shown(&found.name, from)
-            ),
+            format!("{} becomes NOT NULL, and the table is copied for another change of it", found.shown(from)),
             "make it NOT NULL in a statement of its own",
         ));
     }
     if there.data_type != new.data_type && known::foreign_keys(before).iter().any(is_foreign) {
         return Err(Refusal::new(
-            format!("a foreign key needs {} to be as what it points at", column::shown(&found.name, from)),
+            format!("a foreign key needs {} to be as what it points at", found.shown(from)),
             "drop the foreign key before, and add it after both sides have their new form",
         ));
     }
@@ -439,15 +416,11 @@ fn written(clause: &Clause) -> String {
 }
 
 /// What must hold of the rows before anything is copied.
-fn conditions(found: &Found, clauses: &[Clause]) -> Vec<(String, String)> {
-    let condition = |clause: &Clause| match clause {
-        Clause::AddCheck { expression, .. } => Some((
-            format!("every row of {} fulfils the new check", found.name),
-            format!("SELECT * FROM {} WHERE NOT ({expression})", q(&found.name)),
-        )),
-        _ => None,
-    };
-    clauses.iter().filter_map(condition).collect()
+fn conditions(found: &Found, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
+    clauses.iter().filter_map(move |clause| {
+        let Clause::AddCheck { expression, .. } = clause else { return None };
+        Some(found.no_row(format!("every row of {found} fulfils the new check"), format!("NOT ({expression})")))
+    })
 }
 
 /// The names that the tables have in turn.
@@ -471,7 +444,7 @@ impl Names {
         let make = vec![format!("CREATE TABLE {} (id int)", q(&self.since))];
         let drop = vec![format!("DROP TABLE {}", q(&self.since))];
         let mut draft =
-            step(&format!("note that the copy of {} is whole", self.table), Phase::Contract, make, Some(drop))
+            step(format!("note that the copy of {} is whole", self.table), Phase::Contract, make, drop)
                 .why("Transactions that are older than this table would not see all rows of the copy.");
         draft = draft.restored_at_once();
         draft.joins = false;
@@ -484,9 +457,7 @@ impl Names {
         let why = "One statement: no client finds the name missing, and no write falls in between. What is written from then on is not \
                    in the old form any more.";
         let mut swap = self.for_good(&format!("{} takes the name", come.label), rename, why);
-        for assertion in [come.is_as_long(), self.nobody_reads_what_was()] {
-            swap = swap.with_precondition(assertion);
-        }
+        swap.require([come.is_as_long(), self.nobody_reads_what_was()]);
         swap
     }
 
@@ -499,11 +470,10 @@ impl Names {
              CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );
-        Assertion {
-            name: format!("no transaction is open since before the copy of {} was whole", self.table),
+        catalog_assertion(
+            format!("no transaction is open since before the copy of {} was whole", self.table),
             violations_query,
-            names_remedies: true,
-        }
+        )
     }
 
     fn gone(&self) -> Draft {
@@ -513,7 +483,7 @@ impl Names {
     }
 
     fn for_good(&self, name: &str, statement: String, why: &str) -> Draft {
-        let mut draft = step(name, Phase::Contract, vec![statement], None).holds(&self.table, EXCLUSIVE).why(why);
+        let mut draft = step(name, Phase::Contract, statement, None).holds(&self.table, EXCLUSIVE).why(why);
         draft.joins = false;
         draft
     }

@@ -5,15 +5,16 @@
 //! `RENAME TABLE` renames several tables and views in one moment: the table and the view change places without one in which a name
 //! is missing.
 
-use crate::catalog::Known;
 use crate::draft::{Drafts, switch};
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
 use crate::rules::mysql::column::{self, twin};
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, nothing, on, step, table_name};
+use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
+use crate::rules::mysql::known;
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{Reader, q_list};
-use crate::rules::mysql::{known, object};
+use crate::rules::rule::{Planned, nothing};
+use crate::rules::strategy::removal;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -35,23 +36,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
     if !reader.is_empty() {
         return None;
     }
-    let mut all = Drafts::default();
-    for (from, to) in pairs {
-        if if_exists && rule.catalog.table(&from) == Known::Absent {
-            all.append(nothing(&from, format!("there is no table {from}: nothing is done")));
-            continue;
-        }
-        match one(rule, &from, &to) {
-            Ok(drafts) => all.append(drafts),
-            Err(refusal) => return Some(Err(refusal)),
-        }
-    }
-    Some(Ok(all))
+    let rename = |(from, to): &(String, String)| match if_exists && rule.lacks_table(from) {
+        true => Ok(nothing(from, format!("there is no table {from}: nothing is done"))),
+        false => one(rule, from, to),
+    };
+    Some(pairs.iter().map(rename).collect())
 }
 
 pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     let found = rule.found(from)?;
-    if matches!(rule.catalog.table(to), Known::Table(_)) || object::known(rule, "view", to).is_some() {
+    if rule.has_table(to) || rule.object("view", to).is_some() {
         return Err(Refusal::new(format!("{to} already exists"), "choose another name"));
     }
     if let Some(what) = twin::used_by(rule, from, None) {
@@ -59,14 +53,11 @@ pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     }
     let rename = |from: &str, to: &str| vec![format!("RENAME TABLE {} TO {}", q(from), q(to))];
     let drafts = if found.is_new {
-        let step = step(&format!("rename {from}"), Phase::Expand, rename(from, to), Some(rename(to, from)))
-            .holds(from, EXCLUSIVE)
-            .why("The table is new: nobody uses the old name.");
-        on(from, vec![step])
+        removal::rename_new(&found, from, rename(from, to), rename(to, from))
     } else {
         both_names(&found, to)?
     };
-    rename_in_catalog(rule, from, to, found.is_new);
+    rename_in_catalog(rule, from, to);
     Ok(Drafts { touches: vec![from.to_owned(), to.to_owned()], ..drafts })
 }
 
@@ -74,7 +65,7 @@ fn view(name: &str, of: &str, columns: &str) -> String {
     format!("CREATE SQL SECURITY INVOKER VIEW {} AS SELECT {columns} FROM {}", q(name), q(of))
 }
 
-fn both_names(found: &Found, to: &str) -> Result<Drafts, Refusal> {
+fn both_names(found: &Found, to: &str) -> Planned {
     let from = &found.name;
     if found.table.columns.iter().any(|column| column::option(column, "invisible").is_some()) {
         return Err(Refusal::new(
@@ -86,15 +77,10 @@ fn both_names(found: &Found, to: &str) -> Result<Drafts, Refusal> {
     let aside = name::own("renamed", &[from, to]);
     let second = name::own("second", &[from, to]);
     let drop = |name: &str| format!("DROP VIEW {}", q(name));
-    let introduced = step(
-        &format!("the name {to} for {from}"),
-        Phase::Expand,
-        vec![view(to, from, &columns)],
-        Some(vec![drop(to)]),
-    )
-    .holds(from, EXCLUSIVE)
-    .why("Whoever says the new name reads and writes the same rows through a view.")
-    .as_scaffolding();
+    let introduced = step(format!("the name {to} for {from}"), Phase::Expand, view(to, from, &columns), drop(to))
+        .holds(from, EXCLUSIVE)
+        .why("Whoever says the new name reads and writes the same rows through a view.")
+        .as_scaffolding();
     // On the way back the view must name the table by its old name while that is still a view itself.
     let back = vec![
         view(from, to, &columns),
@@ -111,25 +97,19 @@ fn both_names(found: &Found, to: &str) -> Result<Drafts, Refusal> {
         drop(&aside),
     ];
     let forward = vec![format!("RENAME TABLE {} TO {}, {} TO {}", q(to), q(&aside), q(from), q(to)), drop(&aside)];
-    let mut renamed = step(&format!("rename {from}"), Phase::Contract, forward, Some(back))
+    let mut renamed = step(format!("rename {from}"), Phase::Contract, forward, back)
         .holds(from, EXCLUSIVE)
         .why("One statement: the table takes the view's place. No client is left that says the old name.");
     renamed.joins = false;
-    let steps = vec![introduced, switch(Phase::SwitchReads, &format!("say {to}")), renamed];
-    let mut drafts = Drafts { as_written: Some(lock::impact(from, EXCLUSIVE)), ..on(from, steps) };
-    drafts.hazards.push(format!("as written every client that says {from} fails from that moment on"));
-    drafts.hazards.push("through a view TRUNCATE, ALTER TABLE and hints about indexes do not work".to_owned());
+    let steps = vec![introduced, switch(Phase::SwitchReads, format!("say {to}")), renamed];
+    let mut drafts = removal::of_name(found, from, steps);
+    drafts.warn("through a view TRUNCATE, ALTER TABLE and hints about indexes do not work".to_owned());
     Ok(drafts)
 }
 
-fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
-    let Some(mut table) = rule.catalog.schema.tables.remove(from) else { return };
-    rename_generated(&mut table, from, to);
-    if is_new {
-        rule.catalog.create_table(to, table);
-    } else {
-        rule.catalog.schema.tables.insert(to.to_owned(), table);
-    }
+fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {
+    let Some(table) = rule.catalog.rename_table(from, to) else { return };
+    rename_generated(table, from, to);
     for table in rule.catalog.schema.tables.values_mut() {
         for (name, mut key) in known::foreign_keys(table) {
             if key.target == from {

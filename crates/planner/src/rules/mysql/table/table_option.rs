@@ -6,10 +6,11 @@ use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::charset_of;
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks, ONLINE};
-use crate::rules::mysql::rule::{Found, Planned, Rule, nothing, on, step};
+use crate::rules::mysql::dialect::{Found, Rule, step};
+use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::{self, same};
 use crate::rules::mysql::{apply, known, refused, undo};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) -> Planned {
@@ -21,31 +22,22 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
         "charset" | "collate" => default_charset(rule, found, name, value)?,
         "row_format" | "key_block_size" => {
             let undone = undo::clause(rule.target.engine, &found.name, &found.table, &clause).unwrap_or_default();
-            let alter =
-                |clause: &str| vec![algorithm::alter(rule.target, &found.name, clause, Algorithm::Inplace)];
-            let draft = step(
-                &format!("{name} of {}", found.name),
-                Phase::Expand,
-                alter(&format!("{name}={value}")),
-                Some(alter(&undone.join(", "))),
-            )
-            .holds(&found.name, ONLINE)
-            .goes_through(rule.rows(&found.name))
-            .why("The table is rewritten online.");
-            Some(draft)
+            let clauses = [format!("{name}={value}"), undone.join(", ")];
+            let step = rule.rewrite(found, format!("{name} of {found}"), Phase::Expand, clauses);
+            Some(step.why("The table is rewritten online."))
         }
         _ => return Err(refused::clause(&format!("{name} = {value}"))),
     };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found.name), &clause);
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
     match planned {
         Some(draft) => {
-            let mut drafts = on(&found.name, vec![draft]);
+            let mut drafts = on(&found, vec![draft]);
             if matches!(name, "comment" | "auto_increment") {
-                drafts.hazards.push(format!("a rollback leaves the {name} of {} as it is", found.name));
+                drafts.warn(format!("a rollback leaves the {name} of {found} as it is"));
             }
             Ok(drafts)
         }
-        None => Ok(nothing(&found.name, format!("{name} of {} is {value} already: nothing is done", found.name))),
+        None => Ok(nothing(&found, format!("{name} of {found} is {value} already: nothing is done"))),
     }
 }
 
@@ -54,26 +46,24 @@ pub(crate) fn rebuilt(rule: &Rule<'_>, found: &Found) -> Planned {
     let is_words = |index: &&lockstep_core::schema::Index| index.definition.starts_with("FULLTEXT");
     if let Some(index) = found.table.indexes.values().find(is_words) {
         return Err(Refusal::new(
-            format!("{} has {}, and would be rewritten while writes wait", found.name, index.definition),
+            format!("{found} has {}, and would be rewritten while writes wait", index.definition),
             "leave it out, or accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: irreversible`",
         ));
     }
-    let forward = vec![algorithm::alter(rule.target, &found.name, "FORCE", Algorithm::Inplace)];
-    let mut draft = step(&format!("rewrite {}", found.name), Phase::Expand, forward, None)
-        .holds(&found.name, ONLINE)
-        .goes_through(rule.rows(&found.name))
+    let forward = vec![rule.alter(&found, "FORCE", Algorithm::Inplace)];
+    let mut draft = step(format!("rewrite {found}"), Phase::Expand, forward, None)
+        .holds(&found, ONLINE)
+        .goes_through(found.rows)
         .why("The table is rewritten online; it holds the same as before.");
     draft.step.revert = Some(Action::Nothing);
-    Ok(on(&found.name, vec![draft]))
+    Ok(on(&found, vec![draft]))
 }
 
 /// A change of the catalog only. `back` undoes it; without one nothing is to be undone.
 fn noted(rule: &Rule<'_>, found: &Found, clause: &str, back: Option<&str>) -> Option<Draft> {
-    let alter = |clause: &str| {
-        vec![algorithm::alter(rule.target, &found.name, clause, algorithm::catalog_only(rule.target))]
-    };
-    let mut draft = step(&format!("options of {}", found.name), Phase::Expand, alter(clause), back.map(alter))
-        .holds(&found.name, EXCLUSIVE)
+    let alter = |clause: &str| vec![rule.alter(&found, clause, algorithm::catalog_only(rule.target))];
+    let mut draft = found
+        .ddl(format!("options of {found}"), Phase::Expand, alter(clause), back.map(alter))
         .why("Changes the server's catalog only.");
     if back.is_none() {
         // Neither a comment nor where counting goes on belongs to the schema.
@@ -89,7 +79,7 @@ fn engine(found: &Found, value: &str) -> Result<Option<Draft>, Refusal> {
         return Ok(None);
     }
     Err(Refusal::new(
-        format!("another engine for {} copies the whole table while writes wait", found.name),
+        format!("another engine for {found} copies the whole table while writes wait"),
         "make a new table with it and move the rows, or accept it in a window of its own with `-- lockstep: opaque` and \
          `-- lockstep: revert ...`",
     ))
@@ -104,7 +94,7 @@ fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> R
     };
     let Some(own) = known::collation(&found.table) else {
         return Err(Refusal::new(
-            format!("nothing is known of the character set of {}, so nothing would bring it back", found.name),
+            format!("nothing is known of the character set of {found}, so nothing would bring it back"),
             "plan against a cluster, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
         ));
     };
@@ -123,20 +113,15 @@ pub(crate) fn partition(found: &Found, text: &str) -> Planned {
         if names.is_empty() {
             return Err(refused::clause(text));
         }
-        let table = q(&found.name);
+        let table = found.sql();
         let forward = vec![format!("ALTER TABLE {table} {text}")];
         let dropped = names.iter().map(|name| q(name)).collect::<Vec<_>>().join(", ");
         let revert = vec![format!("ALTER TABLE {table} DROP PARTITION {dropped}")];
-        let added = step(
-            &format!("partition {} of {}", names.join(", "), found.name),
-            Phase::Expand,
-            forward,
-            Some(revert),
-        )
-        .holds(&found.name, EXCLUSIVE)
-        .why("A new partition is empty: no row is moved.");
-        let mut drafts = on(&found.name, vec![added]);
-        drafts.hazards.push("a rollback drops the new partitions with the rows that they have by then".to_owned());
+        let added = found
+            .ddl(format!("partition {} of {found}", names.join(", ")), Phase::Expand, forward, revert)
+            .why("A new partition is empty: no row is moved.");
+        let mut drafts = on(&found, vec![added]);
+        drafts.warn("a rollback drops the new partitions with the rows that they have by then".to_owned());
         return Ok(drafts);
     }
     let (reason, remedy) =
@@ -163,7 +148,7 @@ pub(crate) fn partition(found: &Found, text: &str) -> Planned {
 /// Names of the partitions in `ADD PARTITION (PARTITION a ..., PARTITION b ...)`.
 fn partitions(text: &str) -> Vec<String> {
     let tokens = text::tokens(text);
-    let mut reader = text::Reader::new(text, &tokens);
+    let mut reader = text::Reader::over(text, &tokens);
     reader.words(&["add", "partition"]);
     let name = |mut item: text::Reader<'_>| item.word("partition").then(|| item.name()).flatten();
     reader.group().map(|group| group.items().into_iter().filter_map(name).collect()).unwrap_or_default()

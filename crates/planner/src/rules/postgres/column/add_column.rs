@@ -1,27 +1,26 @@
 //! ADD COLUMN: what changes the catalog only is done at once; everything else is split off.
 
-use crate::draft::{Draft, Drafts, switch};
-use crate::name::quote as q;
+use crate::draft::{Draft, Impact, switch};
 use crate::plan::Refusal;
-use crate::rules::postgres::column::adding::{add, drop, expand, numbering, step_name};
-use crate::rules::postgres::column::fill::{self, Fill};
+use crate::rules::postgres::column::adding::{add, expand, numbering};
 use crate::rules::postgres::column::types::is_checked_domain;
-use crate::rules::postgres::column::{self, New, identity, not_null};
+use crate::rules::postgres::column::{self, New, fill, identity, not_null};
 use crate::rules::postgres::constraint::add_constraint;
-use crate::rules::postgres::lock::{self, ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Planned, Rule, nothing, on};
-use crate::rules::postgres::table_name::{self, Name};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{attached, volatility};
+use crate::rules::rule::{Planned, nothing, on};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{ColumnDef, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_not_exists: bool) -> Planned {
     let new = column::read(rule.target, rule.catalog, written)?;
-    let shown = column::shown(&found.name, &new.name);
+    let shown = found.shown(&new.name);
     if found.table.columns.iter().any(|known| known.name == new.name) {
         if if_not_exists {
             let hazard = format!("{shown} is there already: nothing is done");
-            return Ok(nothing(&found.name, hazard));
+            return Ok(nothing(&found, hazard));
         }
         return Err(Refusal::exists(
             &new.name,
@@ -35,9 +34,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     attached::refuse_whole_rows(rule, found)?;
     let mut steps = pieces(rule, found, &new)?;
     let plain = New { constraints: Vec::new(), ..new.clone() };
-    let mut table = found.table.clone();
-    column::put(rule.catalog, &found.name, &mut table, &plain)?;
-    *rule.table_mut(&found.name) = table;
+    note(rule, found, &plain)?;
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
     for constraint in &new.constraints {
@@ -45,8 +42,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
         now.is_new = false;
         steps.extend(add_constraint::steps(rule, &now, constraint, Some(&new.name))?.steps);
     }
-    let hazards = vec![attached::prepared(&found.name)];
-    Ok(Drafts { as_written, hazards, ..on(&found.name, steps) }.of_columns(&[&new.name]))
+    Ok(on(found, steps)
+        .instead_of(as_written)
+        .with_hazard(attached::prepared(&found.name))
+        .of_columns(&[&new.name]))
 }
 
 /// Everything but the constraints beside it.
@@ -56,17 +55,17 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
     let is_proven = is_checked_domain(rule, &new.data_type);
-    if rule.is_empty_here(found)
-        && (is_stored || is_proven || (found.key().is_none() && (is_numbered || is_volatile)))
+    if found.is_empty_here()
+        && (is_stored || is_proven || (found.batch_key().is_err() && (is_numbered || is_volatile)))
     {
         return Ok(vec![while_empty(found, new)]);
     }
     match &new.identity {
-        _ if is_stored => Err(rewriting(&column::shown(&found.name, &new.name))),
+        _ if is_stored => Err(rewriting(&found.shown(&new.name))),
         _ if is_proven => Err(Refusal::new(
             format!(
                 "{} is of a domain with constraints, and the server rewrites the whole table to prove them",
-                column::shown(&found.name, &new.name)
+                found.shown(&new.name)
             ),
             "give the column the type below the domain, and add the constraints as a CHECK",
         )),
@@ -93,29 +92,23 @@ fn while_empty(found: &Found, new: &New) -> Draft {
         }
         statements.push(add(found, new, &rest));
     }
-    let (name, query) = found.without_rows();
     expand(found, new, statements)
-        .only_if(&name, query)
+        .with_precondition(found.without_rows())
         .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.")
 }
 
 /// Nobody uses the table: the statement is run just so.
 fn at_once(rule: &mut Rule<'_>, found: &Found, new: &New, written: &ColumnDef) -> Planned {
-    let mut table = found.table.clone();
-    column::put(rule.catalog, &found.name, &mut table, new)?;
-    *rule.table_mut(&found.name) = table;
+    note(rule, found, new)?;
     let mut qualified = written.clone();
     for option in &mut qualified.options {
         if let sqlparser::ast::ColumnOption::ForeignKey(key) = &mut option.option {
             key.foreign_table = Name::of(&key.foreign_table)?.object();
         }
     }
-    let forward = format!("ALTER TABLE {} ADD COLUMN {qualified}", found.name.sql());
-    let step =
-        Draft::statements(&step_name(found, new), Phase::Expand, vec![forward], Some(vec![drop(found, new)]))
-            .holds(&found.name, ACCESS_EXCLUSIVE)
-            .why("The table is new: nobody waits for it.");
-    Ok(on(&found.name, vec![step]))
+    let forward = found.name.alter(format!("ADD COLUMN {qualified}"));
+    let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
+    Ok(on(&found, vec![step]))
 }
 
 /// The column, its values and its NOT NULL.
@@ -124,16 +117,15 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal
     // NULL is noted as a default only where it is coerced to a length or the like.
     let is_none = |default: &String| default.eq_ignore_ascii_case("null") && !new.data_type.contains('(');
     let default = new.default_sql().filter(|default| !is_none(default));
-    let rows = rule.rows(&found.name);
     let is_instant = default.is_none() || new.default.as_ref().is_some_and(volatility::is_stable);
     let mut steps = Vec::new();
     match (default, directive) {
-        (None, None) if new.not_null && rule.is_empty_here(found) => {
+        (None, None) if new.not_null && found.is_empty_here() => {
             steps.push(expand(found, new, vec![add(found, new, "")]).why(
                 "The server notes the column in its catalog only. The table is empty here: no row needs a value yet.",
             ));
             steps.push(written(found, new));
-            steps.push(not_null::step(&found.name, &new.name, rows));
+            steps.push(not_null::step(found, &new.name));
         }
         (None, None) if new.not_null => return Err(needs_values(found, new)),
         (default, None) if is_instant => {
@@ -144,15 +136,14 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal
             ));
         }
         (Some(default), directive) => {
-            let set_default =
-                format!("ALTER TABLE {} ALTER COLUMN {} SET DEFAULT {default}", found.name.sql(), q(&new.name));
+            let set_default = found.name.set_default(&new.name, &default);
             steps.push(
                 expand(found, new, vec![add(found, new, ""), set_default])
                     .why("First without values, so that no row is written; the default counts for rows to come."),
             );
             steps.push(fill::backfill(rule, found, &new.name, directive.unwrap_or(&default))?);
             if new.not_null {
-                steps.push(not_null::step(&found.name, &new.name, rows));
+                steps.push(not_null::step(found, &new.name));
             }
         }
         (None, Some(expression)) => {
@@ -161,8 +152,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal
                     .why("The server notes the column in its catalog only."),
             );
             if new.not_null {
-                let filled = Fill { column: &new.name, expression, revert: Some(Action::Nothing) };
-                steps.extend(fill::steps(rule, found, &filled)?);
+                steps.extend(fill::steps(rule, found, &new.name, expression, Some(Action::Nothing))?);
             } else {
                 steps.push(written(found, new));
                 steps.push(fill::backfill(rule, found, &new.name, expression)?);
@@ -174,7 +164,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal
 }
 
 fn written(found: &Found, new: &New) -> Draft {
-    switch(Phase::SwitchWrites, &format!("write {}", column::shown(&found.name, &new.name)))
+    switch(Phase::SwitchWrites, format!("write {}", found.shown(&new.name)))
         .why("Rows that are written without the column from here on would stay without a value.")
 }
 
@@ -182,12 +172,11 @@ fn written(found: &Found, new: &New) -> Draft {
 fn numbered(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal> {
     let sequence = column::sequence_of(&found.name, &new.name);
     let (forward, next) = numbering(&sequence, found, new, "");
-    let rows = rule.rows(&found.name);
     Ok(vec![
         expand(found, new, forward)
             .why("First without numbers, so that no row is written; rows to come get theirs from the sequence."),
         fill::backfill(rule, found, &new.name, &next)?,
-        not_null::step(&found.name, &new.name, rows),
+        not_null::step(found, &new.name),
     ])
 }
 
@@ -195,17 +184,13 @@ fn needs_values(found: &Found, new: &New) -> Refusal {
     Refusal::new(
         format!(
             "{} is NOT NULL and has no default: rows that are there would have no value",
-            column::shown(&found.name, &new.name)
+            found.shown(&new.name)
         ),
         format!(
             "give them one with a line above the statement: `-- lockstep: backfill {} = ...`",
-            shown_name(&new.name)
+            as_printed(&new.name)
         ),
     )
-}
-
-fn shown_name(column: &str) -> String {
-    table_name::as_printed(column)
 }
 
 fn rewriting(shown: &str) -> Refusal {
@@ -216,8 +201,8 @@ fn rewriting(shown: &str) -> Refusal {
 }
 
 /// What the statement would have cost as it stands; `None` when it is run just so.
-fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<crate::draft::Impact> {
-    let rows = rule.rows(&found.name);
+fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
+    let rows = found.rows;
     let is_volatile =
         new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default));
     let builds_index = new
@@ -225,8 +210,14 @@ fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<crate::draft::Impac
         .iter()
         .any(|made| matches!(made, TableConstraint::Unique(_) | TableConstraint::PrimaryKey(_)));
     if is_volatile {
-        return Some(lock::rewrite(&found.name, ACCESS_EXCLUSIVE, rows));
+        return Some(ACCESS_EXCLUSIVE.rewriting(&found, rows));
     }
     let fills = rule.statement.backfill_of(&new.name).is_some();
-    (builds_index || fills || !new.constraints.is_empty()).then(|| lock::scan(&found.name, ACCESS_EXCLUSIVE, rows))
+    (builds_index || fills || !new.constraints.is_empty()).then(|| ACCESS_EXCLUSIVE.scanning(&found, rows))
+}
+
+/// Puts the column into the catalog.
+fn note(rule: &mut Rule<'_>, found: &Found, new: &New) -> Result<(), Refusal> {
+    let mut table = found.table.clone();
+    column::put(rule.catalog, &found.name, &mut table, new).map(|()| *rule.table_mut(found) = table)
 }

@@ -1,25 +1,26 @@
 //! ALTER COLUMN TYPE: at once where the server only notes it; otherwise a second column, kept in step, that takes the name over.
 
-use crate::draft::{Draft, Drafts, switch, two_forms};
+use crate::draft::{Draft, Drafts, assertion, step, two_forms};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::handover::{self, Sides};
 use crate::rules::postgres::column::rename_column::{self, moves};
 use crate::rules::postgres::column::twin::{self, Twin};
 use crate::rules::postgres::column::widening::{is_assignable, is_citext, is_widening};
-use crate::rules::postgres::column::{self, conversion, numbering, replace_column, types};
-use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::lock::{self, ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Planned, Rule, nothing, on};
+use crate::rules::postgres::column::{conversion, numbering, replace_column, types};
+use crate::rules::postgres::constraint::{self, foreign_key};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, constraint, rewrite, table_name};
-use crate::script::{Directive, Kind, Statement};
+use crate::rules::postgres::{attached, rewrite, table_name, words};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::shadow_column::{self, ShadowColumn};
+use crate::script::{Kind, Statement};
 use lockstep_core::schema::{Column, ConstraintKind};
-use lockstep_core::step::{Action, ClientRequirement, Phase};
+use lockstep_core::step::{ClientRequirement, Phase};
 use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, DataType, Expr, Statement as Ast};
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::parser::Parser;
+use std::fmt::Display;
 
 /// How values go to and fro, as SQL over the columns of the row.
 struct Ways {
@@ -77,14 +78,11 @@ pub(crate) fn takes_along(operation: &AlterTableOperation, all: &[AlterTableOper
 }
 
 /// The statements that follow each other and change the type and the default of one column, as one statement; and how many they are.
-pub(crate) fn joined(rest: &[Statement]) -> Option<(usize, Statement)> {
+pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
     use AlterColumnOperation::{DropDefault, SetDataType, SetDefault};
-    let read = |statement: &Statement| match &statement.kind {
-        Kind::Parsed(parsed) => match &**parsed {
-            Ast::AlterTable(alter) => Some(alter.clone()),
-            _ => None,
-        },
-        Kind::Opaque(_) => None,
+    let read = |statement: &Statement| match statement.parsed()? {
+        Ast::AlterTable(alter) => Some(alter.clone()),
+        _ => None,
     };
     let mut joined = read(rest.first()?)?;
     let column = |operation: &AlterTableOperation| match operation {
@@ -126,6 +124,42 @@ pub(crate) fn joined(rest: &[Statement]) -> Option<(usize, Statement)> {
     Some((count, statement))
 }
 
+/// A column and the type that it gets.
+#[derive(Clone, Copy)]
+struct Retyping<'a> {
+    found: &'a Found,
+    there: &'a Column,
+    to: &'a str,
+    using: Option<&'a Expr>,
+    default: NewDefault<'a>,
+}
+
+impl Retyping<'_> {
+    /// `ALTER COLUMN` with this change.
+    fn alter(&self, change: impl Display) -> String {
+        self.found.name.alter_column(&self.there.name, change)
+    }
+
+    /// The statement as written.
+    fn forward(&self) -> String {
+        let using = self.using.map(|using| format!(" USING {using}")).unwrap_or_default();
+        self.alter(format!("TYPE {}{using}", self.to))
+    }
+
+    /// Restores the default as it was said: the server casts it to and fro.
+    fn old_default(&self) -> Option<String> {
+        self.there.default.as_ref().map(|default| self.alter(format!("SET DEFAULT {default}")))
+    }
+
+    /// One step that changes the column in place. The catalog is moved on.
+    fn step(&self, rule: &mut Rule<'_>, forward: &[Option<String>], revert: &[Option<String>]) -> Draft {
+        let Self { found, there, to, .. } = *self;
+        rule.edit_column(found, &there.name, |column| to.clone_into(&mut column.data_type));
+        let given = |statements: &[Option<String>]| statements.iter().flatten().cloned().collect::<Vec<_>>();
+        found.ddl(format!("type of {}", found.shown(&there.name)), Phase::Expand, given(forward), given(revert))
+    }
+}
+
 /// The steps, and whether they see to the default, too.
 pub(crate) fn plan(
     rule: &mut Rule<'_>,
@@ -137,137 +171,69 @@ pub(crate) fn plan(
 ) -> Result<(Drafts, bool), Refusal> {
     let there = found.column(column)?.clone();
     let to = types::printed(rule.catalog, data_type);
-    let shown = column::shown(&found.name, column);
+    let shown = found.shown(column);
+    let change = Retyping { found, there: &there, to: &to, using, default };
     if found.is_new {
-        return Ok((at_once(rule, found, &there, &to, using, default), false));
+        return Ok((at_once(rule, change), false));
     }
     if using.is_none() && there.data_type == to {
-        return Ok((nothing(&found.name, format!("{shown} is {to} already: nothing is done")), false));
+        return Ok((nothing(&found, format!("{shown} is {to} already: nothing is done")), false));
     }
     twin::refuse_used(rule, found, column)?;
     if using.is_none() && is_widening(&there.data_type, &to) {
-        return Ok((widened(rule, found, &there, &to), false));
+        return Ok((widened(rule, change), false));
     }
     let is_handed_over = handover::key(rule, found, column).is_some() || numbering::is_numbered(&there);
-    if is_handed_over && rule.is_empty_here(found) {
-        return Ok((while_empty(rule, found, &there, &to, using, default), false));
+    if is_handed_over && found.is_empty_here() {
+        return Ok((while_empty(rule, change), false));
     }
     let before = rule.catalog.clone();
-    let planned = ways(rule, found, &there, &to, using).and_then(|ways| {
-        if ways.called == column {
-            swapped(rule, found, &there, &to, &ways, default)
-        } else {
-            renamed(rule, found, &there, &to, &ways, default)
-        }
+    let planned = ways(rule, change).and_then(|ways| {
+        if ways.called == column { swapped(rule, change, &ways) } else { renamed(rule, change, &ways) }
     });
-    if planned.is_err() && rule.is_empty_here(found) {
+    if planned.is_err() && found.is_empty_here() {
         *rule.catalog = before;
-        return Ok((while_empty(rule, found, &there, &to, using, default), false));
+        return Ok((while_empty(rule, change), false));
     }
     planned.map(|drafts| (drafts, true))
 }
 
 /// Where there is no row, none is rewritten.
-fn while_empty(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    to: &str,
-    using: Option<&Expr>,
-    new_default: NewDefault<'_>,
-) -> Drafts {
-    let (name, query) = found.without_rows();
-    let column = q(&there.name);
-    let table = format!("ALTER TABLE {} ALTER COLUMN {column}", found.name.sql());
-    let default = there.default.as_ref();
-    let mut forward = Vec::new();
+fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+    let Retyping { found, there, using, .. } = change;
+    let drop_default = there.default.as_ref().map(|_| change.alter("DROP DEFAULT"));
     // A default is not cast where the type is.
-    if default.is_some() && using.is_some() {
-        forward.push(format!("{table} DROP DEFAULT"));
-    }
-    forward.push(set_type(found, &there.name, to, using));
-    if let Some(default) = default.filter(|_| using.is_some() && matches!(new_default, NewDefault::Kept)) {
-        forward.push(format!("{table} SET DEFAULT {}", default.split("::").next().unwrap_or(default)));
-    }
-    let mut revert = Vec::new();
-    revert.extend(default.map(|_| format!("{table} DROP DEFAULT")));
-    revert.push(format!("{table} TYPE {} USING {column}::text::{}", there.data_type, there.data_type));
-    revert.extend(default.map(|default| format!("{table} SET DEFAULT {default}")));
-    if let Some(mine) = rule.column_mut(&found.name, &there.name) {
-        to.clone_into(&mut mine.data_type);
-    }
-    let step = Draft::statements(
-        &format!("type of {}", column::shown(&found.name, &there.name)),
-        Phase::Expand,
-        forward,
-        Some(revert),
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
-    .only_if(&name, query)
-    // A release that knows the old type only may begin to write at any moment.
-    .requires_understanding()
-    .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.");
-    let step = foreign_key::targets(&found.table)
-        .into_iter()
-        .chain(
-            twin::pointing_at(rule, &found.name, Some(&there.name))
-                .and_then(|(key, _)| table_name::Name::from_key(&key)),
-        )
-        .fold(step, |step, other| step.holds(&other, ACCESS_EXCLUSIVE));
-    let mut drafts = on(&found.name, vec![step]);
-    drafts.hazards.push(format!("a rollback rewrites {} under ACCESS EXCLUSIVE", found.name.key()));
-    drafts
+    let kept = there.default.as_ref().filter(|_| using.is_some() && matches!(change.default, NewDefault::Kept));
+    let kept = kept.and_then(|default| default.split("::").next());
+    let set_default = kept.map(|default| change.alter(format!("SET DEFAULT {default}")));
+    let forward = [using.and(drop_default.clone()), Some(change.forward()), set_default];
+    let back = change.alter(format!("TYPE {0} USING {1}::text::{0}", there.data_type, q(&there.name)));
+    let child = twin::pointing_at(rule, &found.name, Some(&there.name)).map(|(table, _)| table);
+    let step = change.step(rule, &forward, &[drop_default, Some(back), change.old_default()])
+        .holds_all(foreign_key::targets(&found.table), ACCESS_EXCLUSIVE)
+        .holds_all(child, ACCESS_EXCLUSIVE)
+        .with_precondition(found.without_rows())
+        // A release that knows the old type only may begin to write at any moment.
+        .requires_understanding()
+        .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.");
+    on(found, vec![step]).with_hazard(format!("a rollback rewrites {found} under ACCESS EXCLUSIVE"))
 }
 
-fn set_type(found: &Found, column: &str, data_type: &str, using: Option<&Expr>) -> String {
-    let using = using.map(|using| format!(" USING {using}")).unwrap_or_default();
-    format!("ALTER TABLE {} ALTER COLUMN {} TYPE {data_type}{using}", found.name.sql(), q(column))
-}
-
-fn at_once(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    to: &str,
-    using: Option<&Expr>,
-    default: NewDefault<'_>,
-) -> Drafts {
-    if let Some(mine) = rule.column_mut(&found.name, &there.name) {
-        to.clone_into(&mut mine.data_type);
-    }
-    let revert = format!("{} USING NULL", set_type(found, &there.name, &there.data_type, None));
-    let revert = if there.nullable { revert } else { set_type(found, &there.name, &there.data_type, None) };
-    let drop_default = format!("ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT", found.name.sql(), q(&there.name));
-    let drop_default = Some(drop_default).filter(|_| !matches!(default, NewDefault::Kept));
-    let step = Draft::statements(
-        &format!("type of {}", column::shown(&found.name, &there.name)),
-        Phase::Expand,
-        drop_default.iter().cloned().chain([set_type(found, &there.name, to, using)]).collect(),
-        Some(drop_default.iter().cloned().chain([revert]).collect()),
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
-    .why("The table is new: nobody waits for it.");
-    on(&found.name, vec![step])
+fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+    let using = if change.there.nullable { " USING NULL" } else { "" };
+    let back = change.alter(format!("TYPE {}{using}", change.there.data_type));
+    let drop_default = (!matches!(change.default, NewDefault::Kept)).then(|| change.alter("DROP DEFAULT"));
+    let step = change.step(rule, &[drop_default.clone(), Some(change.forward())], &[drop_default, Some(back)]);
+    on(change.found, vec![step.why("The table is new: nobody waits for it.")])
 }
 
 /// Every value of the old type is one of the new, bit by bit.
-fn widened(rule: &mut Rule<'_>, found: &Found, there: &Column, to: &str) -> Drafts {
-    if let Some(mine) = rule.column_mut(&found.name, &there.name) {
-        to.clone_into(&mut mine.data_type);
-    }
-    let mut revert = vec![set_type(found, &there.name, &there.data_type, None)];
-    if let Some(default) = &there.default {
-        // The server casts the default to and fro; this is how it was said.
-        revert.push(format!(
-            "ALTER TABLE {} ALTER COLUMN {} SET DEFAULT {default}",
-            found.name.sql(),
-            q(&there.name)
-        ));
-    }
-    let shown = column::shown(&found.name, &there.name);
-    let forward = vec![set_type(found, &there.name, to, None)];
-    let mut step = Draft::statements(&format!("type of {shown}"), Phase::Expand, forward, Some(revert))
-        .holds(&found.name, ACCESS_EXCLUSIVE)
+fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+    let Retyping { found, there, to, .. } = change;
+    let shown = found.shown(&there.name);
+    let revert = [Some(change.alter(format!("TYPE {}", there.data_type))), change.old_default()];
+    let mut step = change
+        .step(rule, &[Some(change.forward())], &revert)
         .why("Every value is valid in the new type: the server only changes its catalog.");
     step.step.needs_approval = true;
     step.step.approval_reason = format!("statements that clients have prepared over {shown} may fail");
@@ -279,32 +245,24 @@ fn widened(rule: &mut Rule<'_>, found: &Found, there: &Column, to: &str) -> Draf
     let again = Some(again).filter(|_| !there.default.as_ref().is_some_and(is_moment));
     let mut fits = twin::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
-    let mut drafts = on(&found.name, vec![step, fits]);
-    drafts.hazards.push(format!(
-        "a rollback rewrites {} under ACCESS EXCLUSIVE, and fails when a value does not fit {} any more",
-        found.name.key(),
+    let mut drafts = on(&found, vec![step, fits]);
+    drafts.warn(format!(
+        "a rollback rewrites {found} under ACCESS EXCLUSIVE, and fails when a value does not fit {} any more",
         there.data_type
     ));
-    drafts.hazards.push(attached::prepared_for_type(&shown));
+    drafts.warn(attached::prepared_for_type(&shown));
     drafts
 }
 
-fn ways(rule: &Rule<'_>, found: &Found, there: &Column, to: &str, using: Option<&Expr>) -> Result<Ways, Refusal> {
-    let directive = rule.statement.directives.iter().find_map(|directive| match directive {
-        Directive::As { column, using, back } => Some((column, using, back)),
-        _ => None,
-    });
-    if let Some((column, using, back)) = directive {
-        if Parser::new(&PostgreSqlDialect {})
-            .try_with_sql(using)
-            .and_then(|mut parser| parser.parse_expr())
-            .is_ok_and(|using| is_cast(there, &using))
-        {
+fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refusal> {
+    let Retyping { found, there, to, using, .. } = change;
+    if let Some((column, using, back)) = rule.statement.conversion() {
+        if words::expression(using).is_some_and(|using| is_cast(there, &using)) {
             conversion::check(rule.catalog, found, there, to)?;
         }
-        return Ok(Ways { called: unquoted(column), using: using.clone(), back: back.clone(), again: None });
+        return Ok(Ways { called: name::folded(column), using: using.into(), back: back.into(), again: None });
     }
-    let shown = column::shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let plain = q(&there.name);
     let line = |using: &str| {
         format!(
@@ -380,34 +338,19 @@ fn is_text(data_type: &str) -> bool {
     data_type == "text" || data_type.starts_with("character varying")
 }
 
-fn unquoted(written: &str) -> String {
-    match written.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
-        Some(quoted) => quoted.replace("\"\"", "\""),
-        None => written.to_lowercase(),
-    }
-}
-
 /// The new form has a name of its own, and keeps it.
-fn renamed(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    to: &str,
-    ways: &Ways,
-    default: NewDefault<'_>,
-) -> Planned {
+fn renamed(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
+    let Retyping { found, there, to, default, .. } = change;
     let default = default_after(there, to, default);
     let new = Column { name: ways.called.clone(), data_type: to.to_owned(), default, ..there.clone() };
     let mut drafts = replace_column::plan(rule, found, there, new.clone(), &ways.using, &ways.back)?;
-    drafts.as_written = Some(lock::rewrite(&found.name, ACCESS_EXCLUSIVE, rule.rows(&found.name)));
-    drafts.hazards.push(format!(
+    drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
+    drafts.warn(format!(
         "the column is called {} in the end, so that clients tell the two forms apart",
-        column::shown(&found.name, &ways.called)
+        found.shown(&ways.called)
     ));
     rename_column::rename_in_catalog(rule.catalog, &found.name, &there.name, &new.name);
-    if let Some(mine) = rule.column_mut(&found.name, &new.name) {
-        to.clone_into(&mut mine.data_type);
-    }
+    rule.edit_column(found, &new.name, |mine| to.clone_into(&mut mine.data_type));
     Ok(drafts)
 }
 
@@ -421,18 +364,11 @@ fn default_after(there: &Column, to: &str, default: NewDefault<'_>) -> Option<St
 }
 
 /// The new form takes the name over.
-fn swapped(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    to: &str,
-    ways: &Ways,
-    default: NewDefault<'_>,
-) -> Planned {
+fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
+    let Retyping { found, there, to, default, .. } = change;
     twin::check(rule, found, there, to)?;
     let key = handover::key(rule, found, &there.name);
-    let of = [found.name.schema.as_str(), found.name.name.as_str(), there.name.as_str()];
-    let (coming, going) = (name::own("new", &of), name::own("old", &of));
+    let [coming, going] = ["new", "old"].map(|form| found.name.own(form, &there.name));
     let with = |sql: &str, other: &str| {
         rewrite::with_column(sql, &there.name, other)
             .ok_or_else(|| Refusal::new(format!("`{sql}` cannot be read"), "write it as one SQL expression"))
@@ -457,7 +393,7 @@ fn swapped(
     let lenient = twin::lenient(found, &old, &after, &with(&ways.using, &going)?, &ways.back, &there.name);
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let [carried, kept] = twin::both(rule, found, key.as_ref(), &there.name, [&coming, &going])?;
-    let shown = column::shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let come = Twin {
         found,
         there,
@@ -476,11 +412,11 @@ fn swapped(
         trigger: if holds_more { &lenient } else { &after_swap },
         carried: kept.clone(),
     };
-    let mut steps = twin::introduce(rule, &come)?;
-    let first = attached::only_if_free(found, &there.name, steps[0].clone());
-    steps[0] = if is_kept { attached::only_if_default_fits(found, there, to, first) } else { first };
+    let mut built = twin::build(rule, &come)?;
+    built.add.require([attached::column_is_free(found, &there.name)]);
+    built.add.require(attached::default_fits(found, there, to).filter(|_| is_kept));
     if is_citext(to) && !is_citext(&there.data_type) {
-        tell_before_fewer_are_unique(found, there, to, &mut steps);
+        tell_before_fewer_are_unique(found, there, to, &mut built);
     }
     let plain = q(&there.name);
     let forward = sync::differs(&q(&coming), &format!("({})::{to}", ways.using));
@@ -493,61 +429,52 @@ fn swapped(
         }
         false => forward,
     };
-    steps.push(twin::proof(found, &come.shown, [&coming, &there.name], &differs));
-    steps.push(switch(Phase::SwitchWrites, &format!("write {shown} as {to}")));
-    steps.push(switch(Phase::SwitchReads, &format!("read {shown} as {to}")));
+    let compare = twin::proof(found, &come.shown, [&coming, &there.name], &differs);
+    let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
     let moved = (!is_stable).then_some([there.default.as_deref(), after_default.as_deref()]);
     let mut swap = swap(found, there, [&coming, &going], moved, [before_swap.replace(), after_swap.replace()]);
-    twin::hand_identity_over(found, [&carried, &kept], &mut swap);
-    twin::hand_comments_over(found, [&carried, &kept], &mut swap);
+    twin::hand_over(found, [&carried, &kept], &mut swap);
     if let Some(reload) = attached::reload_functions(rule, found) {
-        for action in [Some(&mut swap.step.forward), swap.step.revert.as_mut()].into_iter().flatten() {
-            if let Action::Statements { statements, .. } = action {
-                statements.push(reload.clone());
-            }
-        }
+        swap.append(reload.clone(), reload);
     }
     let sides = Sides { old: [&there.name, &going], new: [&coming, &there.name], types: [&there.data_type, to] };
     steps.extend(handover::steps(found, there, key.as_ref(), &sides, swap)?);
     let came_back = sync::differs(&plain, &format!("({})::{to}", with(&ways.using, &going)?));
-    steps.push(twin::came_back(found, &shown, &came_back));
+    let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
+    steps.push(shadow_column::came_back(found, &there.name, &came_back).why(why));
     let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
     let fits = twin::fits(found, &there.name, &ways.back, &there.data_type, again.as_deref());
     let mut retired = twin::retire_owner(rule, &go)?;
     if holds_more {
         // Clients need not wait for the rest, which takes longer to restore.
-        let own = if there.nullable { 2 } else { 3 };
-        let mut first = retired.split_off(retired.len() - own);
-        let dropped = first.pop();
-        steps.extend(first.into_iter().map(Draft::restored_at_once));
+        steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
         steps.extend([accept_all(&shown, to, &lenient, &after_swap), fits.clone()]);
-        retired.extend(dropped);
     }
-    steps.extend(retired);
+    steps.extend(retired.steps());
     steps.extend(twin::renamed(found, &carried, &kept));
     steps.push(fits);
-    if let Some(mine) = rule.column_mut(&found.name, &there.name) {
+    rule.edit_column(found, &there.name, |mine| {
         to.clone_into(&mut mine.data_type);
         mine.default = after_default;
-    }
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::rewrite(&found.name, ACCESS_EXCLUSIVE, rule.rows(&found.name)));
+    });
+    let mut drafts = on(&found, steps);
+    drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
     if holds_more {
-        drafts.hazards.push(format!(
+        drafts.warn(format!(
             "{shown} takes values that do not fit {} only after the swap, and once it has any, nothing can be rolled back",
             there.data_type
         ));
     }
     if there.data_type == "json" && to == "jsonb" {
-        drafts.hazards.push(format!(
+        drafts.warn(format!(
             "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a rollback does not bring them back into {shown}"
         ));
     }
-    drafts.hazards.extend(numbering::hazard(found, there, to));
-    drafts.hazards.push(two_forms(&shown, moves(found, there)));
-    drafts.hazards.push(attached::prepared(&found.name));
-    drafts.hazards.push(attached::prepared_for_type(&shown));
-    drafts.hazards.push(format!(
+    drafts = drafts.with_hazards(numbering::hazard(found, there, to));
+    drafts.warn(two_forms(&shown, moves(found, there)));
+    drafts.warn(attached::prepared(&found.name));
+    drafts.warn(attached::prepared_for_type(&shown));
+    drafts.warn(format!(
         "clients that understand the change read and write {shown} as {} and as {to}",
         there.data_type
     ));
@@ -557,7 +484,7 @@ fn swapped(
 /// The old column is only kept for a rollback: it no longer limits what clients write.
 fn accept_all(shown: &str, to: &str, lenient: &Trigger, strict: &Trigger) -> Draft {
     let (forward, revert) = (vec![lenient.replace()], vec![strict.replace()]);
-    Draft::statements(&format!("take all of {to} in {shown}"), Phase::Contract, forward, Some(revert))
+    step(format!("take all of {to} in {shown}"), Phase::Contract, forward, revert)
         .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.")
         .restored_at_once()
 }
@@ -570,31 +497,23 @@ fn swap(
     moved: Option<[Option<&str>; 2]>,
     [before, after]: [String; 2],
 ) -> Draft {
-    let table = found.name.sql();
-    let rename = |from: &str, to: &str| format!("ALTER TABLE {table} RENAME COLUMN {} TO {}", q(from), q(to));
+    let rename = |from: &str, to: &str| found.name.rename_column(from, to);
     let mut forward = vec![rename(&there.name, going), rename(coming, &there.name)];
     let mut revert = vec![rename(&there.name, coming), rename(going, &there.name)];
     if let Some([old, new]) = moved {
-        let set =
-            |default: &str| format!("ALTER TABLE {table} ALTER COLUMN {} SET DEFAULT {default}", q(&there.name));
-        let drop = |column: &str| format!("ALTER TABLE {table} ALTER COLUMN {} DROP DEFAULT", q(column));
+        let set = |default: &str| found.name.set_default(&there.name, default);
+        let drop = |column: &str| found.name.alter_column(column, "DROP DEFAULT");
         forward.extend(new.map(set).into_iter().chain([drop(going)]));
         revert.extend([drop(coming)].into_iter().chain(old.map(set)));
     }
     forward.push(after);
     revert.push(before);
-    Draft::statements(
-        &format!("swap the forms of {}", column::shown(&found.name, &there.name)),
-        Phase::Contract,
-        forward,
-        Some(revert),
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
+    found.ddl(format!("swap the forms of {}", found.shown(&there.name)), Phase::Contract, forward, revert)
     .why("Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.")
 }
 
 /// Values that were told apart may be equal in the new type: clients know before a key of the new form refuses them.
-fn tell_before_fewer_are_unique(found: &Found, there: &Column, to: &str, steps: &mut [Draft]) {
+fn tell_before_fewer_are_unique(found: &Found, there: &Column, to: &str, built: &mut ShadowColumn) {
     let is_of_column = |columns: &[String]| columns.contains(&there.name);
     let unique = found.table.constraints.iter().filter(|(_, constraint)| {
         matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey)
@@ -613,12 +532,10 @@ fn tell_before_fewer_are_unique(found: &Found, there: &Column, to: &str, steps: 
         let query = format!(
             "SELECT {0}, count(*) FROM {1} WHERE {filled} GROUP BY {0} HAVING count(*) > 1",
             values.collect::<Vec<_>>().join(", "),
-            found.name.sql()
+            found.sql()
         );
-        steps[0] = steps[0].clone().only_if(&format!("no two rows are equal by {name} as {to}"), query);
-        for step in
-            steps.iter_mut().filter(|draft| matches!(draft.step.phase, Phase::Expand | Phase::Validate)).skip(1)
-        {
+        built.add.require([assertion(format!("no two rows are equal by {name} as {to}"), query)]);
+        for step in built.not_null.iter_mut().chain(&mut built.attach) {
             step.step.requires = ClientRequirement::Understands;
         }
     }

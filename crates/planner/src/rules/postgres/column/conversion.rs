@@ -6,9 +6,9 @@
 use crate::catalog::Catalog;
 use crate::name::quote as q;
 use crate::plan::Refusal;
-use crate::rules::postgres::column::widening::{is_citext, parts};
-use crate::rules::postgres::rule::Found;
-use crate::rules::postgres::{column, table_name};
+use crate::rules::postgres::column::widening::{grows, is_citext, parts};
+use crate::rules::postgres::dialect::Found;
+use crate::rules::postgres::table_name;
 use lockstep_core::schema::Column;
 
 /// Digits before the point that each integer type can have.
@@ -17,8 +17,7 @@ const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 1
 /// Refuses a plain cast of a column that could change a value, or fail.
 pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refusal> {
     let from = &there.data_type;
-    let (shown, name, plain) =
-        (column::shown(&found.name, &there.name), table_name::as_printed(&there.name), q(&there.name));
+    let (shown, name, plain) = (found.shown(&there.name), table_name::as_printed(&there.name), q(&there.name));
     if depends_on_session(from, to) {
         let remedy = match (parts(from).0.as_str(), parts(to).0.as_str()) {
             ("timestamp without time zone", "timestamp with time zone")
@@ -43,8 +42,7 @@ pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) 
     }
     let remedy = match (is_text(from), parts(to)) {
         (true, (base, size)) if is_text(&base) && size.len() == 1 => format!(
-            "keep the type, and limit the length by a check: `ALTER TABLE {} ADD CHECK (length({name}) <= {})`",
-            found.name.key(),
+            "keep the type, and limit the length by a check: `ALTER TABLE {found} ADD CHECK (length({name}) <= {})`",
             size[0]
         ),
         _ => {
@@ -132,14 +130,6 @@ pub(crate) fn keeps_every_value(catalog: &Catalog, from: &str, to: &str) -> bool
             room.is_empty() || longest.is_some_and(|longest| has_room(to, longest))
         }
         _ => one == other && is_of_time(&one) && grows(&size, &room),
-    }
-}
-
-fn grows(size: &[u32], room: &[u32]) -> bool {
-    match (size.first(), room.first()) {
-        (_, None) => true,
-        (Some(size), Some(room)) => size <= room,
-        (None, Some(_)) => false,
     }
 }
 

@@ -5,19 +5,18 @@
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
 use crate::plan::Refusal;
-use crate::rules::postgres::column;
 use crate::rules::postgres::column::numbering::{self, Move};
 use crate::rules::postgres::column::pointing::{self, Pointing};
 use crate::rules::postgres::constraint::{self, drop_constraint};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Rule, literal};
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::{attached, rewrite, sync};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{Action, ClientRequirement, Phase};
 
 /// A primary key over the column, and who points at it.
 pub(crate) struct Key {
@@ -51,7 +50,7 @@ fn primary(table: &Table) -> Option<(&String, &lockstep_core::schema::Constraint
 
 impl Key {
     fn own(&self, found: &Found, form: &str) -> String {
-        crate::name::own(form, &[&found.name.schema, &found.name.name, &self.name])
+        found.name.own(form, &self.name)
     }
 
     fn over(&self, column: &str, other: &str) -> Result<String, Refusal> {
@@ -110,22 +109,20 @@ pub(crate) fn steps(
         if forward.is_empty() {
             return Ok(Vec::new());
         }
-        let in_transaction = |statements| Action::Statements { statements, transactional: true };
-        also.step.forward = in_transaction(forward);
-        also.step.revert = Some(in_transaction(revert));
+        also.step.forward = together(forward);
+        also.step.revert = Some(together(revert));
         return Ok(vec![also]);
     };
     let (spare, build) = key.going(found, &column.name, sides.old[0])?;
     let index = found.name.beside(&spare);
-    let mut spare = build::build(&format!("index {}", index.key()), &found.name, build, &index)
+    let mut spare = build::build(&found.name, build, &index)
         .why("A unique index on the old form, by which a rollback makes it the primary key again.");
     spare.step.phase = Phase::Contract;
-    spare.step.requires = lockstep_core::step::ClientRequirement::Understands;
-    let alone = |statements| Action::Statements { statements, transactional: false };
-    also.step.forward = alone(vec![exchanged(found, key, column, sides, &forward)?]);
-    also.step.revert = Some(alone(exchanged_back(found, key, column, sides, &revert)?));
+    spare.step.requires = ClientRequirement::Understands;
+    also.step.forward = one_by_one(vec![exchanged(found, key, column, sides, &forward)?]);
+    also.step.revert = Some(one_by_one(exchanged_back(found, key, column, sides, &revert)?));
     let others = key.pointing.iter().filter(|pointing| pointing.of != found.name);
-    let exchange = others.fold(also, |step, pointing| step.holds(&pointing.of, ACCESS_EXCLUSIVE));
+    let exchange = also.holds_all(others.map(|pointing| &pointing.of), ACCESS_EXCLUSIVE);
     Ok(vec![spare, exchange])
 }
 
@@ -174,7 +171,7 @@ fn exchanged_back(
     let not_valid = |definition: &str| format!("{} NOT VALID", definition.trim_end_matches(" NOT VALID"));
     statements.extend(key.pointing.iter().map(|key| {
         let definition = not_valid(&key.constraint.definition);
-        format!("ALTER TABLE {} ADD CONSTRAINT {} {definition}", key.of.sql(), q(&key.name))
+        key.of.alter(format!("ADD CONSTRAINT {} {definition}", q(&key.name)))
     }));
     let mut all = vec![
         unless(
@@ -188,13 +185,10 @@ fn exchanged_back(
         let own = pointing.own();
         let twin = pointing.at(&found.name, &column.name, sides.new[0], &own);
         // Left by work that stopped half-way.
-        all.push(format!("ALTER TABLE {} DROP CONSTRAINT IF EXISTS {}", pointing.of.sql(), q(&own)));
-        if let Action::Statements { statements, .. } = drop_constraint::back(&twin.found(), &own, &twin.constraint)
-        {
-            all.extend(statements);
-        }
+        all.push(pointing.of.alter_part("DROP CONSTRAINT IF EXISTS", &own));
+        all.extend(drop_constraint::back(&twin.found(), &own, &twin.constraint));
         if !pointing.constraint.definition.ends_with(" NOT VALID") {
-            all.push(format!("ALTER TABLE {} VALIDATE CONSTRAINT {}", pointing.of.sql(), q(&pointing.name)));
+            all.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
         }
     }
     Ok(all)
@@ -209,17 +203,12 @@ fn regclass(found: &Found, index: &str) -> String {
 }
 
 fn dropped(key: &Pointing) -> String {
-    format!("ALTER TABLE {} DROP CONSTRAINT {}", key.of.sql(), q(&key.name))
+    key.of.alter_part("DROP CONSTRAINT", &key.name)
 }
 
 fn taken_over(found: &Found, key: &Key, index: &str) -> String {
-    format!(
-        "ALTER TABLE {} DROP CONSTRAINT {}, ADD CONSTRAINT {} PRIMARY KEY USING INDEX {}",
-        found.name.sql(),
-        q(&key.name),
-        q(&key.name),
-        q(index)
-    )
+    let (key, index) = (q(&key.name), q(index));
+    found.name.alter(format!("DROP CONSTRAINT {key}, ADD CONSTRAINT {key} PRIMARY KEY USING INDEX {index}"))
 }
 
 fn unless(condition: &str, statements: &[String]) -> String {
@@ -230,25 +219,21 @@ fn unless(condition: &str, statements: &[String]) -> String {
     };
     let body: String = statements.iter().map(say).collect();
     let block = format!("\nBEGIN\n  IF {condition} THEN\n    RETURN;\n  END IF;\n{body}END ");
-    format!("DO {}", sync::dollar_quoted(&block))
+    sync::do_block(&block)
 }
 
 /// Refuses primary keys that cannot be exchanged.
 pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refusal> {
-    let is_mine = constraint::primary_key(crate::catalog::Known::Table(&found.table))
-        .is_some_and(|columns| columns.iter().any(|one| one == column));
-    let is_deferred = primary(&found.table).is_some_and(|(_, known)| known.definition.contains(" DEFERRABLE"));
-    if is_mine && is_deferred {
+    let key = primary(&found.table).filter(|(_, key)| key.columns.iter().any(|one| one == column));
+    let Some((name, key)) = key else { return Ok(()) };
+    if key.definition.contains(" DEFERRABLE") {
         return Err(Refusal::new(
             format!(
                 "{} is of a primary key that is checked late, and an index checks at once",
-                column::shown(&found.name, column)
+                found.shown(column)
             ),
             "make the primary key one that is NOT DEFERRABLE before",
         ));
     }
-    if is_mine && let Some((name, _)) = primary(&found.table) {
-        attached::refuse_identity(&found.name, &found.table, name)?;
-    }
-    Ok(())
+    attached::refuse_identity(&found.name, &found.table, name)
 }

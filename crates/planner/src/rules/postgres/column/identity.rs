@@ -1,11 +1,9 @@
 //! GENERATED AS IDENTITY on a table in use: numbered by a sequence of our own first, which then hands over.
 
 use crate::draft::Draft;
-use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::{self, Identity, New, adding, fill, not_null};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Rule, literal};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name;
 use lockstep_core::step::Phase;
 
@@ -17,27 +15,23 @@ pub(crate) fn steps(
     new: &New,
     identity: &Identity,
 ) -> Result<Vec<Draft>, Refusal> {
-    let rows = rule.rows(&found.name);
-    let own = found.name.beside(&name::own("numbers", &[&found.name.schema, &found.name.name, &new.name]));
+    let own = found.name.beside(&found.name.own("numbers", &new.name));
     let options = if identity.options.is_empty() { String::new() } else { format!(" {}", identity.options) };
     let (forward, next) = adding::numbering(&own, found, new, &options);
     Ok(vec![
         adding::expand(found, new, forward)
             .why("First without numbers, so that no row is written; rows to come get theirs from a sequence."),
         fill::backfill(rule, found, &new.name, &next)?,
-        not_null::step(&found.name, &new.name, rows),
+        not_null::step(found, &new.name),
         handed_over(found, new, identity, &own, &options),
     ])
 }
 
 fn handed_over(found: &Found, new: &New, identity: &Identity, own: &table_name::Name, options: &str) -> Draft {
-    let alter = |change: &str| format!("ALTER TABLE {} ALTER COLUMN {} {change}", found.name.sql(), q(&new.name));
+    let alter = |change: &str| found.name.alter_column(&new.name, change);
     let (create, next, owned) = column::numbers(own, found, new, options);
-    let theirs = format!(
-        "pg_catalog.pg_get_serial_sequence({}, {})::regclass",
-        literal(&found.name.sql()),
-        literal(&new.name)
-    );
+    let theirs =
+        format!("pg_catalog.pg_get_serial_sequence({}, {})::regclass", literal(&found.sql()), literal(&new.name));
     let forward = vec![
         alter("DROP DEFAULT"),
         alter(&format!("ADD {}", identity.sql())),
@@ -51,8 +45,8 @@ fn handed_over(found: &Found, new: &New, identity: &Identity, own: &table_name::
         alter(&format!("SET DEFAULT {next}")),
         owned,
     ];
-    let shown = column::shown(&found.name, &new.name);
-    Draft::statements(&format!("identity {shown}"), Phase::Validate, forward, Some(revert))
-        .holds(&found.name, ACCESS_EXCLUSIVE)
-        .why("The sequence of the identity goes on where the first one stopped: the server changes its catalog only.")
+    let shown = found.shown(&new.name);
+    found.ddl(format!("identity {shown}"), Phase::Validate, forward, revert).why(
+        "The sequence of the identity goes on where the first one stopped: the server changes its catalog only.",
+    )
 }

@@ -24,11 +24,14 @@ pub(crate) mod widening;
 use crate::catalog::Catalog;
 use crate::name::{self, quote as q};
 use crate::plan::{Refusal, Target};
-use crate::rules::postgres::rule::{Found, literal};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::dialect::{Found, literal};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{constraint, naming, sync};
 use lockstep_core::schema::{Column, Table};
-use sqlparser::ast::{ColumnDef, ColumnOption, Expr, GeneratedAs, GeneratedExpressionMode, TableConstraint};
+use sqlparser::ast::{
+    CheckConstraint, ColumnDef, ColumnOption, Expr, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
+    PrimaryKeyConstraint, TableConstraint, UniqueConstraint,
+};
 
 /// A column that is to be made.
 #[derive(Clone, Debug, Default)]
@@ -114,13 +117,8 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
     let mut new = New {
         name: name::meant(&written.name),
         data_type: serial.map_or_else(|| types::printed(catalog, &written.data_type), str::to_owned),
-        not_null: false,
-        default: None,
-        generated: None,
-        identity: None,
         is_serial: serial.is_some(),
-        collation: None,
-        constraints: Vec::new(),
+        ..New::default()
     };
     for option in &written.options {
         let named = |name: &Option<sqlparser::ast::Ident>| option.name.clone().or_else(|| name.clone());
@@ -130,24 +128,20 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
             ColumnOption::Default(expression) => new.default = Some(expression.clone()),
             ColumnOption::Collation(collation) => new.collation = Some(collation.to_string()),
             ColumnOption::PrimaryKey(key) => {
-                let mut key = key.clone();
-                key.name = named(&key.name);
+                let key = PrimaryKeyConstraint { name: named(&key.name), ..key.clone() };
                 new.not_null = true;
                 new.constraints.push(TableConstraint::PrimaryKey(key));
             }
             ColumnOption::Unique(unique) => {
-                let mut unique = unique.clone();
-                unique.name = named(&unique.name);
+                let unique = UniqueConstraint { name: named(&unique.name), ..unique.clone() };
                 new.constraints.push(TableConstraint::Unique(unique));
             }
             ColumnOption::ForeignKey(key) => {
-                let mut key = key.clone();
-                key.name = named(&key.name);
+                let key = ForeignKeyConstraint { name: named(&key.name), ..key.clone() };
                 new.constraints.push(TableConstraint::ForeignKey(key));
             }
             ColumnOption::Check(check) => {
-                let mut check = check.clone();
-                check.name = named(&check.name);
+                let check = CheckConstraint { name: named(&check.name), ..check.clone() };
                 new.constraints.push(TableConstraint::Check(check));
             }
             ColumnOption::Generated {
@@ -198,7 +192,7 @@ pub(crate) fn numbers(sequence: &Name, found: &Found, new: &New, options: &str) 
 
 /// Gives a sequence to a column. Both must have one owner, and the agent that made the sequence need not own the table.
 fn owned(sequence: &Name, found: &Found, column: &str) -> String {
-    let (quoted, table) = (sequence.sql(), found.name.sql());
+    let (quoted, table) = (sequence.sql(), found.sql());
     let body = format!(
         "\nBEGIN\n  EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNER TO %s', {}, (SELECT relowner::pg_catalog.regrole FROM pg_catalog.pg_class \
          WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\nEND ",
@@ -206,7 +200,7 @@ fn owned(sequence: &Name, found: &Found, column: &str) -> String {
         literal(&table),
         q(column)
     );
-    format!("DO {}", sync::dollar_quoted(&body))
+    sync::do_block(&body)
 }
 
 /// A sequence as the catalog has it.
@@ -254,9 +248,4 @@ pub(crate) fn definition_of(column: &Column) -> String {
         text.push_str(" NOT NULL");
     }
     text
-}
-
-/// For messages.
-pub(crate) fn shown(table: &Name, column: &str) -> String {
-    format!("{}.{}", table.key(), as_printed(column))
 }

@@ -1,93 +1,48 @@
 //! NOT NULL without a lock across a scan: a check that is not yet validated, its validation, then the server believes the check
 //! (from PostgreSQL 12 on SET NOT NULL does not scan when a valid check proves it).
 
-use crate::draft::Draft;
-use crate::name::{self, quote as q};
-use crate::rules::postgres::column;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::Found;
+use crate::draft::{Draft, one_by_one, together};
+use crate::name::quote as q;
+use crate::rules::postgres::dialect::Found;
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::step::{Action, Phase};
 
-/// The three statements, each a transaction of its own, that make a column NOT NULL.
-pub(crate) fn statements(table: &Name, column: &str) -> Vec<String> {
-    let (sql, column_sql) = (table.sql(), q(column));
-    let check = q(&name::own("not_null", &[&table.schema, &table.name, column]));
-    vec![
-        format!("ALTER TABLE {sql} ADD CONSTRAINT {check} CHECK ({column_sql} IS NOT NULL) NOT VALID"),
-        format!("ALTER TABLE {sql} VALIDATE CONSTRAINT {check}"),
-        format!("ALTER TABLE {sql} ALTER COLUMN {column_sql} SET NOT NULL"),
-        format!("ALTER TABLE {sql} DROP CONSTRAINT {check}"),
-    ]
+/// The statements, each a transaction of its own, that make a column NOT NULL.
+fn statements(table: &Name, column: &str) -> Action {
+    let check = table.own("not_null", column);
+    one_by_one(vec![
+        table.add_constraint(&check, format!("CHECK ({} IS NOT NULL) NOT VALID", q(column))),
+        table.alter_part("VALIDATE CONSTRAINT", &check),
+        table.alter_column(column, "SET NOT NULL"),
+        table.alter_part("DROP CONSTRAINT", &check),
+    ])
 }
 
 /// The step that makes a column NOT NULL. No row may have NULL when it begins, and nobody may write one.
-pub(crate) fn step(table: &Name, column: &str, rows_estimate: Option<u64>) -> Draft {
-    let forward = Action::Statements { statements: statements(table, column), transactional: false };
-    let revert = Action::Statements {
-        statements: vec![
-            format!("ALTER TABLE {} ALTER COLUMN {} DROP NOT NULL", table.sql(), q(column)),
-            // Left by work that stopped half-way.
-            format!(
-                "ALTER TABLE {} DROP CONSTRAINT IF EXISTS {}",
-                table.sql(),
-                q(&name::own("not_null", &[&table.schema, &table.name, column]))
-            ),
-        ],
-        transactional: true,
-    };
-    Draft::new(&format!("not null {}", column::shown(table, column)), Phase::Validate, forward, Some(revert))
-        .holds(table, ACCESS_EXCLUSIVE)
-        .only_if(
-            &format!("every row has a value in {}", column::shown(table, column)),
-            format!("SELECT * FROM {} WHERE {} IS NULL", table.sql(), q(column)),
-        )
-        .scan_estimate(rows_estimate)
-        .why(
-            "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL \
-             looks at no row.",
-        )
+pub(crate) fn step(found: &Found, column: &str) -> Draft {
+    step_over(found, &[], column)
 }
 
 /// As [`step`], over the partitions of a table. From PostgreSQL 18 on a partition keeps NOT NULL for itself once a primary key of its
 /// own asked for it, so a rollback takes it from those that did not have it.
-pub(crate) fn step_over(
-    whole: &Found,
-    partitions: &[Found],
-    column: &str,
-    rows_estimate: Option<u64>,
-    version: u32,
-) -> Draft {
-    let mut draft = step(&whole.name, column, rows_estimate);
+pub(crate) fn step_over(whole: &Found, partitions: &[Found], column: &str) -> Draft {
+    let allow_null = |found: &Found| found.name.alter_column(column, "DROP NOT NULL");
+    // The check is left by work that stopped half-way.
+    let check = whole.name.own("not_null", column);
+    let mut revert = vec![allow_null(whole), whole.name.alter_part("DROP CONSTRAINT IF EXISTS", &check)];
     let nullable = partitions.iter().filter(|part| part.column(column).is_ok_and(|column| column.nullable));
-    let more =
-        nullable.map(|part| format!("ALTER TABLE {} ALTER COLUMN {} DROP NOT NULL", part.name.sql(), q(column)));
-    if let (18.., Some(Action::Statements { statements, .. })) = (version, &mut draft.step.revert) {
-        statements.extend(more);
-    }
-    draft
-}
-
-/// So that the estimate shows though no lock that blocks is held while rows are read.
-trait ScanEstimate {
-    fn scan_estimate(self, rows_estimate: Option<u64>) -> Self;
-}
-
-impl ScanEstimate for Draft {
-    fn scan_estimate(mut self, rows_estimate: Option<u64>) -> Self {
-        self.impact.rows_estimate = rows_estimate;
-        self
-    }
+    revert.extend(nullable.map(allow_null));
+    let name = format!("not null {}", whole.shown(column));
+    let why = "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL looks at no row.";
+    let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert)));
+    step.holds(whole, ACCESS_EXCLUSIVE).with_precondition(whole.no_null(column)).goes_through(whole.rows).why(why)
 }
 
 /// DROP NOT NULL, which asks nothing of anybody.
-pub(crate) fn drop(table: &Name, column: &str) -> Draft {
-    let forward = Action::Statements {
-        statements: vec![format!("ALTER TABLE {} ALTER COLUMN {} DROP NOT NULL", table.sql(), q(column))],
-        transactional: true,
-    };
-    let revert = Action::Statements { statements: statements(table, column), transactional: false };
-    Draft::new(&format!("null allowed in {}", column::shown(table, column)), Phase::Expand, forward, Some(revert))
-        .holds(table, ACCESS_EXCLUSIVE)
+pub(crate) fn drop(found: &Found, column: &str) -> Draft {
+    let name = format!("null allowed in {}", found.shown(column));
+    let step = found.ddl(name, Phase::Expand, found.name.alter_column(column, "DROP NOT NULL"), None);
+    step.reverted_by(statements(&found.name, column))
         .why("Allowing NULL looks at no row. Taking it back needs that no row has NULL by then.")
 }

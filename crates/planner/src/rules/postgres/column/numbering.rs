@@ -1,10 +1,9 @@
 //! What numbers a column, for another one of the same table: an identity, or a sequence that belongs to the column. Both are found
 //! by the server itself, so that their names, bounds and present values stay as they are.
 
-use crate::name::quote as q;
-use crate::rules::postgres::rule::{Found, literal};
+use crate::rules::postgres::dialect::{Found, literal};
+use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, sync};
 use lockstep_core::schema::Column;
 
 /// From one column to another, which has its own type.
@@ -30,12 +29,12 @@ pub(crate) fn moved(of: &Move<'_>, column: &Column, types: [&str; 2]) -> String 
         Some(kind) => identity_moved(of, kind, types),
         None => sequence_moved(of),
     };
-    format!("DO {}", sync::dollar_quoted(&body))
+    sync::do_block(&body)
 }
 
 /// What a person should know when such a column gets another type.
 pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<String> {
-    let shown = column::shown(&found.name, &column.name);
+    let shown = found.shown(&column.name);
     let sequence = column.default.as_deref()?.strip_prefix("nextval('")?.split("'::").next()?;
     Some(format!(
         "the sequence of {shown} keeps its own type and end: `ALTER SEQUENCE {sequence} AS {to}` gives it the column's"
@@ -134,7 +133,7 @@ fn sequence_moved(of: &Move<'_>) -> String {
 
 /// An identity cannot move: it is made again, with all that its sequence had.
 fn identity_moved(of: &Move<'_>, kind: &str, [from_type, to_type]: [&str; 2]) -> String {
-    let alter = |column: &str| format!("ALTER TABLE {} ALTER COLUMN {}", of.table.sql(), q(column));
+    let alter = |column: &str| of.table.alter_part("ALTER COLUMN", column);
     let bound = |column: &str, index: usize| {
         let (then, now) = (bounds(from_type)[index], bounds(to_type)[index]);
         if then == now {

@@ -1,13 +1,13 @@
 //! Foreign keys that point at a column, as they are to point at another one.
 
 use crate::catalog::Catalog;
-use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::rule::{Found, Rule};
+use crate::rules::postgres::constraint;
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::rewrite;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, constraint, rewrite};
-use lockstep_core::schema::{Column, Constraint, Table};
+use lockstep_core::schema::{Column, Constraint};
 
 /// A foreign key that points at a table.
 #[derive(Clone, Debug)]
@@ -28,17 +28,17 @@ impl Pointing {
 
     /// A name of our own for the one that takes its place.
     pub(crate) fn own(&self) -> String {
-        name::own("twin", &[&self.of.schema, &self.of.name, &self.name])
+        self.of.own("twin", &self.name)
     }
 
     /// Gives it another name.
     pub(crate) fn renamed(&self, from: &str, to: &str) -> String {
-        format!("ALTER TABLE {} RENAME CONSTRAINT {} TO {}", self.of.sql(), q(from), q(to))
+        self.of.rename_constraint(from, to)
     }
 
     /// A table that has nothing but this key.
     pub(crate) fn found(&self) -> Found {
-        Found { name: self.of.clone(), table: Table::default(), is_new: false }
+        Found::unknown(self.of.clone())
     }
 
     /// True when it points at just these columns.
@@ -59,18 +59,12 @@ fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str
 
 /// All that point at the column, in the order of their tables.
 pub(crate) fn at(catalog: &Catalog, target: &Name, column: &str) -> Vec<Pointing> {
-    let mut found = Vec::new();
-    for (key, table) in &catalog.schema.tables {
-        for (name, constraint) in &table.constraints {
-            let foreign = ForeignKey::of(constraint).filter(|foreign| foreign.is_at(target));
-            if foreign.is_some_and(|foreign| rewrite::mentions(foreign.columns, column))
-                && let Some(of) = Name::from_key(key)
-            {
-                found.push(Pointing { of, name: name.clone(), constraint: constraint.clone() });
-            }
-        }
-    }
-    found
+    let keys = foreign_key::pointing_at(catalog, target, |key| rewrite::mentions(key.columns, column));
+    let pointing = |(table, name): (String, String)| {
+        let constraint = catalog.schema.tables[&table].constraints[&name].clone();
+        Some(Pointing { of: Name::from_key(&table)?, name, constraint })
+    };
+    keys.filter_map(pointing).collect()
 }
 
 /// Refuses keys that cannot point at both forms of a column.
@@ -86,10 +80,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
             ));
         }
         if key.of == found.name && key.constraint.columns.contains(&column.name) {
-            return Err(Refusal::new(
-                format!("{shown} has {} on both sides", column::shown(&found.name, &column.name)),
-                remedy,
-            ));
+            return Err(Refusal::new(format!("{shown} has {} on both sides", found.shown(&column.name)), remedy));
         }
         if family(&column.data_type) != family(to) {
             return Err(Refusal::new(

@@ -1,17 +1,18 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts, retire, switch, two_forms};
+use crate::draft::{Draft, Drafts, two_forms};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::twin::{self, Carried, Twin};
-use crate::rules::postgres::column::{self, handover, pointing};
+use crate::rules::postgres::column::{handover, pointing};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::lock::{self, ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Planned, Rule, on};
+use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{attached, constraint, rewrite, sync};
+use crate::rules::rule::Planned;
+use crate::rules::strategy::removal;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Ident;
@@ -20,11 +21,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident)
     let (from, to) = (name::meant(from), name::meant(to));
     let there = found.column(&from)?.clone();
     if found.table.columns.iter().any(|known| known.name == to) {
-        return Err(Refusal::exists(
-            &to,
-            format!("{} already exists", column::shown(&found.name, &to)),
-            "choose another name",
-        ));
+        return Err(Refusal::exists(&to, format!("{} already exists", found.shown(&to)), "choose another name"));
     }
     let drafts = if found.is_new { at_once(found, &from, &to) } else { in_place(rule, found, &there, &to)? };
     rename_in_catalog(rule.catalog, &found.name, &from, &to);
@@ -32,17 +29,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident)
 }
 
 fn at_once(found: &Found, from: &str, to: &str) -> Drafts {
-    let rename =
-        |from: &str, to: &str| format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.name.sql(), q(from), q(to));
-    let step = Draft::statements(
-        &format!("rename {}", column::shown(&found.name, from)),
-        Phase::Expand,
-        vec![rename(from, to)],
-        Some(vec![rename(to, from)]),
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
-    .why("The table is new: nobody uses the old name.");
-    on(&found.name, vec![step])
+    let (forward, revert) = (found.name.rename_column(from, to), found.name.rename_column(to, from));
+    removal::rename_new(found, found.shown(from), forward, revert)
 }
 
 /// The column itself stays, with everything that is on it and uses it: keys, indexes, views, policies, statistics, grants. While releases of both
@@ -64,29 +52,22 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let trigger = twin::trigger(found, &before, &coming, &q(from), &q(to), from);
     let exchanged = twin::trigger(found, &after, &going, &q(to), &q(from), from);
     let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Twin<'_>, Refusal> {
-        let (shown, carried) = (column::shown(&found.name, &new.name), lookups(rule, found, from, other)?);
+        let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
         Ok(Twin { found, there, new, shown, using: q(using), trigger, carried })
     };
-    let shown = column::shown(&found.name, to);
-    let mut steps = twin::introduce(rule, &second_of(&before, coming, from, &trigger, to)?)?;
-    steps[0] = attached::only_if_no_trigger_uses(found, from, steps[0].clone());
-    steps.push(twin::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from))));
-    steps.push(switch(Phase::SwitchWrites, &format!("write {shown}")));
-    steps.push(switch(Phase::SwitchReads, &format!("read {shown}")));
+    let shown = found.shown(to);
+    let mut built = twin::build(rule, &second_of(&before, coming, from, &trigger, to)?)?;
+    built.add.require([attached::no_trigger_uses(found, from)]);
+    let compare = twin::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
+    let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     let going = second_of(&after, going, to, &exchanged, from)?;
-    steps.extend(retire(twin::introduce(rule, &going)?, &going.shown));
-    let mut drafts =
-        Drafts { as_written: Some(lock::impact(&found.name, ACCESS_EXCLUSIVE)), ..on(&found.name, steps) };
-    drafts.hazards.push(format!(
-        "as written every client that says {} fails from that moment on",
-        column::shown(&found.name, from)
-    ));
-    drafts.hazards.push(two_forms(&shown, ""));
-    drafts.hazards.push(attached::prepared(&found.name));
-    drafts.hazards.extend(functions);
+    steps.extend(twin::build(rule, &going)?.retire().steps());
+    let mut drafts = removal::of_name(found, found.shown(from), steps)
+        .with_hazards([two_forms(&shown, ""), attached::prepared(&found.name)])
+        .with_hazards(functions);
     if !has_stable_value(there.default.as_deref()) && there.nullable {
-        drafts.hazards.push(null_becomes_default(&shown));
+        drafts.warn(null_becomes_default(&shown));
     }
     Ok(drafts.of_columns(&[from, to]))
 }
@@ -99,7 +80,7 @@ pub(crate) fn null_becomes_default(shown: &str) -> String {
 
 /// Refuses columns that cannot have a second one beside them.
 fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refusal> {
-    let shown = column::shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if there.generated.is_some() {
         return Err(Refusal::new(
             format!("{shown} is computed"),
@@ -141,21 +122,12 @@ fn lookup(found: &Found, name: &str, definition: &str, kind: ConstraintKind) -> 
 
 /// The column takes the new name, and the second one the old.
 fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [String; 2]) -> Draft {
-    let spare = name::own("renamed", &[&found.name.schema, &found.name.name, from]);
-    let rename =
-        |from: &str, to: &str| format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.name.sql(), q(from), q(to));
-    let exchange = |one: &str, other: &str| vec![rename(one, &spare), rename(other, one), rename(&spare, other)];
-    let with = |mut statements: Vec<String>, trigger: String| {
-        statements.push(trigger);
-        statements
-    };
-    Draft::statements(
-        &format!("rename {} to {to}", column::shown(&found.name, from)),
-        Phase::Contract,
-        with(exchange(from, to), after),
-        Some(with(exchange(to, from), before)),
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
+    let spare = found.name.own("renamed", from);
+    let rename = |from: &str, to: &str| found.name.rename_column(from, to);
+    let exchange =
+        |one, other, trigger| vec![rename(one, &spare), rename(other, one), rename(&spare, other), trigger];
+    let name = format!("rename {} to {to}", found.shown(from));
+    found.ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
     .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")
         .restored_at_once()
 }

@@ -4,10 +4,9 @@
 //! A column that is numbered by its sequence gets no second form, so what is left are sequences that number no column (any more).
 
 use crate::draft::Draft;
-use crate::rules::postgres::column;
-use crate::rules::postgres::rule::{Rule, literal};
-use crate::rules::postgres::sync::dollar_quoted;
+use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{column, sync};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Action;
 
@@ -55,5 +54,5 @@ fn moved(table: &Name, from: &str, to: &str) -> String {
         from = literal(from),
         to = literal(to),
     );
-    format!("DO {}", dollar_quoted(&body))
+    sync::do_block(&body)
 }

@@ -1,13 +1,13 @@
 //! `serial` becomes an identity: DROP DEFAULT, DROP SEQUENCE and ADD GENERATED of one column, in one transaction. In between, an INSERT that leaves
 //! the column out would fail, and a new sequence would give numbers that are taken.
 
-use crate::draft::Draft;
+use crate::draft::Drafts;
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::{self, Identity, New, identity_change, numbering};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Planned, Rule, literal, on};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{notes, object, sync};
+use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
@@ -72,8 +72,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Pl
     let found = rule.found(table).ok().filter(|found| !found.is_new)?;
     let known = found.column(&column).ok()?.clone();
     let sequence = Name::of(said.drops?).ok()?;
-    let default = format!("nextval('{}'::regclass)", sequence.key());
-    let options = numbering::options(&object::known(rule, "sequence", &sequence.key())?)?;
+    let default = format!("nextval('{sequence}'::regclass)");
+    let options = numbering::options(&rule.object("sequence", &sequence.key())?)?;
     (known.default == Some(default))
         .then(|| (length, Ok(changed(rule, &found, &known, (&sequence, &options), &identity))))
 }
@@ -84,8 +84,8 @@ fn changed(
     known: &lockstep_core::schema::Column,
     (sequence, options): (&Name, &str),
     identity: &Identity,
-) -> crate::draft::Drafts {
-    let (table, column) = (found.name.sql(), q(&known.name));
+) -> Drafts {
+    let (table, column) = (found.sql(), q(&known.name));
     let alter = |change: &str| format!("ALTER TABLE {table} ALTER COLUMN {column} {change}");
     let theirs = format!(
         "pg_catalog.pg_get_serial_sequence({}, {})::pg_catalog.regclass",
@@ -99,7 +99,7 @@ fn changed(
             "\nDECLARE\n  next bigint := pg_catalog.nextval({from});\nBEGIN\n  {};\n  PERFORM pg_catalog.setval({to}, next, false);\nEND ",
             statements.join(";\n  ")
         );
-        format!("DO {}", sync::dollar_quoted(&body))
+        sync::do_block(&body)
     };
     let drop = format!("DROP SEQUENCE {}", sequence.sql());
     let (mut forward, restore) = notes::keeping(rule, &drop).unzip();
@@ -118,21 +118,18 @@ fn changed(
         owned,
     ];
     revert.extend(restore);
-    let shown = column::shown(&found.name, &known.name);
-    let step =
-        Draft::statements(&format!("identity of {shown}"), Phase::Expand, std::mem::take(forward), Some(revert))
-            .holds(&found.name, ACCESS_EXCLUSIVE)
-            .why("The identity goes on where the sequence stopped: the server changes its catalog only.");
+    let shown = found.shown(&known.name);
+    let step = found
+        .ddl(format!("identity of {shown}"), Phase::Expand, std::mem::take(forward), revert)
+        .why("The identity goes on where the sequence stopped: the server changes its catalog only.");
     let mut steps = vec![step];
     if identity.always {
         steps.extend(identity_change::kind(found, &known.name, "ALWAYS"));
     }
-    if let Some(mine) = rule.column_mut(&found.name, &known.name) {
-        mine.default = None;
-    }
+    rule.edit_column(found, &known.name, |mine| mine.default = None);
     identity_change::note(rule, found, &known.name, Some(if identity.always { "always" } else { "by default" }));
-    object::forget(rule, "sequence", &sequence.key());
+    rule.catalog.drop_object("sequence", &sequence.key());
     let own = column::sequence_of(&found.name, &known.name);
     object::put(rule, "sequence", &own.key(), column::sequence_definition(&known.data_type));
-    on(&found.name, steps)
+    on(&found, steps)
 }

@@ -1,26 +1,25 @@
-//! Two columns that hold the same, each in its own form, while clients move from the one to the other.
-//!
-//! Making the second column and taking the first away are mirror images: each step of the one, with its two directions exchanged
-//! and in reverse order, is a step of the other. So the way back is as careful as the way there.
+//! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
-use crate::draft::{BATCH_ROWS_MAX, Draft, retire};
-use crate::name::{self, quote as q};
+use crate::draft::{Draft, step};
+use crate::name::quote as q;
 use crate::plan::{Refusal, Target};
 use crate::rules::postgres::column::handover::{self, Key};
 use crate::rules::postgres::column::pointing::{self, Pointing};
-use crate::rules::postgres::column::{self, not_null, sequences};
+use crate::rules::postgres::column::{not_null, sequences};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
-use crate::rules::postgres::rule::{Found, Rule, literal};
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{attached, rewrite};
+use crate::rules::strategy::backfill;
+use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind};
-use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use lockstep_core::step::{Phase, RowWrite};
 use std::collections::BTreeSet;
 
 /// A column beside another one.
@@ -69,15 +68,14 @@ pub(crate) fn carried(
     for (name, known) in &found.table.indexes {
         let unique = if known.unique { "UNIQUE " } else { "" };
         let head = format!("CREATE {unique}INDEX {} ON ", as_printed(name));
-        let on = format!("{} USING ", found.name.key());
+        let on = format!("{found} USING ");
         // That of a partitioned table is printed as one of the table only.
         let rest = known.definition.strip_prefix(&head).map(|rest| rest.strip_prefix("ONLY ").unwrap_or(rest));
         let body = rest.and_then(|rest| rest.strip_prefix(&on)).ok_or_else(|| unreadable(name))?;
         if rewrite::mentions(body, column) {
             let body = rewrite::with_column(body, column, other).ok_or_else(|| unreadable(name))?;
             let own = naming(name);
-            let build =
-                format!("CREATE {unique}INDEX CONCURRENTLY {} ON {} USING {body}", q(&own), found.name.sql());
+            let build = format!("CREATE {unique}INDEX CONCURRENTLY {} ON {} USING {body}", q(&own), found.sql());
             carried.indexes.push((own, build));
         }
     }
@@ -129,7 +127,7 @@ pub(crate) fn both(
 
 /// Refuses what cannot have a twin of the type `to`.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refusal> {
-    let shown = column::shown(&found.name, &column.name);
+    let shown = found.shown(&column.name);
     let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
     if column.generated.is_some() {
         return refuse(format!("{shown} is computed"), "drop it, and add it again in its new form");
@@ -143,15 +141,15 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
 
 /// Refuses a column that something else is made of.
 pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refusal> {
-    let shown = column::shown(&found.name, column);
+    let shown = found.shown(column);
     let is_made_of_it =
         |known: &&Column| known.generated.as_deref().is_some_and(|text| rewrite::mentions(text, column));
     if let Some(computed) = found.table.columns.iter().find(is_made_of_it) {
-        let (table, name) = (found.name.sql(), q(&computed.name));
+        let (table, name) = (found.sql(), q(&computed.name));
         return Err(Refusal::new(
             format!(
                 "{} is computed from {shown}, and only rewriting the table could make it again",
-                column::shown(&found.name, &computed.name)
+                found.shown(&computed.name)
             ),
             format!(
                 "compute it in a trigger of your own before, and then: `ALTER TABLE {table} ALTER COLUMN {name} DROP EXPRESSION`"
@@ -166,7 +164,7 @@ pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Resul
 
 /// What belongs to a whole of several tables cannot be built beside writes, and a trigger of one does not work for the others.
 pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refusal> {
-    let shown = column::shown(&found.name, column);
+    let shown = found.shown(column);
     let option = |name: &str| found.table.options.get(name);
     if let Some(whole) = found.table.parents().next() {
         return Err(Refusal::new(
@@ -202,13 +200,8 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
 
 /// A foreign key of any table that points at this one: its table and its name.
 pub(crate) fn pointing_at(rule: &Rule<'_>, target: &Name, column: Option<&str>) -> Option<(String, String)> {
-    rule.catalog.schema.tables.iter().find_map(|(key, table)| {
-        let (name, _) = table.constraints.iter().find(|(_, constraint)| {
-            let key = ForeignKey::of(constraint).filter(|key| key.is_at(target));
-            key.is_some_and(|key| column.is_none_or(|column| rewrite::mentions(key.columns, column)))
-        })?;
-        Some((key.clone(), name.clone()))
-    })
+    let is_meant = |key: ForeignKey<'_>| column.is_none_or(|column| rewrite::mentions(key.columns, column));
+    foreign_key::pointing_at(rule.catalog, target, is_meant).next()
 }
 
 /// A view, trigger, policy or computed column that uses the column.
@@ -219,7 +212,7 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
     let uses = |(name, text): &(&String, &String)| *name != attached::IDENTITY && mentions(text);
     let option = found.table.options.iter().find(uses);
     computed
-        .map(|known| column::shown(&found.name, &known.name))
+        .map(|known| found.shown(&known.name))
         .or_else(|| trigger.map(|name| format!("trigger {name}")))
         .or_else(|| option.map(|(name, _)| name.clone()))
         .or_else(|| view_on(rule, &found.name, Some(column)))
@@ -238,7 +231,7 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn introduce(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Vec<Draft>, Refusal> {
+pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refusal> {
     let Twin { found, there, new, .. } = twin;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
@@ -247,151 +240,101 @@ pub(crate) fn introduce(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Vec<Draft>, 
             format!(
                 "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {} ON {} RENAME TO ...`",
                 q(later),
-                found.name.sql()
+                found.sql()
             ),
         ));
     }
     let table = &found.name;
     let shown = &twin.shown;
-    let rows = rule.rows(table);
     let collation = new.options.iter().find_map(|option| option.strip_prefix("collate "));
     let collation = collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
-    let mut make =
-        vec![format!("ALTER TABLE {} ADD COLUMN {} {}{collation}", table.sql(), q(&new.name), new.data_type)];
+    let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
     if let Some(default) = &new.default {
-        make.push(format!("ALTER TABLE {} ALTER COLUMN {} SET DEFAULT {default}", table.sql(), q(&new.name)));
+        make.push(table.set_default(&new.name, &default));
     }
     make.extend(twin.trigger.create());
     make.push(copy_of_grants(table, &there.name, &new.name));
     make.extend(twin.carried.statistics.iter().flat_map(Statistics::create));
     let mut unmake = twin.trigger.drop();
     unmake.extend(twin.carried.statistics.iter().map(Statistics::drop));
-    unmake.push(format!("ALTER TABLE {} DROP COLUMN {}", table.sql(), q(&new.name)));
-    let made = Draft::statements(&format!("add {shown}"), Phase::Expand, make, Some(unmake))
-        .holds(table, ACCESS_EXCLUSIVE)
+    unmake.push(table.alter_part("DROP COLUMN", &new.name));
+    let add = found
+        .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
         .why("The new form beside the old one; a trigger writes each when a client writes the other.")
         .as_scaffolding();
-    let mut steps = vec![made, filled(rule.target, twin, rows)?];
-    if !there.nullable {
-        let mut not_null = not_null::step(table, &new.name, rows);
-        not_null.step.name = format!("not null {shown}");
-        steps.push(not_null);
-    }
-    for (name, build) in twin.carried.indexes.iter().chain(&twin.carried.keys) {
-        let index = table.beside(name);
-        steps.push(
-            build::build(&format!("index {}", index.key()), table, build.clone(), &index)
-                .scans(rows)
-                .why("What the old form has, the new one has too; built beside writes."),
-        );
-    }
-    for (name, constraint) in &twin.carried.constraints {
-        steps.push(carried_constraint(found, name, constraint));
-    }
-    for key in &twin.carried.pointing {
-        steps.push(carried_constraint(&key.found(), &key.name, &key.constraint));
-    }
-    Ok(steps)
+    let mut not_null = not_null::step(found, &new.name);
+    not_null.step.name = format!("not null {shown}");
+    let Carried { indexes, keys, constraints, pointing, .. } = &twin.carried;
+    let index = |(name, sql): &(String, String)| {
+        let step = build::build(table, sql.clone(), &table.beside(name));
+        step.scans(found.rows).why("What the old form has, the new one has too; built beside writes.")
+    };
+    let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
+    attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
+    attach.extend(pointing.iter().map(|key| carried_constraint(&key.found(), &key.name, &key.constraint)));
+    let (fill, not_null) = (filled(rule.target, twin)?, (!there.nullable).then_some(not_null));
+    Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null, attach })
 }
 
-fn filled(target: Target, twin: &Twin<'_>, rows: Option<u64>) -> Result<Draft, Refusal> {
+fn filled(target: Target, twin: &Twin<'_>) -> Result<Draft, Refusal> {
     // The key is on the form that is there.
     let in_force = |column: String| if column == twin.new.name { twin.there.name.clone() } else { column };
-    let backfill = Backfill {
-        table: twin.found.name.sql(),
-        key: twin.found.key_or_place(target)?.into_iter().map(in_force).collect(),
-        write: RowWrite::Copy(format!("{} = {}", q(&twin.new.name), twin.using)),
-        only_where: Some(format!("{} IS NULL", q(&twin.new.name))),
-        batch_rows_max: BATCH_ROWS_MAX,
-    };
-    let mut step = Draft::new(
-        &format!("fill {}", twin.shown),
-        Phase::Backfill,
-        Action::Backfill(backfill),
-        Some(Action::Nothing),
-    )
-    .holds(&twin.found.name, ROW_EXCLUSIVE)
-    .why("Rows are filled in short transactions, each of a few rows in the order of the key.");
-    step.impact.rows_estimate = rows;
-    Ok(step)
+    let key = twin.found.key_or_place(target)?.into_iter().map(in_force).collect();
+    let column = q(&twin.new.name);
+    let write = RowWrite::Copy(format!("{column} = {}", twin.using));
+    Ok(backfill::fill(twin.found, &twin.shown, twin.found.batches(key, write, Some(format!("{column} IS NULL")))))
 }
 
 fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Draft {
-    let table = found.name.sql();
-    let mut revert = vec![format!("ALTER TABLE {table} DROP CONSTRAINT {}", q(name))];
+    let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
     if matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey) {
         revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
     }
-    let revert = Action::Statements { statements: revert, transactional: false };
     let forward = drop_constraint::back(found, name, constraint);
-    let step = Draft::new(&format!("add {name} of {}", found.name.key()), Phase::Validate, forward, Some(revert))
-        .holds(&found.name, ACCESS_EXCLUSIVE)
+    let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, forward, revert)
+        .holds(&found, ACCESS_EXCLUSIVE)
         .why("What holds of the old form holds of the new one; proven online.");
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
-    foreign_key::target_of(constraint).into_iter().fold(step, |step, target| step.holds(&target, ACCESS_EXCLUSIVE))
+    step.holds_all(foreign_key::target_of(constraint), ACCESS_EXCLUSIVE)
 }
 
 /// Proof that both columns hold the same.
 pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
-    let assertion = Assertion {
-        name: format!("every row has the same in {column} and {other}"),
-        violations_query: format!("SELECT * FROM {} WHERE {differs}", found.name.sql()),
-        names_remedies: false,
-    };
-    let forward = Action::Assert { assertions: vec![assertion] };
-    Draft::new(&format!("compare {shown}"), Phase::Validate, forward, Some(Action::Nothing))
-        .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
+    shadow_column::compare(shown, found.no_row(format!("every row has the same in {column} and {other}"), differs))
 }
 
-/// A rollback goes on only if every value of the new column is in the old one.
-pub(crate) fn came_back(found: &Found, shown: &str, differs: &str) -> Draft {
-    let assertion = Assertion {
-        name: format!("every value of {shown} came back"),
-        violations_query: format!("SELECT * FROM {} WHERE {differs}", found.name.sql()),
-        names_remedies: false,
-    };
-    let revert = Action::Assert { assertions: vec![assertion] };
-    Draft::new(&format!("all of {shown}"), Phase::Contract, Action::Nothing, Some(revert))
-        .why("Nothing is done; a rollback goes on from here only if the old column has every value.")
-        .restored_at_once()
+/// Takes a column away. Sequences that belong to it go over to the other one.
+pub(crate) fn retire_owner(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Retirement, Refusal> {
+    let mut built = build(rule, twin)?;
+    sequences::hand_over(rule, &twin.found.name, (&twin.new.name, &twin.there.name), &mut built.add);
+    Ok(built.retire())
 }
 
-/// The same for a column to which sequences belong: they go over to the other one.
-pub(crate) fn retire_owner(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Vec<Draft>, Refusal> {
-    let mut introducing = introduce(rule, twin)?;
-    if let Some(first) = introducing.first_mut() {
-        sequences::hand_over(rule, &twin.found.name, (&twin.new.name, &twin.there.name), first);
+/// The names of each index and constraint on the new column and on the old one, and true for an index.
+fn pairs<'a>(come: &'a Carried, kept: &'a Carried) -> Vec<(&'a str, &'a str, bool)> {
+    let indexes = come.indexes.iter().zip(&kept.indexes).map(|(new, old)| (&*new.0, &*old.0, true));
+    let constraints = come.constraints.iter().zip(&kept.constraints).map(|(new, old)| (&*new.0, &*old.0, false));
+    indexes.chain(constraints).collect()
+}
+
+/// In the transaction that exchanges the columns, what is on the new one takes over the replica identity and the comments; and back.
+pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
+    let (pairs, identity) = (pairs(come, kept), attached::identity_index(&found.table));
+    if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| Some(*old) == identity) {
+        let set = |index| found.name.alter_part("REPLICA IDENTITY USING INDEX", index);
+        exchange.append(set(new), set(old));
     }
-    Ok(retire(introducing, &twin.shown))
-}
-
-/// What is on the new column gets the comments of what is on the old one, while both are there; and back.
-pub(crate) fn hand_comments_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
-    let indexes = kept.indexes.iter().zip(&come.indexes).map(|((old, _), (new, _))| (old, new));
-    let constraints = kept.constraints.iter().zip(&come.constraints).map(|((old, _), (new, _))| (old, new));
-    let pairs: Vec<(&String, &String, bool)> = indexes
-        .map(|(old, new)| (old, new, true))
-        .chain(constraints.map(|(old, new)| (old, new, false)))
-        .collect();
-    if pairs.is_empty() {
-        return;
-    }
-    let (there, back): (Vec<String>, Vec<String>) = pairs
-        .iter()
-        .map(|(old, new, is_index)| (commented(found, old, new, *is_index), commented(found, new, old, *is_index)))
-        .unzip();
-    for (action, statements) in [(Some(&mut exchange.step.forward), there), (exchange.step.revert.as_mut(), back)]
-    {
-        if let Some(Action::Statements { statements: all, .. }) = action {
-            let body = format!("\nDECLARE\n  remark text;\nBEGIN\n{}END ", statements.concat());
-            all.push(format!("DO {}", sync::dollar_quoted(&body)));
-        }
+    if !pairs.is_empty() {
+        let block = |body: String| sync::do_block(&format!("\nDECLARE\n  remark text;\nBEGIN\n{body}END "));
+        let there = pairs.iter().map(|(new, old, is_index)| commented(found, old, new, *is_index));
+        let back = pairs.iter().map(|(new, old, is_index)| commented(found, new, old, *is_index));
+        exchange.append(block(there.collect()), block(back.collect()));
     }
 }
 
 /// The comment of an index or constraint, for another one.
 fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
-    let table = found.name.sql();
+    let table = found.sql();
     let (remark, target) = if is_index {
         let index = literal(&found.name.beside(from).sql());
         (
@@ -413,58 +356,21 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
     )
 }
 
-/// A rollback begins with this: values that the old form does not hold would fail in the middle of it, and so would clients' writes.
-/// `again` is what becomes of a value that goes back and comes again.
+/// See [`shadow_column::fits`]. `again` is what becomes of a value that goes back and comes again.
 pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
-    let shown = column::shown(&found.name, column);
-    let assertion = Assertion {
-        name: format!("every value of {shown} is one of {data_type}"),
-        violations_query: format!(
-            "SELECT * FROM {} WHERE {} IS NOT NULL AND ((({back})::{data_type}) IS NULL{})",
-            found.name.sql(),
-            q(column),
-            again.map(|again| format!(" OR {}", sync::differs(&q(column), again))).unwrap_or_default()
-        ),
-        names_remedies: false,
-    };
-    let revert = Action::Assert { assertions: vec![assertion] };
-    Draft::new(&format!("values of {shown}"), Phase::Contract, Action::Nothing, Some(revert))
-        .why("Nothing is done; a rollback begins here, and only if every value has an old form.")
-        .restored_at_once()
-}
-
-/// The new column's index becomes the replica identity, in the transaction that exchanges the columns.
-pub(crate) fn hand_identity_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
-    let Some(identity) = attached::identity_index(&found.table) else { return };
-    let indexes = kept.indexes.iter().map(|(name, _)| name).zip(come.indexes.iter().map(|(name, _)| name));
-    let constraints =
-        kept.constraints.iter().map(|(name, _)| name).zip(come.constraints.iter().map(|(name, _)| name));
-    let Some((_, new)) = indexes.chain(constraints).find(|(old, _)| *old == identity) else { return };
-    let set = |index: &str| format!("ALTER TABLE {} REPLICA IDENTITY USING INDEX {}", found.name.sql(), q(index));
-    if let Action::Statements { statements, .. } = &mut exchange.step.forward {
-        statements.push(set(new));
-    }
-    if let Some(Action::Statements { statements, .. }) = &mut exchange.step.revert {
-        statements.push(set(identity));
-    }
+    let changes = again.map(|again| format!(" OR {}", sync::differs(&q(column), again))).unwrap_or_default();
+    let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", q(column));
+    shadow_column::fits(found, column, data_type, &misfits)
 }
 
 /// Gives what was carried its own names, now that they are free.
 pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
-    let table = found.name.sql();
-    let rename_index =
-        |from: &str, to: &str| format!("ALTER INDEX {} RENAME TO {}", found.name.beside(from).sql(), q(to));
-    let rename = |from: &str, to: &str| format!("ALTER TABLE {table} RENAME CONSTRAINT {} TO {}", q(from), q(to));
-    let indexes = own.indexes.iter().zip(&wanted.indexes).map(|((one, _), (other, _))| (one, other, true));
-    let constraints =
-        own.constraints.iter().zip(&wanted.constraints).map(|((one, _), (other, _))| (one, other, false));
-    let pairs: Vec<_> = indexes.chain(constraints).collect();
-    let statement =
-        |from: &str, to: &str, is_index: bool| if is_index { rename_index(from, to) } else { rename(from, to) };
-    let mut forward: Vec<String> =
-        pairs.iter().map(|(own, wanted, is_index)| statement(own, wanted, *is_index)).collect();
-    let mut revert: Vec<String> =
-        pairs.iter().map(|(own, wanted, is_index)| statement(wanted, own, *is_index)).collect();
+    let rename = |from: &str, to: &str, is_index: bool| match is_index {
+        true => format!("ALTER INDEX {} RENAME TO {}", found.name.beside(from).sql(), q(to)),
+        false => found.name.rename_constraint(from, to),
+    };
+    let both_ways = |(own, wanted, is_index)| (rename(own, wanted, is_index), rename(wanted, own, is_index));
+    let (mut forward, mut revert): (Vec<_>, Vec<_>) = pairs(own, wanted).into_iter().map(both_ways).unzip();
     forward.extend(wanted.pointing.iter().map(|key| key.renamed(&key.own(), &key.name)));
     revert.extend(wanted.pointing.iter().map(|key| key.renamed(&key.name, &key.own())));
     forward.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| own.renamed(wanted)));
@@ -472,16 +378,11 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
     if forward.is_empty() {
         return None;
     }
-    let draft = Draft::statements(
-        &format!("names of what is on {}", found.name.key()),
-        Phase::Contract,
-        forward,
-        Some(revert),
-    )
-    .holds(&found.name, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
-    .why("Indexes and constraints get the names that the statement leaves them.");
+    let draft = step(format!("names of what is on {found}"), Phase::Contract, forward, revert)
+        .holds(&found, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
+        .why("Indexes and constraints get the names that the statement leaves them.");
     let others = wanted.pointing.iter().filter(|key| key.of != found.name);
-    Some(others.fold(draft, |step, key| step.holds(&key.of, ACCESS_EXCLUSIVE)).restored_at_once())
+    Some(draft.holds_all(others.map(|key| &key.of), ACCESS_EXCLUSIVE).restored_at_once())
 }
 
 /// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
@@ -506,7 +407,7 @@ fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
         from = literal(from),
         to = literal(to),
     );
-    format!("DO {}", sync::dollar_quoted(&body))
+    sync::do_block(&body)
 }
 
 /// The trigger between two columns. `initial` is the default that `new` has; `using` and `back` are over the columns of the row.
@@ -578,5 +479,5 @@ fn synchronising(
 
 /// A name of our own for something that takes the place of another.
 pub(crate) fn own(found: &Found, name: &str) -> String {
-    name::own("twin", &[&found.name.schema, &found.name.name, name])
+    found.name.own("twin", name)
 }

@@ -2,8 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::name;
-use crate::rules::postgres::object;
-use crate::rules::postgres::rule::{Rule, literal};
+use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use sqlparser::ast::{
     ArrayElemTypeDef, CharacterLength, DataType, ExactNumberInfo, Expr, ObjectName, TimezoneInfo, UnaryOperator,
@@ -144,7 +143,7 @@ fn without_length(data_type: &str) -> &str {
 
 /// True for a domain that does not take every value of the type below it.
 pub(crate) fn is_checked_domain(rule: &Rule<'_>, data_type: &str) -> bool {
-    let known = object::known(rule, "type", data_type).filter(|known| known.starts_with("domain "));
+    let known = rule.object("type", data_type).filter(|known| known.starts_with("domain "));
     known.is_some_and(|known| {
         known.contains(" CHECK ") || known.contains(" not null") || known.contains(" NOT NULL")
     })

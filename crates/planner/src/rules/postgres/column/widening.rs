@@ -3,11 +3,7 @@
 /// True when every value of `from` is one of `to` as it stands, bit by bit (PostgreSQL 13 to 18).
 pub(crate) fn is_widening(from: &str, to: &str) -> bool {
     let ((from_base, from_size), (to_base, to_size)) = (parts(from), parts(to));
-    let grows = match (from_size.first(), to_size.first()) {
-        (_, None) => true,
-        (Some(from), Some(to)) => from <= to,
-        (None, Some(_)) => false,
-    };
+    let grows = grows(&from_size, &to_size);
     match (from_base.as_str(), to_base.as_str()) {
         ("character varying", "text") | ("text", "character varying") => to_size.is_empty(),
         ("cidr", "inet") => true,
@@ -16,6 +12,11 @@ pub(crate) fn is_widening(from: &str, to: &str) -> bool {
         ("character varying", "character varying") | ("bit varying", "bit varying") => grows,
         (one, other) => one == other && is_time(one) && grows,
     }
+}
+
+/// True when a length or precision does not shrink; without one there is no limit.
+pub(crate) fn grows(size: &[u32], room: &[u32]) -> bool {
+    room.first().is_none_or(|room| size.first().is_some_and(|size| size <= room))
 }
 
 fn is_time(base: &str) -> bool {

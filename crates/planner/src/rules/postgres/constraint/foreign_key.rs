@@ -1,5 +1,6 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
+use crate::catalog::Catalog;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
@@ -46,6 +47,21 @@ impl<'a> ForeignKey<'a> {
 /// The tables that a table's foreign keys point at.
 pub(crate) fn targets(table: &Table) -> Vec<Name> {
     table.constraints.values().filter_map(target_of).collect()
+}
+
+/// The foreign keys that point at `target` and that `is_meant` accepts: the table and the name of each.
+pub(crate) fn pointing_at(
+    catalog: &Catalog,
+    target: &Name,
+    is_meant: impl Fn(ForeignKey<'_>) -> bool,
+) -> impl Iterator<Item = (String, String)> {
+    let all = catalog
+        .schema
+        .tables
+        .iter()
+        .flat_map(|(table, known)| known.constraints.iter().map(move |one| (table, one)));
+    all.filter(move |(_, (_, known))| ForeignKey::of(known).is_some_and(|key| key.is_at(target) && is_meant(key)))
+        .map(|(table, (name, _))| (table.clone(), name.clone()))
 }
 
 /// The table that a foreign key points at.

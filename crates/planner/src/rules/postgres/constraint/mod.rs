@@ -7,7 +7,7 @@ pub(crate) mod foreign_key;
 use crate::catalog::{Catalog, Known};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::rule::Found;
+use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{naming, rewrite};
 use lockstep_core::schema::{self, ConstraintKind, Table};
@@ -33,6 +33,10 @@ pub(crate) struct New {
 }
 
 impl New {
+    fn of(kind: ConstraintKind, name: String, columns: Vec<String>, definition: String) -> Self {
+        Self { name, kind, columns, definition, condition: None, refers_to: None, nulls_distinct: true }
+    }
+
     pub(crate) fn in_catalog(&self) -> schema::Constraint {
         schema::Constraint { kind: self.kind, columns: self.columns.clone(), definition: self.definition.clone() }
     }
@@ -57,39 +61,18 @@ pub(crate) fn read(
     match written {
         TableConstraint::PrimaryKey(key) => {
             let columns = or_own(plain_columns(&key.columns)?);
-            Ok(New {
-                name: named(&key.name, "", "pkey"),
-                kind: ConstraintKind::PrimaryKey,
-                definition: format!(
-                    "PRIMARY KEY ({}){}{}",
-                    list(&columns),
-                    including(&key.include),
-                    deferring(key.characteristics.as_ref())
-                ),
-                columns,
-                condition: None,
-                refers_to: None,
-                nulls_distinct: true,
-            })
+            let rest = including(&key.include) + &deferring(key.characteristics.as_ref());
+            let definition = format!("PRIMARY KEY ({}){rest}", list(&columns));
+            Ok(New::of(ConstraintKind::PrimaryKey, named(&key.name, "", "pkey"), columns, definition))
         }
         TableConstraint::Unique(unique) => {
             let columns = or_own(plain_columns(&unique.columns)?);
             let nulls_distinct = unique.nulls_distinct != NullsDistinctOption::NotDistinct;
             let nulls = if nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
-            Ok(New {
-                name: named(&unique.name, &columns.join("_"), "key"),
-                kind: ConstraintKind::Unique,
-                definition: format!(
-                    "UNIQUE{nulls} ({}){}{}",
-                    list(&columns),
-                    including(&unique.include),
-                    deferring(unique.characteristics.as_ref())
-                ),
-                columns,
-                condition: None,
-                refers_to: None,
-                nulls_distinct,
-            })
+            let rest = including(&unique.include) + &deferring(unique.characteristics.as_ref());
+            let definition = format!("UNIQUE{nulls} ({}){rest}", list(&columns));
+            let name = named(&unique.name, &columns.join("_"), "key");
+            Ok(New { nulls_distinct, ..New::of(ConstraintKind::Unique, name, columns, definition) })
         }
         TableConstraint::ForeignKey(key) => {
             let columns = or_own(key.columns.iter().map(name::meant).collect());
@@ -100,15 +83,9 @@ pub(crate) fn read(
             let columns = mentioned(&check.expr, taken);
             let column = of_column.map(str::to_owned).or_else(|| (columns.len() == 1).then(|| columns[0].clone()));
             let inherit = if check.no_inherit { " NO INHERIT" } else { "" };
-            Ok(New {
-                name: named(&check.name, &column.unwrap_or_default(), "check"),
-                kind: ConstraintKind::Check,
-                definition: format!("CHECK (({condition})){inherit}"),
-                columns,
-                condition: Some(condition),
-                refers_to: None,
-                nulls_distinct: true,
-            })
+            let name = named(&check.name, &column.unwrap_or_default(), "check");
+            let definition = format!("CHECK (({condition})){inherit}");
+            Ok(New { condition: Some(condition), ..New::of(ConstraintKind::Check, name, columns, definition) })
         }
         TableConstraint::Exclude(exclude) => exclusion(taken, exclude, named),
         other => {
@@ -133,15 +110,13 @@ fn exclusion(
     let columns: Vec<String> = columns.into_iter().flatten().collect();
     let unnamed = ExcludeConstraint { name: None, ..written.clone() };
     let is_known = |column: &String| table.columns.iter().any(|known| known.name == *column);
-    Ok(New {
-        name: named(&written.name, &columns.join("_"), "excl"),
-        kind: ConstraintKind::Exclusion,
-        columns: columns.into_iter().filter(is_known).collect(),
-        definition: unnamed.to_string(),
-        condition: None,
-        refers_to: None,
-        nulls_distinct: true,
-    })
+    let name = named(&written.name, &columns.join("_"), "excl");
+    Ok(New::of(
+        ConstraintKind::Exclusion,
+        name,
+        columns.into_iter().filter(is_known).collect(),
+        unnamed.to_string(),
+    ))
 }
 
 fn foreign_key(
@@ -158,7 +133,7 @@ fn foreign_key(
         let known = if target == *table { Known::Table(taken) } else { catalog.table(&target.key()) };
         there = primary_key(known).ok_or_else(|| {
             Refusal::new(
-                format!("the key of {} that {} points at is not known", target.key(), table.key()),
+                format!("the key of {target} that {table} points at is not known"),
                 format!("name its columns: `REFERENCES {} (...)`", key.foreign_table),
             )
         })?;
@@ -169,24 +144,15 @@ fn foreign_key(
     };
     let matching = key.match_kind.as_ref().map(|kind| format!(" {kind}")).filter(|kind| !kind.ends_with("SIMPLE"));
     let definition = format!(
-        "FOREIGN KEY ({}) REFERENCES {}({}){}{}{}{}",
+        "FOREIGN KEY ({}) REFERENCES {target}({}){}{}{}{}",
         list(&columns),
-        target.key(),
         list(&there),
         matching.unwrap_or_default(),
         action("UPDATE", &key.on_update),
         action("DELETE", &key.on_delete),
         deferring(key.characteristics.as_ref())
     );
-    Ok(New {
-        name,
-        kind: ConstraintKind::ForeignKey,
-        columns,
-        definition,
-        condition: None,
-        refers_to: Some((target, there)),
-        nulls_distinct: true,
-    })
+    Ok(New { refers_to: Some((target, there)), ..New::of(ConstraintKind::ForeignKey, name, columns, definition) })
 }
 
 /// The columns of a table's primary key.
@@ -240,7 +206,7 @@ pub(crate) fn key_statements(found: &Found, name: &str, definition: &str, kind: 
     let including = rest.strip_suffix(deferring).unwrap_or(rest);
     let nulls = if head.contains("NULLS NOT DISTINCT") { " NULLS NOT DISTINCT" } else { "" };
     let what = if kind == ConstraintKind::PrimaryKey { "PRIMARY KEY" } else { "UNIQUE" };
-    let table = found.name.sql();
+    let table = found.sql();
     [
         format!("CREATE UNIQUE INDEX CONCURRENTLY {} ON {table} ({columns}){including}{nulls}", q(name)),
         format!("ALTER TABLE {table} ADD CONSTRAINT {} {what} USING INDEX {}{deferring}", q(name), q(name)),

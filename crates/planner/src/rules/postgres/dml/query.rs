@@ -1,13 +1,13 @@
 //! Queries, and what is written behind WITH.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, Drafts, together};
 use crate::name;
-use crate::rules::postgres::lock::{Locks, ROW_EXCLUSIVE};
-use crate::rules::postgres::object::{anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule, nothing_at_all};
+use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dml, refused};
-use lockstep_core::step::{Action, Phase};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::row_writes;
+use lockstep_core::step::Phase;
 use sqlparser::ast::{
     Expr, FunctionArg, FunctionArgExpr, FunctionArguments, Query, SelectItem, SetExpr, Statement, TableObject,
     Value,
@@ -32,18 +32,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
         }
         SetExpr::Insert(Statement::Insert(insert)) => {
             let TableObject::TableName(table) = &insert.table else { return refused() };
-            let name = Name::of(table)?;
-            let forward = vec![rule.statement.sql.clone()];
-            let step = Draft::statements(
-                &format!("insert into {}", name.key()),
-                Phase::Backfill,
-                forward,
-                rule.statement.directed_revert(),
-            )
-            .holds(&name, ROW_EXCLUSIVE)
-            .why("New rows stand in nobody's way.");
-            let mut drafts = anywhere(vec![step]);
-            drafts.hazards.push("one transaction, as long as its query takes".to_owned());
+            // Its other parts may write elsewhere: emptying a new table would not revert it.
+            let found = Found::unknown(Name::of(table)?);
+            let mut drafts = anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None).steps);
+            drafts.warn("one transaction, as long as its query takes".to_owned());
             Ok(drafts)
         }
         SetExpr::Update(Statement::Update(update)) => {
@@ -59,17 +51,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
 }
 
 /// One statement with parts of its own, where its table is small.
-fn small(rule: &Rule<'_>, target: Option<dml::Target>, verb: &str) -> Option<crate::draft::Drafts> {
-    let mut drafts = dml::as_it_stands(rule, &target?.name, verb)?;
-    for draft in &mut drafts.steps {
-        draft.step.revert = rule.statement.directed_revert().map(dml::together);
-    }
-    Some(drafts)
+fn small(rule: &Rule<'_>, target: Option<dml::Target>, verb: &str) -> Option<Drafts> {
+    dml::as_it_stands(rule, &rule.assumed(target?.name), verb, row_writes::revert(rule, false))
 }
 
 /// `setval`: where a sequence stands is no part of the schema, and no number that was given is given back.
-fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> crate::draft::Drafts {
-    let FunctionArguments::List(list) = arguments else { return crate::draft::Drafts::default() };
+fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> Drafts {
+    let FunctionArguments::List(list) = arguments else { return Drafts::default() };
     let first = list.args.first();
     let shown = match first {
         Some(FunctionArg::Unnamed(FunctionArgExpr::Expr(Expr::Value(value)))) => match &value.value {
@@ -79,16 +67,10 @@ fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> crate::draft::Draf
         Some(other) => other.to_string(),
         None => String::new(),
     };
-    let mut step = expand(
-        &format!("set {shown}"),
-        vec![rule.statement.sql.clone()],
-        None,
-        "The numbers that come are counted from here on.",
-    );
-    step.step.phase = Phase::Backfill;
-    step.step.revert = Some(Action::Nothing);
+    let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.statement.sql.clone()))
+        .why("The numbers that come are counted from here on.");
     let mut drafts = anywhere(vec![step]);
-    drafts.hazards.push(format!(
+    drafts.warn(format!(
         "a rollback leaves {shown} where it stands; numbers that were given meanwhile may be given again"
     ));
     drafts

@@ -1,41 +1,34 @@
 //! UPDATE: over a table in use, in batches.
 
-use crate::draft::{BATCH_ROWS_MAX, Draft, switch};
-use crate::name;
+use crate::draft::switch;
+use crate::name::{self, joined};
 use crate::plan::Refusal;
-use crate::rules::postgres::column;
-use crate::rules::postgres::dml::{Target, as_it_stands, at_once, filter, over_rows, together, whole_because};
-use crate::rules::postgres::lock::{Locks, ROW_EXCLUSIVE};
-use crate::rules::postgres::rule::{Found, Planned, Rule};
-use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dml::{Target, as_it_stands, filter};
+use crate::rules::row_by_row;
+use crate::rules::rule::Planned;
+use crate::rules::strategy::row_writes;
+use lockstep_core::step::{Phase, RowWrite};
 use sqlparser::ast::{Assignment, AssignmentTarget, Expr, ObjectName, Update, UpdateTableFromKind, Value};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, update: &Update) -> Planned {
     let target = Target::of(&update.table).ok_or_else(|| more_than_a_table(update))?;
     let found = rule.found_named(target.name.clone())?;
     if found.is_new {
-        return Ok(at_once(&found, "update", rule.statement.sql.clone()));
+        return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
     }
     let columns: Vec<String> = update.assignments.iter().flat_map(assigned).collect();
     let is_of_the_change =
         columns.iter().all(|column| rule.catalog.is_column_created_here(&found.name.key(), column));
-    let revert = match rule.statement.directed_revert() {
-        Some(statements) => Some(together(statements)),
-        // The columns go when the change is undone.
-        None => is_of_the_change.then_some(Action::Nothing),
+    let revert = row_writes::revert(rule, is_of_the_change);
+    let because = row_by_row::whole_because(rule, &found, &columns);
+    let mut drafts = match in_batches(&target, &found, update).filter(|_| because.is_none()) {
+        Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
+        None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
     };
-    let because = whole_because(rule, &found, &columns);
-    let step = if because.is_none() { in_batches(&target, &found, update)? } else { None };
-    let mut drafts = match step {
-        Some(step) => over_rows(rule, &found, step),
-        None => as_it_stands(rule, &found.name, "update").ok_or_else(|| in_no_batches(&found, because))?,
-    };
-    for draft in &mut drafts.steps {
-        draft.step.revert.clone_from(&revert);
-    }
     if is_of_the_change {
-        let shown: Vec<String> = columns.iter().map(|column| column::shown(&found.name, column)).collect();
-        let told = switch(Phase::SwitchWrites, &format!("write {}", shown.join(", ")))
+        let shown: Vec<String> = columns.iter().map(|column| found.shown(column)).collect();
+        let told = switch(Phase::SwitchWrites, format!("write {}", shown.join(", ")))
             .why("Rows that are written without it from here on would stay as they are.");
         drafts.steps.insert(0, told);
     }
@@ -50,7 +43,7 @@ fn more_than_a_table(update: &Update) -> Refusal {
 }
 
 fn in_no_batches(found: &Found, because: Option<String>) -> Refusal {
-    match (found.key_to_fill(), because) {
+    match (found.batch_key(), because) {
         (Err(refusal), _) => refusal,
         (Ok(_), Some(because)) => Refusal::new(
             format!("this UPDATE cannot be done in batches of rows: {because}"),
@@ -73,12 +66,9 @@ fn assigned(assignment: &Assignment) -> Vec<String> {
     names.iter().filter_map(|name| name::parts(name).into_iter().next()).collect()
 }
 
-/// The batches; `None` when it cannot be done so.
-fn in_batches(target: &Target, found: &Found, update: &Update) -> Result<Option<Draft>, Refusal> {
-    let Some(key) = found.key() else { return Ok(None) };
-    if update.returning.is_some() {
-        return Ok(None);
-    }
+/// What batches set, and in which rows; `None` when it cannot be done so.
+fn in_batches(target: &Target, found: &Found, update: &Update) -> Option<(String, Option<String>)> {
+    found.batch_key().ok().filter(|_| update.returning.is_none())?;
     let condition = update.selection.as_ref().map(ToString::to_string);
     let others = match &update.from {
         None => Vec::new(),
@@ -87,19 +77,11 @@ fn in_batches(target: &Target, found: &Found, update: &Update) -> Result<Option<
         }
     };
     let sources: Vec<String> = target.under_alias().into_iter().chain(others.iter().cloned()).collect();
-    let (set, only_where) = if sources.is_empty() {
-        (update.assignments.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "), condition)
-    } else {
-        let Some(set) = from_others(found, update, &sources, condition.as_deref()) else { return Ok(None) };
-        (set, target.condition(&others, condition.as_deref()))
-    };
-    let write = RowWrite::Set(set);
-    let backfill = Backfill { table: found.name.sql(), key, write, only_where, batch_rows_max: BATCH_ROWS_MAX };
-    let name = format!("update {}", found.name.key());
-    let step = Draft::new(&name, Phase::Backfill, Action::Backfill(backfill), None)
-        .holds(&found.name, ROW_EXCLUSIVE)
-        .why("Rows are written in short transactions, each of a few rows in the order of the key.");
-    Ok(Some(step))
+    if sources.is_empty() {
+        return Some((joined(&update.assignments, ", ", ToString::to_string), condition));
+    }
+    let condition = condition.as_deref();
+    Some((from_others(found, update, &sources, condition)?, target.condition(&others, condition)))
 }
 
 /// What is set, when it comes from other tables: of several rows that match, any one gives the values, as the server has it.

@@ -1,14 +1,15 @@
 //! Names and settings of indexes, and those of partitions.
 
-use crate::draft::Drafts;
+use crate::draft::EVERYTHING;
 use crate::name::{self, quote as q};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{build, partition_index};
-use crate::rules::postgres::lock::{Locks, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::notes;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::words::Words;
+use crate::rules::postgres::words::{Words, significant};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use sqlparser::ast::{AlterIndexOperation, ObjectName};
 
 pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &AlterIndexOperation) -> Planned {
@@ -19,9 +20,9 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
             && Name::from_key(key).is_some_and(|name| name.schema == from.schema)
     });
     let touches = owner.as_ref().map(|(key, _)| (*key).clone());
-    let may_be_absent = Words::of(&rule.statement.sql).upper().starts_with("ALTER INDEX IF EXISTS ");
+    let may_be_absent = Words::new(&significant(&rule.statement.sql)).words(&["ALTER", "INDEX", "IF", "EXISTS"]);
     if owner.is_none() && may_be_absent && rule.catalog.is_complete {
-        return object::nothing(format!("there is no index {}: nothing is done", from.key()));
+        return Ok(nothing_at_all(format!("there is no index {from}: nothing is done")));
     }
     if let Some((_, table)) = owner {
         // The index of a key has its name, and the key gets the new one with it.
@@ -37,30 +38,21 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
     let rename = |from: &Name, to: &str| format!("ALTER INDEX {} RENAME TO {}", from.sql(), q(to));
     let forward = vec![rename(&from, &to)];
     let revert = Some(vec![rename(&from.beside(&to), &from.name)]);
-    let mut step = expand(
-        &format!("rename index {}", from.key()),
-        forward,
-        revert,
-        "No statement of a client says an index's name.",
-    );
-    let mut drafts = anywhere(Vec::new());
-    if let Some(name) = touches.as_deref().and_then(Name::from_key) {
-        step = step.holds(&name, SHARE_UPDATE_EXCLUSIVE);
-        drafts.touches = vec![name.key()];
-    }
-    drafts.steps.push(step);
-    Ok(drafts)
+    let why = "No statement of a client says an index's name.";
+    let step =
+        expand(format!("rename index {from}"), forward, revert, why).holds_all(&touches, SHARE_UPDATE_EXCLUSIVE);
+    Ok(on(touches.as_deref().unwrap_or(EVERYTHING), vec![step]))
 }
 
 /// SET and RESET of what an index is kept with, and indexes of partitions.
 pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    words.skip(&["IF", "EXISTS"]);
+    words.words(&["IF", "EXISTS"]);
     let name = words.name().ok()?;
-    let change = words.rest();
-    if words.skip(&["ATTACH", "PARTITION"]) {
+    let change = words.text();
+    if words.words(&["ATTACH", "PARTITION"]) {
         return Some(words.name().and_then(|part| partition_index::attach(rule, &name, &part)));
     }
-    if !(words.skip(&["SET"]) || words.skip(&["RESET"])) || words.bracketed().is_none() {
+    if !(words.word("SET") || words.word("RESET")) || words.bracketed().is_none() {
         return None;
     }
     Some(settings(rule, &name, &change))
@@ -69,8 +61,7 @@ pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned>
 fn settings(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let (forward, revert) = notes::settings(rule, &format!("ALTER INDEX {}", name.sql()), name, change);
     let why = "It counts for what is written from here on.";
-    let step = expand(&format!("settings of index {}", name.key()), forward, Some(revert), why);
+    let step = expand(format!("settings of index {name}"), forward, revert, why);
     let table = build::find(rule, name).map(|(table, _)| table);
-    let step = table.iter().fold(step, |step, table| step.holds(table, SHARE_UPDATE_EXCLUSIVE));
-    Ok(Drafts { ..anywhere(vec![step]) })
+    Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)]))
 }

@@ -1,16 +1,17 @@
 //! Statements that build an index, and the one of a name.
 
 use crate::draft::Draft;
-use crate::rules::postgres::lock::{Locks, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::rule::Rule;
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
 
 /// One concurrent build.
-pub(crate) fn build(name: &str, table: &Name, forward: String, index: &Name) -> Draft {
+pub(crate) fn build(table: &Name, forward: String, index: &Name) -> Draft {
     let revert = format!("DROP INDEX CONCURRENTLY {}", index.sql());
-    Draft::alone(name, Phase::Expand, forward, Some(revert)).holds(table, SHARE_UPDATE_EXCLUSIVE)
+    Draft::autocommit(format!("index {index}"), Phase::Expand, forward, revert)
+        .holds(table, SHARE_UPDATE_EXCLUSIVE)
 }
 
 /// Groups of rows that are equal by these expressions.

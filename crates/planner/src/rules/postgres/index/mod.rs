@@ -6,17 +6,17 @@ pub(crate) mod partition_index;
 pub(crate) mod reindex;
 
 use crate::catalog::Known;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, step};
 use crate::name;
 use crate::plan::Refusal;
-use crate::rules::EVERYTHING;
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
+use crate::rules::postgres::constraint::{self, foreign_key};
+use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::index::build::{build, concurrently, duplicates_of, find};
-use crate::rules::postgres::lock::{self, ACCESS_EXCLUSIVE, Locks, SHARE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::rule::{Found, Planned, Rule, nothing, on, on_unknown};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
-use crate::rules::postgres::{attached, constraint, naming, reworded};
-use lockstep_core::schema::{Constraint, ConstraintKind, Index};
+use crate::rules::postgres::{attached, naming, reworded};
+use crate::rules::rule::{Planned, anywhere, nothing, on};
+use lockstep_core::schema::{ConstraintKind, Index};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use sqlparser::ast::{CreateIndex, Expr, ObjectName, ObjectNamePart, OrderBySort};
 
@@ -24,7 +24,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
     let table = Name::of(&create.table_name)?;
     // A concurrent build suits any table; its name must be sure, for the way back.
     if rule.catalog.table(&table.key()) == Known::Unknown && create.name.is_some() {
-        return on_unknown(rule, &table, |rule, found| create_on(rule, found, create));
+        return rule.on_unknown(&table, |rule, found| create_on(rule, found, create));
     }
     let found = rule.found_named(table)?;
     create_on(rule, &found, create)
@@ -43,8 +43,8 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         return Ok(rebuilt(rule, found, &index, known));
     }
     if create.if_not_exists && is_taken(&index.name) {
-        let hazard = format!("index {} is there already: nothing is done", index.key());
-        return Ok(nothing(&found.name, hazard));
+        let hazard = format!("index {index} is there already: nothing is done");
+        return Ok(nothing(&found, hazard));
     }
     let mut written = create.clone();
     written.name = Some(ObjectName(vec![ObjectNamePart::Identifier(quoted(&index.name))]));
@@ -52,70 +52,65 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     written.if_not_exists = false;
     let is_whole = found.table.is_partitioned();
     let is_only = is_whole && reworded::is_on_only(&rule.statement.sql);
-    let partitions = if is_whole && !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
+    let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
     let mut definition = definition(&found.name, &index, create);
     if is_whole {
-        definition = definition.replacen(
-            &format!(" ON {}", found.name.key()),
-            &format!(" ON ONLY {}", found.name.key()),
-            1,
-        );
+        definition = definition.replacen(&format!(" ON {found}"), &format!(" ON ONLY {found}"), 1);
     }
     let made = Index { unique: create.unique, valid: true, definition };
     let drafts = if is_only {
         partition_index::create_only(found, &index, &written)
     } else {
-        drafts(rule, found, &partitions, (&index, &made), &mut written)?
+        drafts(found, &partitions, (&index, &made), &mut written)?
     };
     partition_index::put(rule, &partitions, &made, &columns_in_name(create));
-    rule.table_mut(&found.name).indexes.insert(index.name, made);
+    rule.table_mut(&found).indexes.insert(index.name, made);
     Ok(drafts)
 }
 
 /// An index whose build did not finish: the server does not use it, and keeps no two rows apart by it.
 fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Drafts {
-    rule.table_mut(&found.name).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
+    rule.table_mut(&found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
     let forward = format!("REINDEX INDEX CONCURRENTLY {}", index.sql());
-    let mut step = Draft::alone(&format!("rebuild index {}", index.key()), Phase::Expand, forward, None)
-        .holds(&found.name, SHARE_UPDATE_EXCLUSIVE)
-        .scans(rule.rows(&found.name))
+    let mut step = Draft::autocommit(format!("rebuild index {index}"), Phase::Expand, forward, None)
+        .holds(&found, SHARE_UPDATE_EXCLUSIVE)
+        .scans(found.rows)
         .why("The index exists, but its build did not finish. It is built again online.");
     step.step.revert = Some(Action::Nothing);
-    on(&found.name, vec![step])
+    on(&found, vec![step])
 }
 
 fn drafts(
-    rule: &Rule<'_>,
     found: &Found,
     partitions: &[Found],
     (index, made): (&Name, &Index),
     written: &mut CreateIndex,
 ) -> Planned {
-    let name = format!("index {}", index.key());
+    let name = format!("index {index}");
     // A whole without partitions has no row.
     if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
         written.concurrently = false;
         let revert = vec![format!("DROP INDEX {}", index.sql())];
-        let step = Draft::statements(&name, Phase::Expand, vec![written.to_string()], Some(revert))
-            .holds(&found.name, SHARE)
+        let step = step(&name, Phase::Expand, written.to_string(), revert)
+            .holds(&found, SHARE)
             .why("The table is new: nobody waits for it.");
-        return Ok(on(&found.name, vec![step]));
+        return Ok(on(&found, vec![step]));
     }
-    let as_written = (!written.concurrently).then(|| lock::scan(&found.name, SHARE, rule.rows(&found.name)));
+    let as_written = (!written.concurrently).then(|| SHARE.scanning(&found, found.rows));
     written.concurrently = true;
     let mut step = if partitions.is_empty() {
-        build(&name, &found.name, written.to_string(), index).scans(rule.rows(&found.name)).why("Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.")
+        build( &found.name, written.to_string(), index).scans(found.rows).why("Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.")
     } else {
         partition_index::create(found, partitions, (index, made), written, &columns_in_name(written))
     };
     if written.unique
         && let Some(query) = duplicates(found, written)
     {
-        step = step.only_if(&format!("no two rows are equal by {}", index.key()), query);
+        step = step.only_if(&format!("no two rows are equal by {index}"), query);
     }
-    let mut drafts = Drafts { as_written, ..on(&found.name, vec![step]) };
+    let mut drafts = on(&found, vec![step]).instead_of(as_written);
     if written.unique {
-        drafts.hazards.push("from here on writes fail that would make two rows equal".to_owned());
+        drafts.warn("from here on writes fail that would make two rows equal".to_owned());
     }
     drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
     Ok(drafts.of_columns(&[]))
@@ -131,18 +126,14 @@ pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool) -
                 refuse_needed(rule, &table, &index, &known)?;
                 partition_index::refuse_part(rule, &table, &index)?;
                 let found = rule.found_named(table.clone())?;
-                let partitions = if found.table.is_partitioned() {
-                    partition_index::partitions(rule, &found)?
-                } else {
-                    Vec::new()
-                };
+                let partitions = partition_index::partitions(rule, &found)?;
                 rule.table_mut(&table).indexes.remove(&index.name);
                 let drafts = drop_known(rule, &found, &partitions, &index, &known)?;
                 partition_index::forget(rule, &partitions, &known);
                 drafts
             }
             None if if_exists && rule.catalog.is_complete => {
-                nothing(&index, format!("there is no index {}: nothing is done", index.key()))
+                nothing(&index, format!("there is no index {index}: nothing is done"))
             }
             None => drop_unknown(rule, &index)?,
         };
@@ -164,15 +155,12 @@ fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> 
         return Ok(());
     }
     let columns = constraint::list(&columns);
-    let needs =
-        |other: &Constraint| ForeignKey::of(other).is_some_and(|key| key.is_at(table) && key.columns == columns);
-    for (key, other) in &rule.catalog.schema.tables {
-        if let Some((name, _)) = other.constraints.iter().find(|(_, constraint)| needs(constraint)) {
-            return Err(Refusal::new(
-                format!("foreign key {name} of {key} relies on index {}", index.key()),
-                "drop it before, by its name",
-            ));
-        }
+    let needing = foreign_key::pointing_at(rule.catalog, table, |key| key.columns == columns).next();
+    if let Some((key, name)) = needing {
+        return Err(Refusal::new(
+            format!("foreign key {name} of {key} relies on index {index}"),
+            "drop it before, by its name",
+        ));
     }
     Ok(())
 }
@@ -180,16 +168,16 @@ fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> 
 fn drop_known(rule: &Rule<'_>, found: &Found, partitions: &[Found], index: &Name, known: &Index) -> Planned {
     let table = &found.name;
     let is_whole = found.table.is_partitioned();
-    let name = format!("drop index {}", index.key());
+    let name = format!("drop index {index}");
     let is_new = rule.catalog.is_created_here(&table.key());
     let mut step = if is_new {
         let forward = vec![format!("DROP INDEX {}", index.sql())];
-        Draft::statements(&name, Phase::Expand, forward, Some(vec![known.definition.clone()]))
+        step(&name, Phase::Expand, forward, known.definition.clone())
     } else if is_whole {
         partition_index::drop(found, partitions, index, known)?
     } else {
         let forward = format!("DROP INDEX CONCURRENTLY {}", index.sql());
-        Draft::alone(&name, Phase::Contract, forward, Some(concurrently(&known.definition)))
+        Draft::autocommit(&name, Phase::Contract, forward, concurrently(&known.definition))
     };
     if !known.unique {
         // Nobody says an index's name: no client has to know.
@@ -203,22 +191,20 @@ fn drop_known(rule: &Rule<'_>, found: &Found, partitions: &[Found], index: &Name
     };
     let mut drafts = on(table, vec![step]);
     if !is_new {
-        drafts.as_written = Some(lock::impact(table, ACCESS_EXCLUSIVE));
+        drafts.as_written = Some(ACCESS_EXCLUSIVE.on(table));
     }
     if known.unique {
-        drafts.hazards.push(format!("ON CONFLICT that relies on {} fails from here on", index.key()));
+        drafts.warn(format!("ON CONFLICT that relies on {index} fails from here on"));
     }
     drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
     Ok(drafts)
 }
 
 fn drop_unknown(rule: &Rule<'_>, index: &Name) -> Planned {
-    let reverts = rule.statement.revert_by_directive(&format!("nothing is known of index {}", index.key()))?;
+    let reverts = rule.statement.revert_by_directive(&format!("nothing is known of index {index}"))?;
     let forward = format!("DROP INDEX CONCURRENTLY {}", index.sql());
-    let mut step = Draft::alone(&format!("drop index {}", index.key()), Phase::Contract, forward, None)
-        .why("Dropped online.");
-    step.step.revert = reverts.map(|statements| Action::Statements { statements, transactional: false });
-    Ok(Drafts { touches: vec![EVERYTHING.to_owned()], ..on(index, vec![step]) })
+    let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, reverts);
+    Ok(anywhere(vec![step.why("Dropped online.")]))
 }
 
 /// Rows that a unique index would refuse.
@@ -281,8 +267,7 @@ fn definition(table: &Name, index: &Name, create: &CreateIndex) -> String {
     let nulls = if create.nulls_distinct == Some(false) { " NULLS NOT DISTINCT" } else { "" };
     let condition = create.predicate.as_ref().map(|predicate| format!(" WHERE ({predicate})")).unwrap_or_default();
     format!(
-        "CREATE {unique}INDEX {} ON {} USING {method} ({columns}){including}{nulls}{condition}",
-        as_printed(&index.name),
-        table.key()
+        "CREATE {unique}INDEX {} ON {table} USING {method} ({columns}){including}{nulls}{condition}",
+        as_printed(&index.name)
     )
 }

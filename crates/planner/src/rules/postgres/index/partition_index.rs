@@ -3,37 +3,40 @@
 //! drops the whole, which takes a moment.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts, Lock};
-use crate::name::quote as q;
+use crate::draft::{Draft, Drafts, Lock, Mode, Role, one_by_one, step, together};
+use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::EVERYTHING;
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, Mode, ROW_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::rule::{Found, Planned, Rule, literal, on};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
 use crate::rules::postgres::{constraint, naming, sync};
+use crate::rules::rule::{Planned, anywhere, on};
 use crate::script::Directive;
 use lockstep_core::schema::{ConstraintKind, Index, Table};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 use sqlparser::ast::{CreateIndex, ObjectName, ObjectNamePart};
 
-/// The partitions, all of which must be known.
+/// The partitions, all of which must be known; none of a plain table.
 pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, Refusal> {
+    if !whole.table.is_partitioned() {
+        return Ok(Vec::new());
+    }
     let mine = |table: &&Table| table.is_partition() && table.parents().any(|parent| parent == whole.name.key());
     let keys = rule.catalog.schema.tables.iter().filter(|(_, table)| mine(table)).map(|(key, _)| key);
     let names: Vec<Name> = keys.filter_map(|key| Name::from_key(key)).collect();
     let found = names.into_iter().map(|name| rule.found_named(name)).collect::<Result<Vec<_>, _>>()?;
     if !rule.catalog.is_complete && !whole.is_new {
         return Err(Refusal::new(
-            format!("not all partitions of {} are known", whole.name.key()),
+            format!("not all partitions of {whole} are known"),
             "plan against a cluster, or write `CREATE INDEX ... ON ONLY`, one CREATE INDEX for each partition, and ALTER INDEX ... \
              ATTACH PARTITION with `-- lockstep: opaque`",
         ));
     }
     match found.iter().find(|partition| partition.table.is_partitioned()) {
         Some(nested) if !whole.is_new => Err(Refusal::new(
-            format!("partition {} of {} is partitioned itself", nested.name.key(), whole.name.key()),
-            format!("make the same index or key on {} before, in a statement of its own", nested.name.key()),
+            format!("partition {nested} of {whole} is partitioned itself"),
+            format!("make the same index or key on {nested} before, in a statement of its own"),
         )),
         _ => Ok(found),
     }
@@ -50,7 +53,7 @@ pub(crate) fn lock_partitions(catalog: &Catalog, draft: &mut Draft) {
     let mut wholes = draft.impact.locks.clone();
     while let Some(lock) = wholes.pop() {
         let parts = parts(&lock.table);
-        if lock.mode == ROW_EXCLUSIVE.0 || parts.iter().any(|part| draft.step.targets.contains(part)) {
+        if draft.role == Some(Role::RowWrite) || parts.iter().any(|part| draft.step.targets.contains(part)) {
             continue;
         }
         for table in parts {
@@ -67,8 +70,16 @@ struct Part {
     index: Name,
     /// Statements that make it.
     make: Vec<String>,
+    /// True: a constraint takes the index over.
+    is_key: bool,
     /// It was there before: what makes another one that takes its place on the way back, and is called so.
     kept: Option<(Name, String)>,
+}
+
+impl Part {
+    fn of(partition: &Found, index: Name, make: Vec<String>) -> Self {
+        Self { table: partition.name.clone(), index, make, is_key: false, kept: None }
+    }
 }
 
 /// One step for all.
@@ -84,24 +95,18 @@ fn built(name: &str, whole: &Found, index: &Name, head: (String, Mode), parts: &
         forward.extend(part.make.iter().cloned());
         forward.push(attach(part));
         // Left by work that stopped half-way.
-        if part.make.len() > 1 {
-            revert.push(format!(
-                "ALTER TABLE {} DROP CONSTRAINT IF EXISTS {}",
-                part.table.sql(),
-                q(&part.index.name)
-            ));
+        if part.is_key {
+            revert.push(part.table.alter_part("DROP CONSTRAINT IF EXISTS", &part.index.name));
         }
         if part.kept.is_none() {
             revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.index.sql()));
         }
     }
-    let alone = |statements| Action::Statements { statements, transactional: false };
-    let step = Draft::new(name, Phase::Expand, alone(forward), Some(alone(revert))).holds(&whole.name, head.1).why(
+    let step = Draft::autocommit(name, Phase::Expand, forward, revert).holds(&whole.name, head.1).why(
         "Over the whole it is made without the partitions, which takes a moment; for each partition it is built beside writes, and \
          taken in.",
     );
-    let mode =
-        if parts.iter().any(|part| part.make.len() > 1) { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
+    let mode = if parts.iter().any(|part| part.is_key) { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
     parts.iter().fold(step, |step, part| step.holds(&part.table, mode))
 }
 
@@ -115,7 +120,7 @@ fn in_place_of(index: &Name, again: &Name) -> String {
         q(&index.name),
         again.sql(),
     );
-    format!("DO {}", sync::dollar_quoted(&body))
+    sync::do_block(&body)
 }
 
 /// An index over all partitions; one that a partition has already is taken in, as the server does it. `written` says the name of the index and of the whole.
@@ -133,16 +138,11 @@ pub(crate) fn create(
     for partition in partitions {
         if let Some((own, there)) = part_of(partition, made).filter(|_| !is_taken) {
             let own = partition.name.beside(&own);
-            let again = partition.name.beside(&crate::name::own("again", &[&own.schema, &own.name]));
+            let again = partition.name.beside(&name::own("again", &[&own.schema, &own.name]));
             let (head, to) =
                 (format!("INDEX {} ON ", as_printed(&own.name)), format!("INDEX {} ON ", q(&again.name)));
             let build = build::concurrently(&there.definition.replacen(&head, &to, 1));
-            parts.push(Part {
-                table: partition.name.clone(),
-                index: own,
-                make: Vec::new(),
-                kept: Some((again, build)),
-            });
+            parts.push(Part { kept: Some((again, build)), ..Part::of(partition, own, Vec::new()) });
             continue;
         }
         let own = partition.name.beside(&own_name(partition, columns_in_name, "idx"));
@@ -150,9 +150,9 @@ pub(crate) fn create(
         build.name = Some(ObjectName(vec![ObjectNamePart::Identifier(quoted(&own.name))]));
         build.table_name = partition.name.object();
         build.concurrently = true;
-        parts.push(Part { table: partition.name.clone(), index: own, make: vec![build.to_string()], kept: None });
+        parts.push(Part::of(partition, own, vec![build.to_string()]));
     }
-    let name = format!("index {}", index.key());
+    let name = format!("index {index}");
     let only = (on_only(index, written), SHARE);
     built(&name, whole, index, only, &parts, format!("DROP INDEX IF EXISTS {}", index.sql()))
 }
@@ -167,16 +167,11 @@ fn on_only(index: &Name, written: &CreateIndex) -> String {
 /// `CREATE INDEX ... ON ONLY`: the file goes on with the partitions by itself.
 pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) -> Drafts {
     let revert = vec![format!("DROP INDEX {}", index.sql())];
-    let step = Draft::statements(
-        &format!("index {}", index.key()),
-        Phase::Expand,
-        vec![on_only(index, written)],
-        Some(revert),
-    )
-    .holds(&whole.name, SHARE)
-    .why("Over the whole alone it reads no row.");
-    let hazard = format!("no query uses index {} until one of each partition is attached to it", index.key());
-    Drafts { hazards: vec![hazard], ..on(&whole.name, vec![step]) }
+    let step = step(format!("index {index}"), Phase::Expand, on_only(index, written), revert)
+        .holds(&whole.name, SHARE)
+        .why("Over the whole alone it reads no row.");
+    let hazard = format!("no query uses index {index} until one of each partition is attached to it");
+    on(&whole.name, vec![step]).with_hazard(hazard)
 }
 
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
@@ -184,7 +179,7 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
     let revert = match rule.statement.directed_revert() {
         None if !rule.statement.says(&Directive::Irreversible) => {
             return Err(Refusal::new(
-                format!("the server has no way to take {} out of {} again", part.key(), whole.key()),
+                format!("the server has no way to take {part} out of {whole} again"),
                 "write `CREATE INDEX ... ON` the partitioned table without ONLY, and no statement for its partitions: each is built \
                  beside writes, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: irreversible`",
             ));
@@ -192,12 +187,10 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
         revert => revert,
     };
     let forward = vec![format!("ALTER INDEX {} ATTACH PARTITION {}", whole.sql(), part.sql())];
-    let step =
-        Draft::statements(&format!("attach {} to {}", part.key(), whole.key()), Phase::Validate, forward, revert)
-            .why("The server compares the two definitions, and reads no row.");
+    let step = step(format!("attach {part} to {whole}"), Phase::Validate, forward, revert)
+        .why("The server compares the two definitions, and reads no row.");
     let tables = [whole, part].into_iter().filter_map(|index| build::find(rule, index)).map(|(table, _)| table);
-    let step = tables.fold(step, |step, table| step.holds(&table, SHARE_UPDATE_EXCLUSIVE));
-    Ok(Drafts { touches: vec![EVERYTHING.to_owned()], ..on(whole, vec![step]) })
+    Ok(anywhere(vec![step.holds_all(tables, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// What the server calls it on a partition.
@@ -213,7 +206,7 @@ pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, colum
         let own = own_name(partition, columns_in_name, "idx");
         let Some((_, body)) = made.definition.split_once(" USING ") else { continue };
         let unique = if made.unique { "UNIQUE " } else { "" };
-        let head = format!("CREATE {unique}INDEX {} ON {}", as_printed(&own), partition.name.key());
+        let head = format!("CREATE {unique}INDEX {} ON {partition}", as_printed(&own));
         let definition = format!("{head} USING {body}");
         rule.table_mut(&partition.name).indexes.insert(own, Index { definition, ..made.clone() });
     }
@@ -232,12 +225,12 @@ pub(crate) fn key(
     for partition in partitions {
         let own = own_name(partition, &in_name, label);
         let make = constraint::key_statements(partition, &own, definition, kind).to_vec();
-        parts.push(Part { table: partition.name.clone(), index: partition.name.beside(&own), make, kept: None });
+        parts.push(Part { is_key: true, ..Part::of(partition, partition.name.beside(&own), make) });
     }
     let table = whole.name.sql();
     let only = format!("ALTER TABLE ONLY {table} ADD CONSTRAINT {} {definition}", q(name));
     let unmake = format!("ALTER TABLE {table} DROP CONSTRAINT IF EXISTS {}", q(name));
-    let step = format!("add {name} of {}", whole.name.key());
+    let step = format!("add {name} of {whole}");
     let mut step = built(&step, whole, &whole.name.beside(name), (only, ACCESS_EXCLUSIVE), &parts, unmake);
     step.step.phase = Phase::Validate;
     step
@@ -260,24 +253,19 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
     for partition in partitions {
         let (own, part) = part_of(partition, known).ok_or_else(|| {
             Refusal::new(
-                format!(
-                    "nothing is known of the index of {} that belongs to {}",
-                    partition.name.key(),
-                    index.key()
-                ),
+                format!("nothing is known of the index of {partition} that belongs to {index}"),
                 "say what makes it again with `-- lockstep: revert STATEMENT` and `-- lockstep: opaque`",
             )
         })?;
         revert.push(build::concurrently(&part.definition));
         revert.push(format!("ALTER INDEX {} ATTACH PARTITION {}", index.sql(), partition.name.beside(&own).sql()));
     }
-    let forward =
-        Action::Statements { statements: vec![format!("DROP INDEX {}", index.sql())], transactional: true };
-    let revert = Action::Statements { statements: revert, transactional: false };
-    let step = Draft::new(&format!("drop index {}", index.key()), Phase::Contract, forward, Some(revert))
+    let forward = together(vec![format!("DROP INDEX {}", index.sql())]);
+    let revert = one_by_one(revert);
+    let step = Draft::new(&format!("drop index {index}"), Phase::Contract, forward, Some(revert))
         .holds(&whole.name, ACCESS_EXCLUSIVE)
         .why("The server drops it from all partitions at once, and reads no row. A rollback builds it again, beside writes.");
-    Ok(partitions.iter().fold(step, |step, partition| step.holds(&partition.name, ACCESS_EXCLUSIVE)))
+    Ok(step.holds_all(partitions, ACCESS_EXCLUSIVE))
 }
 
 /// Forgets the indexes of the partitions.
@@ -302,7 +290,7 @@ pub(crate) fn refuse_part(rule: &Rule<'_>, table: &Name, index: &Name) -> Result
         .find(|(_, over)| part_of(&found, over).is_some_and(|(name, _)| name == index.name));
     match owner {
         Some((name, _)) => Err(Refusal::new(
-            format!("{} belongs to index {name} of {}", index.key(), whole.name.key()),
+            format!("{index} belongs to index {name} of {whole}"),
             format!("drop {name}, which drops it from all partitions"),
         )),
         None => Ok(()),

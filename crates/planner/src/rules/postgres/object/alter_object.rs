@@ -1,62 +1,54 @@
 //! ALTER of what is no table, and what the parser does not know of it: new names, owners, sequences.
 
-use crate::draft::{Draft, Drafts};
-use crate::name::quote as q;
+use crate::draft::{Drafts, step};
+use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::numbering;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_ROW_EXCLUSIVE};
-use crate::rules::postgres::object::{self, alter_user_type, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::object::{self, alter_user_type, expand};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use lockstep_core::step::Phase;
 
 /// The words behind ALTER. `None`: there is no rule for it.
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    if words.skip(&["TRIGGER"]) {
+    if words.word("TRIGGER") {
         return Some(trigger(rule, words));
     }
-    let kinds: [(&[&str], &str); 8] = [
-        (&["SEQUENCE"], "sequence"),
-        (&["MATERIALIZED", "VIEW"], "materialized view"),
-        (&["VIEW"], "view"),
-        (&["FUNCTION"], "function"),
-        (&["PROCEDURE"], "procedure"),
-        (&["DOMAIN"], "domain"),
-        (&["SCHEMA"], "schema"),
-        (&["TYPE"], "type"),
-    ];
-    let (_, kind) = kinds.into_iter().find(|(keyword, _)| words.skip(keyword))?;
+    let kinds = ["sequence", "materialized view", "view", "function", "procedure", "domain", "schema", "type"];
+    let kind = kinds.into_iter().find(|kind| words.words(&name::words_in(kind)))?;
     named(rule, kind, words).transpose()
 }
 
 fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Drafts>, Refusal> {
-    let if_exists = words.skip(&["IF", "EXISTS"]);
+    let if_exists = words.words(&["IF", "EXISTS"]);
     let name = if kind == "schema" { Name::new(&words.ident()?, "") } else { words.name()? };
     let key = if kind == "schema" { as_printed(&name.schema) } else { name.key() };
-    let is_known = object::known(rule, kind, &key).is_some();
+    let is_known = rule.object(kind, &key).is_some();
     if if_exists && !is_known && rule.catalog.is_complete && !kind.ends_with("view") {
-        return object::nothing(format!("there is no {kind} {key}: nothing is done")).map(Some);
+        return Ok(Some(nothing_at_all(format!("there is no {kind} {key}: nothing is done"))));
     }
-    let arguments = arguments(&mut words);
+    let arguments = words.arguments();
     let sql = if kind == "schema" { q(&name.schema) } else { format!("{}{arguments}", name.sql()) };
     let keyword = kind.to_uppercase();
     let alter = |sql: &str, change: &str| format!("ALTER {keyword} {sql} {change}");
-    if words.skip(&["OWNER", "TO"]) {
+    if words.words(&["OWNER", "TO"]) {
         let revert = rule.statement.directed_revert();
         let step = expand(
-            &format!("owner of {kind} {key}"),
-            vec![alter(&sql, &format!("OWNER TO {}", words.rest()))],
+            format!("owner of {kind} {key}"),
+            alter(&sql, &format!("OWNER TO {}", words.text())),
             revert,
             "The server notes it in its catalog.",
         );
         return Ok(Some(anywhere(vec![step])));
     }
-    if words.skip(&["RENAME", "TO"]) {
+    if words.words(&["RENAME", "TO"]) {
         let to = words.ident()?;
         return Ok(Some(renamed(rule, kind, &name, &to, &arguments)));
     }
-    if words.skip(&["SET", "SCHEMA"])
+    if words.words(&["SET", "SCHEMA"])
         && matches!(kind, "function" | "procedure" | "sequence" | "type" | "domain" | "view")
     {
         let to = words.ident()?;
@@ -70,12 +62,12 @@ fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Dra
     }
     if kind == "function"
         && let Some(again) =
-            object::known(rule, kind, &format!("{key}{arguments}")).filter(|text| text.starts_with("CREATE"))
+            rule.object(kind, &format!("{key}{arguments}")).filter(|text| text.starts_with("CREATE"))
     {
         let step = expand(
-            &format!("function {key}"),
-            vec![alter(&sql, &words.rest())],
-            Some(vec![again]),
+            format!("function {key}"),
+            alter(&sql, &words.text()),
+            again,
             "The server notes it in its catalog. A rollback puts the function in its place that was there.",
         );
         return Ok(Some(anywhere(vec![step])));
@@ -84,15 +76,15 @@ fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Dra
         return of_view(rule, &key, &sql, words);
     }
     if kind == "sequence" {
-        return Ok(Some(sequence(rule, &name, &words.rest())?));
+        return Ok(Some(sequence(rule, &name, &words.text())?));
     }
     Ok(None)
 }
 
 /// Defaults of columns that are written through a view, and its options.
 fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Result<Option<Drafts>, Refusal> {
-    let change = words.rest();
-    if words.skip(&["RENAME"]) {
+    let change = words.text();
+    if words.word("RENAME") {
         return Err(Refusal::new(
             format!(
                 "clients could say neither the old nor the new name of a column of {key} until the change is through"
@@ -100,19 +92,14 @@ fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Result<Op
             "make a view of another name with the new column, and drop this one in a change of its own",
         ));
     }
-    let is_default = words.skip(&["ALTER"]);
-    if !is_default && !words.skip(&["SET"]) && !words.skip(&["RESET"]) {
+    let is_default = words.word("ALTER");
+    if !is_default && !words.word("SET") && !words.word("RESET") {
         return Ok(None);
     }
     let revert = rule.statement.revert_by_directive("nothing is known of what was set before")?;
     let why = "The server notes it in its catalog. It counts for what is written through the view from here on.";
-    let step = expand(&format!("settings of view {key}"), vec![format!("ALTER VIEW {sql} {change}")], revert, why);
+    let step = expand(format!("settings of view {key}"), format!("ALTER VIEW {sql} {change}"), revert, why);
     Ok(Some(anywhere(vec![step])))
-}
-
-/// Of a function: what stands in brackets, brackets and all.
-fn arguments(words: &mut Words) -> String {
-    words.bracketed().unwrap_or_default()
 }
 
 fn renamed(rule: &mut Rule<'_>, kind: &str, name: &Name, to: &str, arguments: &str) -> Drafts {
@@ -159,8 +146,7 @@ fn moved(rule: &mut Rule<'_>, kind: &str, name: &Name, schema: &str, arguments: 
     let (forward, back) = (alter(name, schema), alter(&after, &name.schema));
     let drafts = object::renaming(rule, kind, &name.key(), &after.key(), forward, back);
     let held = if kind == "domain" { "type" } else { kind };
-    if let Some(definition) = object::known(rule, held, &name.key()) {
-        object::forget(rule, held, &name.key());
+    if let Some(definition) = rule.catalog.drop_object(held, &name.key()) {
         object::put(rule, held, &after.key(), definition);
     }
     if kind == "sequence" {
@@ -187,7 +173,7 @@ fn sequence(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let is_restart = upper.contains(" RESTART ");
     // Where it stands and to whom it belongs is not known.
     let is_by_definition = [" RESTART ", " OWNED ", " SET "].iter().all(|word| !upper.contains(word));
-    let known = object::known(rule, "sequence", &key).filter(|_| is_by_definition);
+    let known = rule.object("sequence", &key).filter(|_| is_by_definition);
     let back = known.as_deref().and_then(|definition| {
         let data_type = definition.split(' ').next()?;
         let options = numbering::options(definition)?;
@@ -197,28 +183,21 @@ fn sequence(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
         object::put(rule, "sequence", &key, after);
     }
     let revert = rule.statement.directed_revert().or(back);
-    let mut step = expand(
-        &format!("sequence {key}"),
-        vec![forward],
-        revert,
-        "It counts for the numbers that are given from here on.",
-    );
-    let mut hazards = Vec::new();
-    if is_restart {
-        hazards.push(format!("sequence {key} may give numbers that are taken"));
-        step.step.phase = Phase::Backfill;
-    }
-    Ok(Drafts { hazards, ..anywhere(vec![step]) })
+    let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
+    let step = step(format!("sequence {key}"), phase, forward, revert)
+        .why("It counts for the numbers that are given from here on.");
+    Ok(anywhere(vec![step])
+        .with_hazards(is_restart.then(|| format!("sequence {key} may give numbers that are taken"))))
 }
 
 /// No client says a trigger's name.
 fn trigger(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let from = words.ident()?;
-    if !words.skip(&["ON"]) {
+    if !words.word("ON") {
         return Err(Refusal::new("the trigger's table is missing", "write ALTER TRIGGER ... ON ..."));
     }
     let found = rule.found_named(words.name()?)?;
-    if !words.skip(&["RENAME", "TO"]) {
+    if !words.words(&["RENAME", "TO"]) {
         return Err(Refusal::new(
             "there is no rule for this form of ALTER TRIGGER",
             "drop the trigger, and make it again",
@@ -226,20 +205,16 @@ fn trigger(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     }
     let to = words.ident()?;
     let rename =
-        |from: &str, to: &str| format!("ALTER TRIGGER {} ON {} RENAME TO {}", q(from), found.name.sql(), q(to));
-    let triggers = &mut rule.table_mut(&found.name).triggers;
+        |from: &str, to: &str| format!("ALTER TRIGGER {} ON {} RENAME TO {}", q(from), found.sql(), q(to));
+    let triggers = &mut rule.table_mut(&found).triggers;
     if let Some(definition) = triggers.remove(&from) {
         let head = format!("TRIGGER {} ", as_printed(&from));
         triggers.insert(to.clone(), definition.replacen(&head, &format!("TRIGGER {} ", as_printed(&to)), 1));
     }
-    let step = Draft::statements(
-        &format!("rename trigger {from} of {}", found.name.key()),
-        Phase::Expand,
-        vec![rename(&from, &to)],
-        Some(vec![rename(&to, &from)]),
-    )
-    .holds(&found.name, if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
-    .why("No client says a trigger's name. Triggers fire in the order of their names.");
+    let step =
+        step(format!("rename trigger {from} of {found}"), Phase::Expand, rename(&from, &to), rename(&to, &from))
+            .holds(&found, if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
+            .why("No client says a trigger's name. Triggers fire in the order of their names.");
     let mut drafts = anywhere(vec![step]);
     drafts.touches.push(found.name.key());
     Ok(drafts)

@@ -1,14 +1,14 @@
 //! ANALYZE.
 
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, one_by_one};
 use crate::plan::Refusal;
-use crate::rules::postgres::lock::{Locks, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::object::anywhere;
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, parsed};
+use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 use sqlparser::ast::Analyze;
 
 /// ANALYZE: the server looks at a sample of rows, online.
@@ -18,23 +18,22 @@ pub(crate) fn plan(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
     };
     let name = Name::of(table)?;
     let forward = rule.statement.sql.clone();
-    let mut step = Draft::alone(&format!("analyze {}", name.key()), Phase::Validate, forward, Some(String::new()))
+    let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
         .holds(&name, SHARE_UPDATE_EXCLUSIVE)
         .why("The server looks at a sample of the rows, online.");
-    step.step.revert = Some(Action::Nothing);
-    Ok(Drafts { touches: vec![name.key()], ..anywhere(vec![step]) })
+    Ok(on(&name, vec![step]))
 }
 
 /// ANALYZE of several tables, each in a statement of its own.
 pub(crate) fn each(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    words.skip(&["VERBOSE"]);
-    let parts = words.rest_in_parts();
-    if parts.len() < 2 || parts.iter().any(|part| Words::of(part).name().is_err()) {
+    words.word("VERBOSE");
+    let parts = words.parts();
+    if parts.len() < 2 || parts.iter().any(|part| part.clone().name().is_err()) {
         return None;
     }
     let mut all = Drafts::default();
     for part in parts {
-        let sql = format!("ANALYZE {part}");
+        let sql = format!("ANALYZE {}", part.text());
         let kind = Kind::Parsed(parsed(&sql)?.into());
         match rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() }) {
             Ok(drafts) => all.append(drafts),

@@ -1,13 +1,13 @@
 //! CREATE of objects that the parser does not know, and whose names say all that undoes it.
 
-use crate::catalog::Known;
 use crate::draft::Drafts;
 use crate::plan::Refusal;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table::create_table;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 
 /// How an object is named behind what it is.
 #[derive(Clone, Copy)]
@@ -34,13 +34,13 @@ const KINDS: [(&[&str], Naming); 9] = [
 
 /// The words behind CREATE. `None`: there is no rule for it.
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    let replaces = words.skip(&["OR", "REPLACE"]);
-    words.skip(&["UNLOGGED"]);
-    if words.skip(&["TABLE"]) {
+    let replaces = words.words(&["OR", "REPLACE"]);
+    words.word("UNLOGGED");
+    if words.word("TABLE") {
         return table(rule, words);
     }
-    let (keyword, naming) = KINDS.into_iter().find(|(keyword, _)| words.skip(keyword))?;
-    let if_not_exists = words.skip(&["IF", "NOT", "EXISTS"]);
+    let (keyword, naming) = KINDS.into_iter().find(|(keyword, _)| words.words(keyword))?;
+    let if_not_exists = words.words(&["IF", "NOT", "EXISTS"]);
     if if_not_exists && !rule.catalog.is_complete {
         return None;
     }
@@ -55,11 +55,11 @@ fn named(
     replaces: bool,
 ) -> Result<Option<Drafts>, Refusal> {
     let shown = match naming {
-        Naming::Bracketed => words.bracketed().unwrap_or_default(),
+        Naming::Bracketed => words.arguments(),
         _ => words.name()?.sql(),
     };
     let of_type = match naming {
-        Naming::WithArguments => words.bracketed().unwrap_or_default(),
+        Naming::WithArguments => words.arguments(),
         _ => String::new(),
     };
     // What was there before is not known, and neither is what a default of an argument says.
@@ -68,22 +68,22 @@ fn named(
     }
     let revert = vec![format!("DROP {keyword} {shown}{of_type}")];
     let name = format!("{} {shown}", keyword.to_lowercase());
-    let step = expand(&name, vec![rule.statement.sql.clone()], Some(revert), "Nobody uses what was not there.");
+    let step = expand(&name, rule.statement.sql.clone(), revert, "Nobody uses what was not there.");
     object::put(rule, &keyword.to_lowercase(), &shown, String::new());
     Ok(Some(anywhere(vec![step])))
 }
 
 /// A table in a form that the parser does not know: nothing is known of its columns.
 fn table(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    let if_not_exists = words.skip(&["IF", "NOT", "EXISTS"]);
+    let if_not_exists = words.words(&["IF", "NOT", "EXISTS"]);
     let name: Name = words.name().ok()?;
-    let rest = words.rest().to_uppercase();
+    let rest = words.text().to_uppercase();
     // What it points at, or belongs to, would be locked.
     if rest.contains("REFERENCES") || rest.starts_with("PARTITION OF") || rest.contains("INHERITS") {
         return None;
     }
-    if if_not_exists && matches!(rule.catalog.table(&name.key()), Known::Table(_)) {
-        return Some(object::nothing(format!("table {} is there already: nothing is done", name.key())));
+    if if_not_exists && rule.has_table(&name) {
+        return Some(Ok(nothing_at_all(format!("table {name} is there already: nothing is done"))));
     }
     Some(create_table::formless(rule, &name, false))
 }

@@ -1,13 +1,13 @@
 //! Types and domains.
 
-use crate::draft::{Draft, Drafts, switch};
+use crate::draft::{Draft, step, switch, together};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dml;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule, literal};
+use crate::rules::postgres::dialect::{Rule, literal};
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterType, AlterTypeOperation, CreateDomain, ObjectName, UserDefinedTypeRepresentation};
 
@@ -29,8 +29,7 @@ pub(crate) fn create(
     };
     let sql = object::qualified(&rule.statement.sql, "TYPE", written, &name)?;
     object::put(rule, "type", &key, definition);
-    let revert = Some(vec![format!("DROP TYPE {}", name.sql())]);
-    Ok(anywhere(vec![expand(&format!("type {key}"), vec![sql], revert, "Nobody uses a type that was not there.")]))
+    Ok(object::creating("type", &key, &name.sql(), sql))
 }
 
 pub(crate) fn create_domain(rule: &mut Rule<'_>, create: &CreateDomain) -> Planned {
@@ -42,13 +41,7 @@ pub(crate) fn create_domain(rule: &mut Rule<'_>, create: &CreateDomain) -> Plann
     let default = create.default.as_ref().map(|default| format!(" default {default}")).unwrap_or_default();
     let definition = format!("domain {}{default}{constraints}", types::printed(rule.catalog, &create.data_type));
     object::put(rule, "type", &key, definition);
-    let revert = Some(vec![format!("DROP DOMAIN {}", name.sql())]);
-    Ok(anywhere(vec![expand(
-        &format!("domain {key}"),
-        vec![sql],
-        revert,
-        "Nobody uses a domain that was not there.",
-    )]))
+    Ok(object::creating("domain", &key, &name.sql(), sql))
 }
 
 pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
@@ -56,14 +49,14 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
     let key = name.key();
     match &alter.operation {
         AlterTypeOperation::AddValue(add) => {
-            let old = object::known(rule, "type", &key);
+            let old = rule.object("type", &key);
             let value = literal(&add.value.value);
             let labels = old
                 .as_deref()
                 .and_then(|old| old.strip_prefix("enum "))
                 .map(|labels| labels.split(", ").any(|known| known == value));
             if labels == Some(true) && add.if_not_exists {
-                return object::nothing(format!("type {key} has {value} already: nothing is done"));
+                return Ok(nothing_at_all(format!("type {key} has {value} already: nothing is done")));
             }
             // The server cannot take a value out of an enum again.
             let reverts = rule.statement.directed_revert();
@@ -72,19 +65,19 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
                 // Where it stands among the others does not matter to any rule.
                 object::put(rule, "type", &key, format!("{old}, {value}"));
             }
-            let mut step = Draft::alone(&format!("value {value} of {key}"), Phase::Expand, sql, None)
+            let mut step = Draft::autocommit(format!("value {value} of {key}"), Phase::Expand, sql, None)
                 .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.");
-            step.step.revert = reverts.map(dml::together);
+            step.step.revert = reverts.map(together);
             Ok(anywhere(vec![step]))
         }
         AlterTypeOperation::RenameValue(rename) if rule.catalog.is_object_created_here("type", &key) => {
             let (from, to) = (literal(&rename.from.value), literal(&rename.to.value));
-            if let Some(labels) = object::known(rule, "type", &key) {
+            if let Some(labels) = rule.object("type", &key) {
                 object::put(rule, "type", &key, labels.replacen(&from, &to, 1));
             }
             let say = |from: &str, to: &str| format!("ALTER TYPE {} RENAME VALUE {from} TO {to}", name.sql());
             let (forward, back) = (say(&from, &to), say(&to, &from));
-            let mut step = expand(&format!("value {to} of {key}"), vec![forward], Some(vec![back]), "");
+            let mut step = expand(format!("value {to} of {key}"), forward, back, "");
             object::at_once(&mut step);
             Ok(anywhere(vec![step]))
         }
@@ -107,28 +100,22 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
     let (forward, back) = (rename(name, to), rename(&after, &name.name));
     rename_in_catalog(rule, &key, &after.key(), is_new);
     if is_new {
-        let mut step = expand(&format!("rename type {key}"), vec![forward], Some(vec![back]), "");
+        let mut step = expand(format!("rename type {key}"), forward, back, "");
         object::at_once(&mut step);
         return Ok(anywhere(vec![step]));
     }
     let both = expand(
-        &format!("rename type {key}, and keep the old name"),
+        format!("rename type {key}, and keep the old name"),
         vec![forward, make.clone()],
-        Some(vec![unmake.clone(), back]),
+        vec![unmake.clone(), back],
         "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.",
     );
-    let mut dropped = Draft::statements(
-        &format!("drop the old name of type {key}"),
-        Phase::Contract,
-        vec![unmake],
-        Some(vec![make]),
-    )
-    .why("No client is left that says the old name.");
+    let mut dropped = step(format!("drop the old name of type {key}"), Phase::Contract, unmake, make)
+        .why("No client is left that says the old name.");
     dropped = dropped.restored_at_once();
-    let mut drafts =
-        anywhere(vec![both, switch(Phase::SwitchReads, &format!("say type {}", after.key())), dropped]);
-    drafts.hazards.extend([
-        format!("a client that gives an array of {key} to a column of {} has to cast it", after.key()),
+    let mut drafts = anywhere(vec![both, switch(Phase::SwitchReads, format!("say type {after}")), dropped]);
+    drafts = drafts.with_hazards([
+        format!("a client that gives an array of {key} to a column of {after} has to cast it"),
         format!(
             "a rollback takes away what {key} meant in statements that clients have prepared since: they have to prepare them again"
         ),
@@ -137,10 +124,8 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
 }
 
 fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
-    if let Some(definition) = object::known(rule, "type", from) {
-        object::forget(rule, "type", from);
-        let types = rule.catalog.schema.objects.entry("type".to_owned()).or_default();
-        types.insert(to.to_owned(), definition);
+    if let Some(definition) = rule.catalog.drop_object("type", from) {
+        rule.catalog.put_object("type", to, definition);
     }
     if is_new {
         rule.catalog.create_object("type", to);
@@ -156,29 +141,18 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
     }
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, word: &str) -> Planned {
-    let mut all = Drafts::default();
-    for written in names {
-        let name = Name::of(written)?;
-        let key = name.key();
-        let old = object::known(rule, "type", &key);
-        if if_exists && old.is_none() && rule.catalog.is_complete {
-            all.append(object::nothing(format!("there is no type {key}: nothing is done"))?);
-            continue;
-        }
-        let back = old
-            .as_deref()
-            .and_then(|old| old.strip_prefix("enum "))
-            .map(|labels| vec![format!("CREATE TYPE {} AS ENUM ({labels})", name.sql())]);
-        let drafts = object::dropping_known(
+pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool, word: &str) -> Planned {
+    let name = Name::of(written)?;
+    let (key, sql) = (name.key(), name.sql());
+    object::drop_if_there(rule, ("type", &key), if_exists, |rule, old| {
+        let labels = old.as_deref().and_then(|old| old.strip_prefix("enum "));
+        let back = labels.map(|labels| vec![format!("CREATE TYPE {sql} AS ENUM ({labels})")]);
+        Ok(object::dropping_known(
             rule,
             ("type", &key),
             &format!("type {key}"),
-            format!("DROP {word} {}", name.sql()),
+            format!("DROP {word} {sql}"),
             back,
-        );
-        object::forget(rule, "type", &key);
-        all.append(drafts);
-    }
-    Ok(all)
+        ))
+    })
 }

@@ -1,14 +1,15 @@
 //! Functions and triggers.
 
-use crate::draft::{Draft, Drafts};
+use crate::draft::Drafts;
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_ROW_EXCLUSIVE};
-use crate::rules::postgres::object::{self, anywhere, expand};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::rewrite::calls;
-use crate::rules::postgres::rule::{Found, Planned, Rule};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
     ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, OperateFunctionArg,
@@ -18,7 +19,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateFunction) -> Planned {
     let name = Name::of(&create.name)?;
     let key = signature(rule, &name, create.args.as_deref().unwrap_or_default());
     let sql = object::qualified(&rule.statement.sql, "FUNCTION", &create.name, &name)?;
-    let revert = match object::known(rule, "function", &key) {
+    let revert = match rule.object("function", &key) {
         Some(_) if !create.or_replace => {
             return Err(Refusal::exists(&key, format!("function {key} already exists"), "write OR REPLACE"));
         }
@@ -31,7 +32,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateFunction) -> Planned {
     let again = if create.or_replace { sql.clone() } else { sql.replacen("CREATE", "CREATE OR REPLACE", 1) };
     object::put(rule, "function", &key, again);
     let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";
-    Ok(anywhere(vec![expand(&format!("function {key}"), vec![sql], revert, why).makes("function", &key, None)]))
+    Ok(anywhere(vec![expand(format!("function {key}"), sql, revert, why).makes("function", &key, None)]))
 }
 
 fn drop_sql(name: &Name, key: &str) -> String {
@@ -47,7 +48,7 @@ fn signature(rule: &Rule<'_>, name: &Name, arguments: &[OperateFunctionArg]) -> 
         // Lengths do not count in a signature.
         printed.split('(').next().unwrap_or(&printed).to_owned()
     });
-    format!("{}({})", name.key(), types.collect::<Vec<_>>().join(","))
+    format!("{name}({})", types.collect::<Vec<_>>().join(","))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
@@ -58,9 +59,9 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
             Some(arguments) => signature(rule, &name, arguments),
             None => only_one(rule, &name),
         };
-        let old = object::known(rule, "function", &key);
+        let old = rule.object("function", &key);
         if dropped.if_exists && old.is_none() && rule.catalog.is_complete {
-            all.append(object::nothing(format!("there is no function {key}: nothing is done"))?);
+            all.append(nothing_at_all(format!("there is no function {key}: nothing is done")));
             continue;
         }
         // A function with arguments is no trigger's.
@@ -69,7 +70,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
             let found = rule.found_named(table)?;
             if dropped.drop_behavior != Some(DropBehavior::Cascade) {
                 return Err(Refusal::new(
-                    format!("trigger {trigger} of {} calls {key}", found.name.key()),
+                    format!("trigger {trigger} of {found} calls {key}"),
                     "drop it before, by its name, or write CASCADE",
                 ));
             }
@@ -78,7 +79,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
         let forward = drop_sql(&name, &key);
         let drafts = object::dropping(rule, &format!("function {key}"), forward, old.map(|old| vec![old]))
             .drop_object("function", &key, None);
-        object::forget(rule, "function", &key);
+        rule.catalog.drop_object("function", &key);
         all.append(drafts);
     }
     Ok(all)
@@ -96,7 +97,7 @@ fn triggers_of(rule: &Rule<'_>, function: &Name) -> Vec<(Name, String)> {
 
 /// The signature of the only function of this name.
 fn only_one(rule: &Rule<'_>, name: &Name) -> String {
-    let head = format!("{}(", name.key());
+    let head = format!("{name}(");
     let functions = rule.catalog.schema.objects.get("function");
     let found = functions.and_then(|functions| functions.keys().find(|key| key.starts_with(&head)));
     found.cloned().unwrap_or_else(|| format!("{head})"))
@@ -107,28 +108,28 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Pla
     let trigger = name::parts(&create.name).pop().unwrap_or_default();
     let sql = object::qualified(&rule.statement.sql, " ON ", &create.table_name, &found.name)
         .or_else(|_| object::qualified(&rule.statement.sql, "ON", &create.table_name, &found.name))?;
-    let drop = format!("DROP TRIGGER {} ON {}", q(&trigger), found.name.sql());
+    let drop = format!("DROP TRIGGER {} ON {}", q(&trigger), found.sql());
     let revert = match found.table.triggers.get(&trigger) {
         // From PostgreSQL 14 on.
         Some(old) if create.or_replace => vec![old.replacen("CREATE TRIGGER", "CREATE OR REPLACE TRIGGER", 1)],
         Some(_) => {
             return Err(Refusal::exists(
                 &trigger,
-                format!("trigger {trigger} of {} already exists", found.name.key()),
+                format!("trigger {trigger} of {found} already exists"),
                 "drop it first, or choose another name",
             ));
         }
         None => vec![drop],
     };
     let definition = sql.replacen("OR REPLACE ", "", 1);
-    rule.table_mut(&found.name).triggers.insert(trigger.clone(), definition);
+    rule.table_mut(&found).triggers.insert(trigger.clone(), definition);
     let step = expand(
-        &format!("trigger {trigger} of {}", found.name.key()),
-        vec![sql],
-        Some(revert),
+        format!("trigger {trigger} of {found}"),
+        sql,
+        revert,
         "From here on it fires for every client, whatever release it is of.",
     )
-    .holds(&found.name, SHARE_ROW_EXCLUSIVE)
+    .holds(&found, SHARE_ROW_EXCLUSIVE)
     .makes("trigger", &trigger, Some(&found.name.key()));
     let mut drafts = anywhere(vec![step]);
     drafts.touches.push(found.name.key());
@@ -143,14 +144,11 @@ pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planne
     let trigger = name::parts(&dropped.trigger_name).pop().unwrap_or_default();
     if !found.table.triggers.contains_key(&trigger) {
         if dropped.if_exists {
-            return object::nothing(format!(
-                "there is no trigger {trigger} of {}: nothing is done",
-                found.name.key()
-            ));
+            return Ok(nothing_at_all(format!("there is no trigger {trigger} of {found}: nothing is done")));
         }
         return Err(Refusal::missing(
             &trigger,
-            format!("there is no trigger {trigger} of {}", found.name.key()),
+            format!("there is no trigger {trigger} of {found}"),
             "correct the name",
         ));
     }
@@ -159,12 +157,12 @@ pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planne
 
 /// Takes away a trigger that is known.
 fn without_trigger(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Drafts {
-    let old = rule.table_mut(&found.name).triggers.remove(trigger);
-    let forward = vec![format!("DROP TRIGGER {} ON {}", q(trigger), found.name.sql())];
-    let name = format!("drop trigger {trigger} of {}", found.name.key());
+    let old = rule.table_mut(&found).triggers.remove(trigger);
+    let forward = vec![format!("DROP TRIGGER {} ON {}", q(trigger), found.sql())];
+    let name = format!("drop trigger {trigger} of {found}");
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
-    let mut step = Draft::statements(&name, phase, forward, Some(old.into_iter().collect()))
-        .holds(&found.name, ACCESS_EXCLUSIVE)
+    let mut step = found
+        .ddl(&name, phase, forward, Vec::from_iter(old))
         .drops_object("trigger", trigger, Some(&found.name.key()))
         .why("From here on it fires for nobody: what it did, clients must do themselves.");
     step.step.needs_approval = !found.is_new;

@@ -14,23 +14,42 @@ pub(crate) mod simple;
 pub(crate) mod statistics;
 pub(crate) mod view;
 
-use crate::draft::{Draft, Drafts, switch};
+use crate::draft::{Draft, Drafts, Revert, Role, Sql, step};
 use crate::plan::Refusal;
-use crate::rules::EVERYTHING;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::notes;
-use crate::rules::postgres::rule::{Planned, Rule};
 use crate::rules::postgres::table_name::Name;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::removal;
+use lockstep_core::step::{ClientRequirement, Phase};
 use sqlparser::ast::ObjectName;
-
-/// Objects may use any table: no statement overtakes one that makes or drops them.
-pub(crate) fn anywhere(steps: Vec<Draft>) -> Drafts {
-    Drafts { steps, touches: vec![EVERYTHING.to_owned()], ..Drafts::default() }
-}
+use std::fmt::Display;
 
 /// One step that changes the server's catalog only.
-pub(crate) fn expand(name: &str, forward: Vec<String>, revert: Option<Vec<String>>, why: &str) -> Draft {
-    Draft::statements(name, Phase::Expand, forward, revert).why(why)
+pub(crate) fn expand(name: impl Display, forward: impl Sql, revert: impl Revert, why: &str) -> Draft {
+    step(name, Phase::Expand, forward, revert).why(why)
+}
+
+/// Creates an object that `DROP kind name` takes away again.
+pub(crate) fn creating(kind: &str, key: &str, name: &str, forward: String) -> Drafts {
+    let article = if kind.starts_with(['a', 'e', 'i', 'o']) { "an" } else { "a" };
+    let why = format!("Nobody uses {article} {kind} that was not there.");
+    anywhere(vec![expand(format!("{kind} {key}"), forward, format!("DROP {} {name}", kind.to_uppercase()), &why)])
+}
+
+/// Drops an object of the catalog, unless IF EXISTS passes over it. `plan` gets its definition, if that is known.
+pub(crate) fn drop_if_there(
+    rule: &mut Rule<'_>,
+    (kind, key): (&str, &str),
+    if_exists: bool,
+    plan: impl FnOnce(&mut Rule<'_>, Option<String>) -> Planned,
+) -> Planned {
+    match rule.catalog.object(kind, key).cloned() {
+        None if if_exists && rule.catalog.is_complete => {
+            Ok(nothing_at_all(format!("there is no {kind} {key}: nothing is done")))
+        }
+        definition => plan(rule, definition).inspect(|_| drop(rule.catalog.drop_object(kind, key))),
+    }
 }
 
 /// Nobody must need it, then it goes. `back` makes it again; without one nothing does.
@@ -45,16 +64,16 @@ pub(crate) fn dropping(rule: &mut Rule<'_>, what: &str, forward: String, mut bac
         back.push(restore);
     }
     statements.push(forward);
+    dropping_by(what, statements, back)
+}
+
+/// As [`dropping`], with exactly these statements.
+pub(crate) fn dropping_by(what: &str, forward: Vec<String>, back: Option<Vec<String>>) -> Drafts {
     let is_lost = back.is_none();
-    let revert = back.map(|statements| Action::Statements { statements, transactional: true });
-    let forward = Action::Statements { statements, transactional: true };
-    let dropped = Draft::new(&format!("drop {what}"), Phase::Contract, forward, revert)
-        .why("No client is left that needs it.");
-    let mut drafts = anywhere(vec![switch(Phase::SwitchReads, &format!("do without {what}")), dropped]);
-    if is_lost {
-        drafts.hazards.push("the last step cannot be taken back".to_owned());
-    }
-    drafts
+    let dropped =
+        step(format!("drop {what}"), Phase::Contract, forward, back).why("No client is left that needs it.");
+    anywhere(vec![removal::do_without(what), dropped])
+        .with_hazards(is_lost.then(|| "the last step cannot be taken back".to_owned()))
 }
 
 /// As [`dropping`]; what this change itself made goes at once.
@@ -67,10 +86,8 @@ pub(crate) fn dropping_known(
 ) -> Drafts {
     let mut drafts = dropping(rule, what, forward, back);
     if rule.catalog.is_object_created_here(kind, key) {
-        drafts.steps.remove(0);
-        for draft in &mut drafts.steps {
-            at_once(draft);
-        }
+        drafts.steps.retain(|draft| draft.role != Some(Role::Switch));
+        drafts.steps.iter_mut().for_each(at_once);
     }
     drafts
 }
@@ -78,7 +95,7 @@ pub(crate) fn dropping_known(
 /// Nobody uses it: no client has to know.
 pub(crate) fn at_once(draft: &mut Draft) {
     draft.step.phase = Phase::Expand;
-    draft.step.requires = lockstep_core::step::ClientRequirement::Nothing;
+    draft.step.requires = ClientRequirement::Nothing;
     draft.is_of_own = true;
     "This change made it: nobody uses it yet.".clone_into(&mut draft.why);
 }
@@ -93,48 +110,29 @@ pub(crate) fn renaming(
     back: String,
 ) -> Drafts {
     let what = format!("{kind} {from}");
-    let mut renamed =
-        Draft::statements(&format!("rename {what}"), Phase::Contract, vec![forward], Some(vec![back]))
-            .why("No client is left that says the old name.");
+    let mut renamed = step(format!("rename {what}"), Phase::Contract, forward, back)
+        .why("No client is left that says the old name.");
     renamed = renamed.restored_at_once();
     if rule.catalog.is_object_created_here(kind, from) {
         at_once(&mut renamed);
         return anywhere(vec![renamed]);
     }
-    let mut drafts =
-        anywhere(vec![switch(Phase::SwitchReads, &format!("do without the name of {what}")), renamed]);
-    drafts.hazards.push(format!("clients say neither {from} nor {to} until the change is through"));
+    let mut drafts = anywhere(vec![removal::do_without(format!("the name of {what}")), renamed]);
+    drafts.warn(format!("clients say neither {from} nor {to} until the change is through"));
     drafts
-}
-
-/// Nothing is to be done.
-pub(crate) fn nothing(hazard: String) -> Planned {
-    Ok(Drafts { hazards: vec![hazard], ..Drafts::default() })
-}
-
-/// The catalog's object of this kind and name.
-pub(crate) fn known(rule: &Rule<'_>, kind: &str, key: &str) -> Option<String> {
-    rule.catalog.schema.objects.get(kind)?.get(key).cloned()
 }
 
 /// Notes an object.
 pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String) {
-    if rule.catalog.is_complete && known(rule, kind, key).is_none() {
+    if rule.catalog.is_complete && rule.object(kind, key).is_none() {
         rule.catalog.create_object(kind, key);
     }
-    rule.catalog.schema.objects.entry(kind.to_owned()).or_default().insert(key.to_owned(), definition);
-}
-
-/// Forgets an object.
-pub(crate) fn forget(rule: &mut Rule<'_>, kind: &str, key: &str) {
-    if let Some(objects) = rule.catalog.schema.objects.get_mut(kind) {
-        objects.remove(key);
-    }
+    rule.catalog.put_object(kind, key, definition);
 }
 
 /// Refuses what the catalog has already.
 pub(crate) fn refuse_known(rule: &Rule<'_>, kind: &str, key: &str) -> Result<(), Refusal> {
-    match known(rule, kind, key) {
+    match rule.object(kind, key) {
         Some(_) => Err(Refusal::exists(
             key,
             format!("{kind} {key} already exists"),

@@ -2,53 +2,48 @@
 
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::words::Words;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use sqlparser::ast::{CreatePolicy, DropPolicy};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
     let found = rule.found(&create.table_name)?;
     let policy = name::meant(&create.name);
     let sql = object::qualified(&rule.statement.sql, " ON ", &create.table_name, &found.name)?;
-    let revert = Some(vec![format!("DROP POLICY {} ON {}", q(&policy), found.name.sql())]);
-    rule.table_mut(&found.name).options.insert(format!("policy {policy}"), create.to_string());
-    let step = expand(
-        &format!("policy {policy} of {}", found.name.key()),
-        vec![sql],
-        revert,
-        "The server notes it in its catalog.",
-    )
-    .holds(&found.name, ACCESS_EXCLUSIVE)
-    .makes("policy", &policy, Some(&found.name.key()));
+    let revert = Some(vec![format!("DROP POLICY {} ON {}", q(&policy), found.sql())]);
+    rule.table_mut(&found).options.insert(format!("policy {policy}"), create.to_string());
+    let step = expand(format!("policy {policy} of {found}"), sql, revert, "The server notes it in its catalog.")
+        .holds(&found, ACCESS_EXCLUSIVE)
+        .makes("policy", &policy, Some(&found.name.key()));
     let mut drafts = anywhere(vec![step]);
-    drafts.hazards.push("where row security is on, other rows may be seen from here on".to_owned());
+    drafts.warn("where row security is on, other rows may be seen from here on".to_owned());
     Ok(drafts)
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
     let found = rule.found(&dropped.table_name)?;
     let policy = name::meant(&dropped.name);
-    let known = rule.table_mut(&found.name).options.remove(&format!("policy {policy}"));
+    let known = rule.table_mut(&found).options.remove(&format!("policy {policy}"));
     if known.is_none() && dropped.if_exists {
-        return object::nothing(format!("there is no policy {policy} of {}: nothing is done", found.name.key()));
+        return Ok(nothing_at_all(format!("there is no policy {policy} of {found}: nothing is done")));
     }
-    let what = format!("policy {policy} of {}", found.name.key());
-    let forward = format!("DROP POLICY {} ON {}", q(&policy), found.name.sql());
+    let what = format!("policy {policy} of {found}");
+    let forward = format!("DROP POLICY {} ON {}", q(&policy), found.sql());
     Ok(object::dropping(rule, &what, forward, None).drop_object("policy", &policy, Some(&found.name.key())))
 }
 
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let policy = words.ident()?;
-    if !words.skip(&["ON"]) {
+    if !words.word("ON") {
         return Err(Refusal::new("the policy's table is missing", "write ALTER POLICY ... ON ..."));
     }
     let found = rule.found_named(words.name()?)?;
-    let options = &mut rule.table_mut(&found.name).options;
-    let alter =
-        |policy: &str, change: &str| format!("ALTER POLICY {} ON {} {change}", q(policy), found.name.sql());
-    let (forward, revert) = if words.skip(&["RENAME", "TO"]) {
+    let options = &mut rule.table_mut(&found).options;
+    let alter = |policy: &str, change: &str| format!("ALTER POLICY {} ON {} {change}", q(policy), found.sql());
+    let (forward, revert) = if words.words(&["RENAME", "TO"]) {
         let to = words.ident()?;
         if let Some(definition) = options.remove(&format!("policy {policy}")) {
             options.insert(format!("policy {to}"), definition);
@@ -58,12 +53,11 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     } else {
         let revert =
             rule.statement.revert_by_directive("nothing is known of how the policy was written before")?;
-        (alter(&policy, &words.rest()), revert)
+        (alter(&policy, &words.text()), revert)
     };
     let why = "The server notes it in its catalog.";
-    let step = expand(&format!("policy {policy} of {}", found.name.key()), vec![forward], revert, why)
-        .holds(&found.name, ACCESS_EXCLUSIVE);
+    let step = expand(format!("policy {policy} of {found}"), forward, revert, why).holds(&found, ACCESS_EXCLUSIVE);
     let mut drafts = anywhere(vec![step]);
-    drafts.hazards.push("where row security is on, other rows may be seen from here on".to_owned());
+    drafts.warn("where row security is on, other rows may be seen from here on".to_owned());
     Ok(drafts)
 }

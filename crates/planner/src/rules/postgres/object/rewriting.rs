@@ -2,16 +2,17 @@
 
 use crate::name::quote as q;
 use crate::plan::Refusal;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use lockstep_core::step::Action;
 
 /// As the schema calls it.
 fn key(name: &str, table: &Name) -> String {
-    format!("{name} of {}", table.key())
+    format!("{name} of {table}")
 }
 
 fn dropping(name: &str, table: &Name) -> String {
@@ -21,19 +22,15 @@ fn dropping(name: &str, table: &Name) -> String {
 /// The words behind CREATE RULE.
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let name = words.ident()?;
-    while !words.skip(&["TO"]) {
-        if words.is_at_end() {
-            return Err(Refusal::new("the rule's table is missing", "write CREATE RULE ... AS ON ... TO ..."));
-        }
-        words.step();
+    if !words.skip_past("TO") {
+        return Err(Refusal::new("the rule's table is missing", "write CREATE RULE ... AS ON ... TO ..."));
     }
     let found = rule.found_named(words.name()?)?;
     if !found.is_new {
         return Err(Refusal::new(
             format!(
-                "rule {name} would make other statements of those of clients, and the triggers that keep two forms of {} in step would \
-                 not see what they wrote",
-                found.name.key()
+                "rule {name} would make other statements of those of clients, and the triggers that keep two forms of {found} in step would \
+                 not see what they wrote"
             ),
             "write a trigger, or accept the rule with `-- lockstep: opaque` and `-- lockstep: revert DROP RULE ...`",
         ));
@@ -41,27 +38,22 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let sql = rule.statement.sql.clone();
     object::put(rule, "rule", &key(&name, &found.name), sql.clone());
     let why = "The table is new: nobody waits for it.";
-    let step = expand(
-        &format!("rule {name} of {}", found.name.key()),
-        vec![sql],
-        Some(vec![dropping(&name, &found.name)]),
-        why,
-    );
-    Ok(anywhere(vec![step.holds(&found.name, ACCESS_EXCLUSIVE)]))
+    let step = expand(format!("rule {name} of {found}"), sql, dropping(&name, &found.name), why);
+    Ok(anywhere(vec![step.holds(&found, ACCESS_EXCLUSIVE)]))
 }
 
 /// The words behind DROP RULE.
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    let if_exists = words.skip(&["IF", "EXISTS"]);
+    let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.ident()?;
-    if !words.skip(&["ON"]) {
+    if !words.word("ON") {
         return Err(Refusal::new("the rule's table is missing", "write DROP RULE ... ON ..."));
     }
     let found = rule.found_named(words.name()?)?;
     let key = key(&name, &found.name);
-    let known = object::known(rule, "rule", &key);
+    let known = rule.object("rule", &key);
     if known.is_none() && if_exists && rule.catalog.is_complete {
-        return object::nothing(format!("there is no rule {key}: nothing is done"));
+        return Ok(nothing_at_all(format!("there is no rule {key}: nothing is done")));
     }
     let back = match known {
         Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
@@ -70,8 +62,8 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let forward = dropping(&name, &found.name);
     let mut drafts = object::dropping_known(rule, ("rule", &key), &format!("rule {key}"), forward, back);
     for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
-        *draft = draft.clone().holds(&found.name, ACCESS_EXCLUSIVE);
+        *draft = draft.clone().holds(&found, ACCESS_EXCLUSIVE);
     }
-    object::forget(rule, "rule", &key);
+    rule.catalog.drop_object("rule", &key);
     Ok(drafts)
 }

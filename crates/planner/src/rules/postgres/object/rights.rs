@@ -1,12 +1,12 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
 use crate::plan::Refusal;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::notes;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::Words;
-use lockstep_core::step::Action;
+use crate::rules::postgres::words::{self, Words, significant};
+use crate::rules::rule::{Planned, anywhere};
 use sqlparser::ast::{CascadeOption, Grant, GrantObjects, Revoke};
 
 pub(crate) fn grant(rule: &mut Rule<'_>, grant: &Grant) -> Planned {
@@ -26,18 +26,18 @@ pub(crate) fn revoke(rule: &mut Rule<'_>, revoke: &Revoke) -> Planned {
 
 /// GRANT in a form that the parser does not know.
 pub(crate) fn granted_by_words(rule: &mut Rule<'_>) -> Planned {
-    given(rule, &Words::of(&rule.statement.sql).rest())
+    given(rule, &words::normalized(&rule.statement.sql))
 }
 
 /// REVOKE in a form that the parser does not know.
 pub(crate) fn revoked_by_words(rule: &mut Rule<'_>) -> Planned {
-    let words = Words::of(&rule.statement.sql);
-    if words.upper().ends_with(" CASCADE") { Err(cascades()) } else { taken(rule, &words.rest()) }
+    let statement = words::normalized(&rule.statement.sql);
+    if statement.to_uppercase().ends_with(" CASCADE") { Err(cascades()) } else { taken(rule, &statement) }
 }
 
 /// Rights of objects that are made from here on.
 pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
-    let statement = Words::of(&rule.statement.sql).rest();
+    let statement = words::normalized(&rule.statement.sql);
     let upper = statement.to_uppercase();
     if upper.ends_with(" CASCADE") {
         return Err(cascades());
@@ -46,10 +46,8 @@ pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
     let (forward, revert) = notes::rights(rule, &statement);
     let why = "It counts for objects to come: nobody has them yet.";
     let name = format!("rights of {whom} on what is made from here on");
-    let mut drafts = anywhere(vec![expand(&name, forward, Some(revert), why)]);
-    drafts
-        .hazards
-        .push("it counts for objects that the agent's own role makes, unless it says FOR ROLE".to_owned());
+    let mut drafts = anywhere(vec![expand(&name, forward, revert, why)]);
+    drafts.warn("it counts for objects that the agent's own role makes, unless it says FOR ROLE".to_owned());
     Ok(drafts)
 }
 
@@ -57,7 +55,7 @@ fn given(rule: &mut Rule<'_>, statement: &str) -> Planned {
     on_what(statement)?;
     let name = format!("rights of {}", whom(statement, " TO "));
     let (forward, revert) = notes::rights(rule, statement);
-    Ok(anywhere(vec![expand(&name, forward, Some(revert), "More is allowed from here on: nobody fails.")]))
+    Ok(anywhere(vec![expand(&name, forward, revert, "More is allowed from here on: nobody fails.")]))
 }
 
 fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
@@ -65,11 +63,7 @@ fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
     let objects = objects.split_at(objects.to_uppercase().rfind(" FROM ").unwrap_or(objects.len())).0;
     let what = format!("rights of {} on {objects}", whom(statement, " FROM "));
     let (forward, revert) = notes::rights(rule, statement);
-    let mut drafts = object::dropping(rule, &what, String::new(), Some(revert));
-    if let Some(dropped) = drafts.steps.last_mut() {
-        dropped.step.forward = Action::Statements { statements: forward, transactional: true };
-    }
-    Ok(drafts)
+    Ok(object::dropping_by(&what, forward, Some(revert)))
 }
 
 fn cascades() -> Refusal {
@@ -85,9 +79,10 @@ fn on_what(statement: &str) -> Result<&str, Refusal> {
     let at = statement.to_uppercase().find(" ON ");
     let at = at.ok_or_else(|| by_hand("a role as a member of another is a matter of the server"))?;
     let objects = &statement[at + " ON ".len()..];
-    let mut words = Words::of(objects);
+    let tokens = significant(objects);
+    let mut words = Words::new(&tokens);
     let of_server: [&[&str]; 3] = [&["TABLESPACE"], &["PARAMETER"], &["LARGE", "OBJECT"]];
-    if of_server.iter().any(|kind| words.skip(kind)) {
+    if of_server.iter().any(|kind| words.words(kind)) {
         return Err(by_hand("rights of this kind of object are a matter of the server"));
     }
     Ok(objects)

@@ -2,13 +2,13 @@
 
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::lock::{Locks, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Found, Planned, Rule, literal};
-use crate::rules::postgres::sync::dollar_quoted;
+use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
-use crate::rules::postgres::{notes, rewrite};
+use crate::rules::postgres::{notes, rewrite, sync};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]
@@ -34,10 +34,7 @@ impl Statistics {
             like = literal(&self.like.name),
             schema = literal(&q(&self.like.schema)),
         );
-        [
-            format!("CREATE STATISTICS {} {}", self.name.sql(), self.definition),
-            format!("DO {}", dollar_quoted(&body)),
-        ]
+        [format!("CREATE STATISTICS {} {}", self.name.sql(), self.definition), sync::do_block(&body)]
     }
 
     /// Drops them.
@@ -58,7 +55,7 @@ pub(crate) fn of(
     column: &str,
     [new, old]: [&str; 2],
 ) -> Result<Vec<[Statistics; 2]>, Refusal> {
-    let known = rule.catalog.schema.objects.get("statistics").into_iter().flatten();
+    let known = rule.catalog.objects("statistics");
     let uses = |text: &str| rewrite::mentions(text, column) && rewrite::mentions(text, &found.name.name);
     let mut all = Vec::new();
     for (key, text) in known.filter(|(_, text)| uses(text)) {
@@ -68,7 +65,7 @@ pub(crate) fn of(
         let (kinds, columns) = parts(text).ok_or_else(unreadable)?;
         let over = |other: &str| {
             let columns = rewrite::with_column(columns, column, other).ok_or_else(unreadable)?;
-            Ok::<_, Refusal>(format!("{kinds}ON {columns} FROM {}", found.name.sql()))
+            Ok::<_, Refusal>(format!("{kinds}ON {columns} FROM {}", found.sql()))
         };
         let own = name.beside(&name::own("twin", &[&name.schema, &name.name]));
         all.push([
@@ -89,29 +86,24 @@ fn parts(definition: &str) -> Option<(String, &str)> {
 
 /// CREATE STATISTICS.
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    words.skip(&["IF", "NOT", "EXISTS"]);
+    words.words(&["IF", "NOT", "EXISTS"]);
     let name = words.name()?;
     let revert = Some(vec![format!("DROP STATISTICS {}", name.sql())]);
     let forward = vec![rule.statement.sql.clone()];
     object::put(rule, "statistics", &name.key(), rule.statement.sql.clone());
     let why = "The server notes it in its catalog; ANALYZE fills it.";
-    let mut step = object::expand(&format!("statistics {}", name.key()), forward, revert, why);
-    while !words.is_at_end() && !words.skip(&["FROM"]) {
-        words.step();
-    }
-    if let Ok(table) = words.name() {
-        step = step.holds(&table, SHARE_UPDATE_EXCLUSIVE);
-    }
-    Ok(object::anywhere(vec![step]))
+    let step = object::expand(format!("statistics {name}"), forward, revert, why);
+    words.skip_past("FROM");
+    Ok(anywhere(vec![step.holds_all(words.name(), SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// Nobody says the name of statistics; queries may be planned in another way.
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    let if_exists = words.skip(&["IF", "EXISTS"]);
+    let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.name()?;
-    let known = object::known(rule, "statistics", &name.key());
+    let known = rule.object("statistics", &name.key());
     if known.is_none() && if_exists && rule.catalog.is_complete {
-        return object::nothing(format!("there are no statistics {}: nothing is done", name.key()));
+        return Ok(nothing_at_all(format!("there are no statistics {name}: nothing is done")));
     }
     let drop = format!("DROP STATISTICS {}", name.sql());
     let (mut forward, back) = match known.filter(|definition| !definition.is_empty()) {
@@ -122,9 +114,9 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         _ => (Vec::new(), rule.statement.revert_by_directive("nothing is known of what the statistics are")?),
     };
     forward.push(drop);
-    object::forget(rule, "statistics", &name.key());
+    rule.catalog.drop_object("statistics", &name.key());
     let step = expand(
-        &format!("drop statistics {}", name.key()),
+        format!("drop statistics {name}"),
         forward,
         back,
         "The server plans queries without them from here on; after a rollback ANALYZE fills them again.",

@@ -1,13 +1,14 @@
 //! Views and materialised views.
 
 use crate::catalog::Known;
-use crate::draft::{Draft, Drafts, Lock};
+use crate::draft::{Draft, Drafts};
 use crate::plan::Refusal;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{notes, rewrite};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use lockstep_core::schema::{Schema, Table};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{CreateView, ObjectName};
@@ -26,7 +27,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
         return materialized(rule, &name, create, sql);
     }
     let drop = format!("DROP VIEW {}", name.sql());
-    let old = object::known(rule, "view", &key);
+    let old = rule.object("view", &key);
     let mut forward = Vec::new();
     let revert = match &old {
         Some(_) if !create.or_replace => {
@@ -45,10 +46,10 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     object::put(rule, "view", &key, create.query.to_string());
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     forward.push(sql);
-    let made = expand(&format!("view {key}"), forward, revert, why).makes("view", &key, None);
+    let made = expand(format!("view {key}"), forward, revert, why).makes("view", &key, None);
     let mut drafts = anywhere(vec![made]);
     if old.is_some() {
-        drafts.hazards.push(format!("a rollback drops view {key} and makes it again: a view on it is in the way"));
+        drafts.warn(format!("a rollback drops view {key} and makes it again: a view on it is in the way"));
     }
     Ok(drafts)
 }
@@ -64,9 +65,9 @@ fn as_statement(name: &Name, definition: &str) -> String {
 
 fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: String) -> Planned {
     let key = name.key();
-    if matches!(rule.catalog.table(&key), Known::Table(_)) {
+    if rule.has_table(&key) {
         if create.if_not_exists {
-            return object::nothing(format!("materialized view {key} is there already: nothing is done"));
+            return Ok(nothing_at_all(format!("materialized view {key} is there already: nothing is done")));
         }
         return Err(Refusal::exists(
             &key,
@@ -79,8 +80,8 @@ fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: Stri
     rule.catalog.create_table(&key, table);
     let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let mut drafts = anywhere(vec![expand(&format!("materialized view {key}"), vec![sql], revert, why)]);
-    drafts.hazards.push("one transaction, as long as its query takes".to_owned());
+    let mut drafts = anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)]);
+    drafts.warn("one transaction, as long as its query takes".to_owned());
     Ok(drafts)
 }
 
@@ -99,16 +100,16 @@ pub(crate) fn drop(
         if gone.contains(name) {
             continue;
         }
-        let is_there = is_known(rule, &key, materialized);
+        let is_there = if materialized { rule.has_table(name) } else { rule.object("view", &key).is_some() };
         if if_exists && !is_there && rule.catalog.is_complete {
-            all.append(object::nothing(format!("there is no view {key}: nothing is done"))?);
+            all.append(nothing_at_all(format!("there is no view {key}: nothing is done")));
             continue;
         }
         let users = users_of(rule, name);
         match users.iter().find(|user| !together.contains(user)) {
             Some(user) if !cascade => {
                 return Err(Refusal::new(
-                    format!("view {} uses {key}", user.key()),
+                    format!("view {user} uses {key}"),
                     "drop it before, by its name, or write CASCADE",
                 ));
             }
@@ -130,14 +131,6 @@ pub(crate) fn drop(
 
 fn is_materialized(rule: &Rule<'_>, key: &str) -> bool {
     matches!(rule.catalog.table(key), Known::Table(table) if table.options.contains_key("definition"))
-}
-
-fn is_known(rule: &Rule<'_>, key: &str, materialized: bool) -> bool {
-    if materialized {
-        matches!(rule.catalog.table(key), Known::Table(_))
-    } else {
-        object::known(rule, "view", key).is_some()
-    }
 }
 
 /// All views, plain and materialised: what kind each is, its name and its query.
@@ -184,7 +177,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
             _ => None,
         }
     } else {
-        object::known(rule, "view", &key).map(|old| vec![as_statement(name, &old)])
+        rule.object("view", &key).map(|old| vec![as_statement(name, &old)])
     };
     let forward = format!("DROP {kind} {}", name.sql());
     let mut drafts = object::dropping_known(rule, (of_catalog, &key), &format!("view {key}"), forward, back);
@@ -192,15 +185,10 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
         drafts = drafts.drop_object("view", &key, None);
     } else {
         for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
-            draft.step.targets.push(key.clone());
-            draft.impact.locks.push(Lock {
-                table: key.clone(),
-                mode: ACCESS_EXCLUSIVE.0,
-                blocks: ACCESS_EXCLUSIVE.1,
-            });
+            *draft = draft.clone().holds(name, ACCESS_EXCLUSIVE);
         }
     }
-    object::forget(rule, "view", &key);
+    rule.catalog.drop_object("view", &key);
     rule.catalog.drop_table(&key);
     drafts
 }
@@ -219,7 +207,7 @@ pub(crate) fn refresh(rule: &Rule<'_>, name: &Name) -> Planned {
         expand(&label, forward, None, "Nobody reads a view that was not there.")
     } else if is_unique {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
-        Draft::alone(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
+        Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
     } else {
         return Err(Refusal::new(
             format!("without a unique index REFRESH locks {key} against readers while its query runs"),

@@ -6,24 +6,21 @@ use crate::name;
 use crate::plan::Refusal;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
-use crate::rules::postgres::rule::{Found, Planned, Rule, nothing, on_unknown};
+use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table::{rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
-use sqlparser::ast::{AlterTable, AlterTableOperation, RenameTableNameKind, TableConstraint};
+use crate::rules::rule::{Planned, nothing};
+use sqlparser::ast::{AlterTable, AlterTableOperation, DropBehavior, RenameTableNameKind, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
     let name = Name::of(&alter.name)?;
-    if alter.if_exists && rule.catalog.table(&name.key()) == Known::Absent {
-        return Ok(nothing(&name, format!("there is no table {}: nothing is done", name.key())));
+    if alter.if_exists && rule.lacks_table(&name) {
+        return Ok(nothing(&name, format!("there is no table {name}: nothing is done")));
     }
-    let mut all = Drafts::default();
     let is_taken_along = |operation: &&AlterTableOperation| alter_type::takes_along(operation, &alter.operations);
     let mut operations: Vec<_> = alter.operations.iter().filter(|operation| !is_taken_along(operation)).collect();
     operations.sort_by_key(|operation| pass(operation, &alter.operations));
-    for operation in operations {
-        all.append(one(rule, alter, &name, operation)?);
-    }
-    Ok(all)
+    operations.into_iter().map(|operation| one(rule, alter, &name, operation)).collect()
 }
 
 /// The server does not go through the operations in their order, but in passes. What is dropped for good comes last here, when
@@ -51,12 +48,12 @@ fn pass(operation: &AlterTableOperation, all: &[AlterTableOperation]) -> u8 {
 
 fn one(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, operation: &AlterTableOperation) -> Planned {
     if rule.catalog.table(&name.key()) == Known::Unknown && needs_no_facts(operation) {
-        return on_unknown(rule, name, |rule, found| of_kind(rule, alter, found, operation));
+        return rule.on_unknown(name, |rule, found| of_kind(rule, alter, found, operation));
     }
     let found = rule.found_named(name.clone())?;
     if alter.only && found.table.is_partitioned() {
         return Err(Refusal::new(
-            format!("ONLY on the partitioned table {} leaves its partitions as they are", name.key()),
+            format!("ONLY on the partitioned table {name} leaves its partitions as they are"),
             "leave ONLY out",
         ));
     }
@@ -87,7 +84,7 @@ fn of_kind(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, operation: &A
         }
         AlterTableOperation::ValidateConstraint { name } => add_constraint::validate(rule, found, name),
         AlterTableOperation::DropConstraint { if_exists, name, drop_behavior } => {
-            drop_constraint::plan(rule, found, name, *if_exists, drop_behavior.as_ref())
+            drop_constraint::plan(rule, found, name, *if_exists, *drop_behavior == Some(DropBehavior::Cascade))
         }
         AlterTableOperation::AlterColumn { column_name, op } => {
             alter_column::plan(rule, found, column_name, op, &alter.operations)
@@ -104,7 +101,13 @@ fn of_kind(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, operation: &A
             let mut all = Drafts::default();
             for column in column_names {
                 let found = rule.found_named(found.name.clone())?;
-                all.append(drop_column::plan(rule, &found, column, *if_exists, drop_behavior.as_ref())?);
+                all.append(drop_column::plan(
+                    rule,
+                    &found,
+                    column,
+                    *if_exists,
+                    *drop_behavior == Some(DropBehavior::Cascade),
+                )?);
             }
             Ok(all)
         }

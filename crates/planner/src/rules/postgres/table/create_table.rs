@@ -1,17 +1,18 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
 use crate::catalog::Known;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, Sql, step};
 use crate::plan::Refusal;
 use crate::rules::EVERYTHING;
-use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::rule::{Found, Planned, Rule, on};
+use crate::rules::postgres::constraint::{self, foreign_key};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, constraint, reworded};
+use crate::rules::postgres::{column, reworded};
+use crate::rules::rule::{Planned, on};
 use lockstep_core::schema::{ConstraintKind, Table};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
@@ -25,19 +26,18 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let mut drafts = on(&name, Vec::new());
     match rule.catalog.table(&name.key()) {
         Known::Table(_) if create.if_not_exists => {
-            drafts.hazards.push(format!("table {} is there already: nothing is done", name.key()));
+            drafts.warn(format!("table {name} is there already: nothing is done"));
             return Ok(drafts);
         }
         Known::Table(_) => {
             return Err(Refusal::exists(
                 &name.key(),
-                format!("table {} already exists", name.key()),
+                format!("table {name} already exists"),
                 "choose another name",
             ));
         }
-        Known::Unknown if create.if_not_exists => drafts.hazards.push(format!(
-            "IF NOT EXISTS is left out: a table {} that is there already would not be this one",
-            name.key()
+        Known::Unknown if create.if_not_exists => drafts.warn(format!(
+            "IF NOT EXISTS is left out: a table {name} that is there already would not be this one"
         )),
         Known::Absent | Known::Unknown => {}
     }
@@ -46,16 +46,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     }
     let parents = parents(rule, create)?;
     let table = in_catalog(rule, &name, create, &parents)?;
-    drafts.steps = steps(&name, create, &parents)?;
-    if let (Some(settings), Some(Action::Statements { statements, .. })) = (
-        reworded::toast_settings(&rule.statement.sql),
-        drafts.steps.first_mut().map(|draft| &mut draft.step.forward),
-    ) {
-        statements.push(format!("ALTER TABLE {} SET ({settings})", name.sql()));
-    }
-    if let (Some(_), [parent]) = (&create.partition_of, parents.as_slice()) {
-        drafts.steps = drafts.steps.into_iter().map(|step| partition::with_default(rule, parent, step)).collect();
-    }
+    let step = created(&name, create, &parents, reworded::toast_settings(&rule.statement.sql))?;
+    drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
+        (Some(_), [parent]) => partition::with_default(rule, parent, step),
+        _ => step,
+    });
     drafts.touches.extend(parents.iter().map(|parent| parent.name.key()));
     rule.catalog.create_table(&name.key(), table);
     Ok(if create.partition_of.is_none() && create.inherits.is_none() { drafts.of_columns(&[]) } else { drafts })
@@ -69,28 +64,17 @@ fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refusal>
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
 pub(crate) fn formless(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
-    if matches!(rule.catalog.table(&name.key()), Known::Table(_)) {
-        return Err(Refusal::exists(
-            &name.key(),
-            format!("table {} already exists", name.key()),
-            "choose another name",
-        ));
+    if rule.has_table(&name) {
+        return Err(Refusal::exists(&name.key(), format!("table {name} already exists"), "choose another name"));
     }
-    let mut step = Draft::statements(
-        &format!("create {}", name.key()),
-        Phase::Expand,
-        vec![rule.statement.sql.clone()],
-        Some(vec![format!("DROP TABLE {}", name.sql())]),
-    )
-    .why("Nobody uses a table that was not there.")
-    .creates(&name.key());
+    let mut step = creating(name, rule.statement.sql.clone());
     // Beside the lock of another step, its query would hold others up.
     step.impact.scans = reads;
     rule.catalog.create_formless_table(&name.key());
     let mut drafts = on(name, vec![step]);
     drafts.touches.push(EVERYTHING.to_owned());
     if reads {
-        drafts.hazards.push("one transaction, as long as its query takes".to_owned());
+        drafts.warn("one transaction, as long as its query takes".to_owned());
     }
     Ok(drafts)
 }
@@ -159,7 +143,12 @@ fn inherited(name: &Name, parents: &[Found]) -> Table {
     table
 }
 
-fn steps(name: &Name, create: &CreateTable, parents: &[Found]) -> Result<Vec<Draft>, Refusal> {
+fn creating(name: &Name, forward: impl Sql) -> Draft {
+    let step = step(format!("create {name}"), Phase::Expand, forward, format!("DROP TABLE {}", name.sql()));
+    step.why("Nobody uses a table that was not there.").creates(&name.key())
+}
+
+fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<String>) -> Result<Draft, Refusal> {
     let mut qualified = create.clone();
     qualified.name = name.object();
     qualified.if_not_exists = false;
@@ -172,28 +161,17 @@ fn steps(name: &Name, create: &CreateTable, parents: &[Found]) -> Result<Vec<Dra
         *key = target.object();
         referred.push(target);
     }
-    let mut step = Draft::statements(
-        &format!("create {}", name.key()),
-        Phase::Expand,
-        vec![qualified.to_string()],
-        Some(vec![format!("DROP TABLE {}", name.sql())]),
-    )
-    .why("Nobody uses a table that was not there.")
-    .creates(&name.key());
+    let mut forward = vec![qualified.to_string()];
+    forward.extend(toast.map(|settings| name.alter(format!("SET ({settings})"))));
     referred.retain(|target| target != name);
     referred.sort();
     referred.dedup();
-    for target in &referred {
-        step = step.holds(target, SHARE_ROW_EXCLUSIVE);
-    }
+    let mut step = creating(name, forward).holds_all(referred, SHARE_ROW_EXCLUSIVE);
     for parent in parents {
         let mode = if create.partition_of.is_some() { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
-        step = step.holds(&parent.name, mode);
-        for target in foreign_key::targets(&parent.table) {
-            step = step.holds(&target, SHARE_ROW_EXCLUSIVE);
-        }
+        step = step.holds(parent, mode).holds_all(foreign_key::targets(&parent.table), SHARE_ROW_EXCLUSIVE);
     }
-    Ok(vec![step])
+    Ok(step)
 }
 
 fn foreign_tables(create: &mut CreateTable) -> Vec<&mut ObjectName> {

@@ -2,16 +2,18 @@
 //! nobody uses the table.
 
 use crate::catalog::Known;
-use crate::draft::Draft;
-use crate::name::quote as q;
+use crate::draft::step;
+use crate::name::{self, quote as q};
 use crate::plan::Refusal;
 use crate::rules::EVERYTHING;
+use crate::rules::dialect::Dialect;
 use crate::rules::postgres::constraint;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_ROW_EXCLUSIVE};
-use crate::rules::postgres::rule::{Planned, Rule, on};
+use crate::rules::postgres::dialect::{Postgres, Rule};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, on};
 use lockstep_core::schema::{ConstraintKind, Table};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 use sqlparser::ast::{
     AlterColumnOperation, AlterTableOperation, ColumnOption, ColumnOptionDef, RenameTableNameKind, Statement,
     TableConstraint,
@@ -27,39 +29,27 @@ pub(crate) fn plan(rule: &mut Rule<'_>, parsed: &Statement) -> Option<Planned> {
     let name = Name::of(table).ok()?;
     let is_formless =
         rule.catalog.table(&name.key()) == Known::Unknown && rule.catalog.is_created_here(&name.key());
-    if !is_formless {
-        return None;
-    }
-    let mut step = Draft::statements(
-        &format!("complete {}", name.key()),
-        Phase::Expand,
-        vec![rule.statement.sql.clone()],
-        None,
-    )
-    .holds(&name, ACCESS_EXCLUSIVE)
-    .why("The table is new: nobody waits for it.");
-    step.step.revert = match undone(rule, &name, parsed) {
-        Ok(revert) => revert.map(|statements| Action::Statements { statements, transactional: true }),
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    for other in others {
-        step = step.holds(&other, SHARE_ROW_EXCLUSIVE);
-    }
-    let mut drafts = on(&name, vec![step]);
-    drafts.touches.push(EVERYTHING.to_owned());
-    if let Statement::AlterTable(alter) = parsed {
-        let renamed = alter.operations.iter().find_map(|operation| match operation {
-            AlterTableOperation::RenameTable {
-                table_name: RenameTableNameKind::To(to) | RenameTableNameKind::As(to),
-            } => Some(to),
-            _ => None,
-        });
-        if let Some(to) = renamed.and_then(|to| crate::name::parts(to).pop()) {
+    is_formless.then(|| {
+        let revert = undone(rule, &name, parsed)?;
+        let step = step(format!("complete {name}"), Phase::Expand, rule.statement.sql.clone(), revert)
+            .holds(&name, ACCESS_EXCLUSIVE)
+            .holds_all(others, SHARE_ROW_EXCLUSIVE)
+            .why("The table is new: nobody waits for it.");
+        if let Statement::AlterTable(alter) = parsed
+            && let Some(to) = alter.operations.iter().find_map(new_name)
+        {
             rule.catalog.drop_table(&name.key());
             rule.catalog.create_formless_table(&name.beside(&to).key());
         }
-    }
-    Some(Ok(drafts))
+        Ok(on(&name, vec![step]).touching([EVERYTHING]))
+    })
+}
+
+/// Of RENAME TO.
+fn new_name(operation: &AlterTableOperation) -> Option<String> {
+    let AlterTableOperation::RenameTable { table_name } = operation else { return None };
+    let (RenameTableNameKind::To(to) | RenameTableNameKind::As(to)) = table_name;
+    name::parts(to).pop()
 }
 
 /// What undoes the statement, the last of it first; `None`: nothing is known that does.
@@ -67,7 +57,7 @@ fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec
     let table = name.sql();
     match parsed {
         Statement::CreateIndex(create) => {
-            let Some(index) = create.name.as_ref().and_then(|index| crate::name::parts(index).pop()) else {
+            let Some(index) = create.name.as_ref().and_then(|index| name::parts(index).pop()) else {
                 return Err(Refusal::new(
                     "the index has no name, and the form of its table is not known",
                     "give it a name",
@@ -80,16 +70,14 @@ fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec
             for operation in alter.operations.iter().rev() {
                 let change = match operation {
                     AlterTableOperation::AddColumn { column_def, .. } => {
-                        format!("DROP COLUMN {}", q(&crate::name::meant(&column_def.name)))
+                        format!("DROP COLUMN {}", q(&name::meant(&column_def.name)))
                     }
                     AlterTableOperation::AddConstraint { constraint: written, .. } => {
                         let made = constraint::read(rule.catalog, name, &Table::default(), written, None)?;
                         let is_primary = made.kind == ConstraintKind::PrimaryKey;
                         reverts.push(format!("ALTER TABLE {table} DROP CONSTRAINT {}", q(&made.name)));
                         let columns = made.columns.iter().filter(|_| is_primary);
-                        reverts.extend(columns.map(|column| {
-                            format!("ALTER TABLE {table} ALTER COLUMN {} DROP NOT NULL", q(column))
-                        }));
+                        reverts.extend(columns.map(|column| name.alter_column(column, "DROP NOT NULL")));
                         continue;
                     }
                     AlterTableOperation::AlterColumn { column_name, op } => {
@@ -98,17 +86,11 @@ fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec
                             AlterColumnOperation::SetDefault { .. } => "DROP DEFAULT",
                             _ => return Ok(None),
                         };
-                        format!("ALTER COLUMN {} {change}", q(&crate::name::meant(column_name)))
+                        format!("ALTER COLUMN {} {change}", q(&name::meant(column_name)))
                     }
-                    AlterTableOperation::RenameTable {
-                        table_name: RenameTableNameKind::To(to) | RenameTableNameKind::As(to),
-                    } => {
-                        let to = crate::name::parts(to).pop().unwrap_or_default();
-                        reverts.push(format!(
-                            "ALTER TABLE {} RENAME TO {}",
-                            name.beside(&to).sql(),
-                            q(&name.name)
-                        ));
+                    AlterTableOperation::RenameTable { .. } => {
+                        let to = name.beside(&new_name(operation).unwrap_or_default());
+                        reverts.push(Postgres::rename_table(&to, name));
                         continue;
                     }
                     _ => return Ok(None),

@@ -1,35 +1,36 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
-use crate::draft::{Draft, switch};
+use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::naming;
-use crate::rules::postgres::rule::{Found, Planned, Rule, on};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::removal;
+use lockstep_core::step::Phase;
 
 /// ATTACH PARTITION. `words` are those behind it.
 pub(crate) fn attach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Planned {
     let found = rule.found_named(parent.clone())?;
     let child = rule.found_named(words.name()?)?;
-    let bound = words.rest();
-    let step = if child.is_new || rule.is_empty_here(&child) {
-        let (name, query) = child.without_rows();
-        let step = alone(&child, vec![attached(&found, &child, &bound)], vec![detached(&found, &child)])
+    let bound = words.text();
+    let step = if child.is_new || child.is_empty_here() {
+        let step = attaching(&child, vec![attached(&found, &child, &bound)], vec![detached(&found, &child)])
             .why("The partition is empty: there is no row that its bounds could be compared with.");
-        if child.is_new { step } else { step.only_if(&name, query) }
+        if child.is_new { step } else { step.with_precondition(child.without_rows()) }
     } else {
         refuse_without_indexes(&found, &child)?;
         let condition = condition(&found, &bound)?;
-        alone(
+        attaching(
             &child,
             proven(&found, &child, &bound, &condition),
             vec![detached(&found, &child), without_check(&child)],
         )
         .only_if(
-            &format!("every row of {} is within its bounds", child.name.key()),
+            &format!("every row of {child} is within its bounds"),
             format!("SELECT * FROM {} WHERE ({condition}) IS NOT TRUE", child.name.sql()),
         )
         .why("The bounds are proven online first: with that proof the server looks at no row.")
@@ -37,27 +38,26 @@ pub(crate) fn attach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let step = with_default(
         rule,
         &found,
-        step.holds(&found.name, SHARE_UPDATE_EXCLUSIVE).holds(&child.name, ACCESS_EXCLUSIVE),
+        step.holds(&found, SHARE_UPDATE_EXCLUSIVE).holds(&child.name, ACCESS_EXCLUSIVE),
     );
     let table = rule.table_mut(&child.name);
     table.options.insert("partition for".to_owned(), bound);
     table.options.insert("inherits".to_owned(), found.name.key());
-    let mut drafts = on(&found.name, vec![step]);
+    let mut drafts = on(&found, vec![step]);
     drafts.touches.push(child.name.key());
     Ok(drafts)
 }
 
-fn alone(child: &Found, forward: Vec<String>, revert: Vec<String>) -> Draft {
-    let alone = |statements| Action::Statements { statements, transactional: false };
-    Draft::new(&format!("attach {}", child.name.key()), Phase::Validate, alone(forward), Some(alone(revert)))
+fn attaching(child: &Found, forward: Vec<String>, revert: Vec<String>) -> Draft {
+    Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert)
 }
 
 fn attached(parent: &Found, child: &Found, bound: &str) -> String {
-    format!("ALTER TABLE {} ATTACH PARTITION {} {bound}", parent.name.sql(), child.name.sql())
+    parent.name.alter(format!("ATTACH PARTITION {} {bound}", child.name.sql()))
 }
 
 fn detached(parent: &Found, child: &Found) -> String {
-    format!("ALTER TABLE {} DETACH PARTITION {}", parent.name.sql(), child.name.sql())
+    parent.name.alter(format!("DETACH PARTITION {}", child.name.sql()))
 }
 
 fn check_of(child: &Found) -> String {
@@ -65,7 +65,7 @@ fn check_of(child: &Found) -> String {
 }
 
 fn without_check(child: &Found) -> String {
-    format!("ALTER TABLE {} DROP CONSTRAINT IF EXISTS {}", child.name.sql(), check_of(child))
+    child.name.alter(format!("DROP CONSTRAINT IF EXISTS {}", check_of(child)))
 }
 
 /// A check of the bounds, its proof, the partition taken in, and the check away again.
@@ -81,20 +81,19 @@ fn proven(parent: &Found, child: &Found, bound: &str, condition: &str) -> Vec<St
 
 /// The default partition must have no row that belongs elsewhere, and the server reads it to see.
 pub(crate) fn with_default(rule: &Rule<'_>, parent: &Found, step: Draft) -> Draft {
-    let is_default = |table: &lockstep_core::schema::Table| {
-        table.parents().any(|whole| whole == parent.name.key())
-            && table.options.get("partition for").is_some_and(|bound| bound == "DEFAULT")
-    };
-    let found = rule.catalog.schema.tables.iter().find(|(_, table)| is_default(table));
-    match found.and_then(|(key, _)| Name::from_key(key)) {
-        Some(name) => step
-            .only_if(
-                &format!("the default partition {} is empty", name.key()),
-                format!("SELECT * FROM {}", name.sql()),
-            )
-            .holds(&name, ACCESS_EXCLUSIVE),
-        None => step,
-    }
+    let Some(name) = default_of(rule, parent) else { return step };
+    let is_empty =
+        assertion(format!("the default partition {name} is empty"), format!("SELECT * FROM {}", name.sql()));
+    step.with_precondition(is_empty).holds(&name, ACCESS_EXCLUSIVE)
+}
+
+fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
+    let key = parent.name.key();
+    let mut parts =
+        rule.catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|whole| whole == key));
+    Name::from_key(
+        parts.find(|(_, table)| table.options.get("partition for").is_some_and(|bound| bound == "DEFAULT"))?.0,
+    )
 }
 
 /// An index that the partition lacks would be built while it is locked.
@@ -119,11 +118,9 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refusal> 
         None => Ok(()),
         Some(name) => Err(Refusal::new(
             format!(
-                "{} has nothing like {name} of {}: it would be built or checked while the table is locked",
-                child.name.key(),
-                parent.name.key()
+                "{child} has nothing like {name} of {parent}: it would be built or checked while the table is locked"
             ),
-            format!("make the same index or constraint on {} before", child.name.key()),
+            format!("make the same index or constraint on {child} before"),
         )),
     }
 }
@@ -167,40 +164,36 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let found = rule.found_named(parent.clone())?;
     let child = rule.found_named(words.name()?)?;
     let Some(bound) = child.table.options.get("partition for").cloned() else {
-        return Err(Refusal::new(format!("{} is no partition", child.name.key()), "correct the name"));
+        return Err(Refusal::new(format!("{child} is no partition"), "correct the name"));
     };
     let back = match condition(&found, &bound) {
         Ok(condition) => proven(&found, &child, &bound, &condition),
         Err(_) => vec![attached(&found, &child, &bound)],
     };
-    let alone = |statements| Action::Statements { statements, transactional: false };
-    let is_default = |table: &lockstep_core::schema::Table| {
-        table.options.get("partition for").is_some_and(|bound| bound == "DEFAULT")
-            && table.parents().any(|whole| whole == found.name.key())
-    };
     // Concurrently from PostgreSQL 14 on, unless there is a default partition; it leaves a check of the bounds behind.
-    let forward = if rule.target.version >= 14 && !rule.catalog.schema.tables.values().any(is_default) {
+    let is_concurrent = rule.target.version >= 14 && default_of(rule, &found).is_none();
+    let forward = if is_concurrent {
         let by = found.table.options.get("partition by").and_then(|by| by.split_once('('));
         let column = by.map_or("", |(_, column)| column.trim_end_matches(')').trim_matches('"'));
         let left =
             naming::choose(&child.name.name, column, "check", |name| child.table.constraints.contains_key(name));
         vec![
             format!("{} CONCURRENTLY", detached(&found, &child)),
-            format!("ALTER TABLE {} DROP CONSTRAINT IF EXISTS {}", child.name.sql(), q(&left)),
+            child.name.alter_part("DROP CONSTRAINT IF EXISTS", &left),
         ]
     } else {
         vec![detached(&found, &child)]
     };
-    let mode = if forward.len() > 1 { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
-    let step = Draft::new(&format!("detach {}", child.name.key()), Phase::Contract, alone(forward), Some(alone(back)))
-        .holds(&found.name, mode)
+    let mode = if is_concurrent { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
+    let step = Draft::autocommit(format!("detach {child}"), Phase::Contract, forward, back)
+        .holds(&found, mode)
         .holds(&child.name, ACCESS_EXCLUSIVE)
         .why("No client is left that looks for its rows in the whole. A rollback proves its bounds before it takes it in again.");
     let table = rule.table_mut(&child.name);
     table.options.remove("partition for");
     table.options.remove("inherits");
-    let told = switch(Phase::SwitchReads, &format!("do without {} in {}", child.name.key(), found.name.key()));
-    let mut drafts = on(&found.name, vec![told, step]);
+    let told = removal::do_without(format!("{child} in {found}"));
+    let mut drafts = on(&found, vec![told, step]);
     drafts.touches.push(child.name.key());
     Ok(drafts)
 }

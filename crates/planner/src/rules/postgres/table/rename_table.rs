@@ -1,46 +1,39 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
-use crate::catalog::Known;
-use crate::draft::{Draft, Drafts, switch};
-use crate::name::quote as q;
+use crate::draft::{Drafts, step, switch};
 use crate::plan::Refusal;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::lock::{self, ACCESS_EXCLUSIVE, Locks};
-use crate::rules::postgres::rule::{Found, Planned, Rule, literal, on, q_list};
+use crate::rules::postgres::dialect::{Found, Rule, literal, q_list};
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{attached, sync};
+use crate::rules::rule::Planned;
+use crate::rules::strategy::removal;
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
-    if matches!(rule.catalog.table(&to.key()), Known::Table(_)) {
-        return Err(Refusal::exists(
-            &to.key(),
-            format!("table {} already exists", to.key()),
-            "choose another name",
-        ));
+    if rule.has_table(&to) {
+        return Err(Refusal::exists(&to.key(), format!("table {to} already exists"), "choose another name"));
     }
     let (forward, back) = (moves(from, to), moves(to, from));
     let drafts = if found.is_new {
-        let step = Draft::statements(&format!("rename {}", from.key()), Phase::Expand, forward, Some(back))
-            .holds(from, ACCESS_EXCLUSIVE)
-            .why("The table is new: nobody uses the old name.");
-        on(from, vec![step])
+        removal::rename_new(found, from, forward, back)
     } else {
         both_names(rule, found, to, forward, back)?
     };
-    rename_in_catalog(rule, from, to, found.is_new);
+    rename_in_catalog(rule, from, to);
     Ok(Drafts { touches: vec![from.key(), to.key()], ..drafts })
 }
 
 fn moves(from: &Name, to: &Name) -> Vec<String> {
     let mut moves = Vec::new();
     if from.schema != to.schema {
-        moves.push(format!("ALTER TABLE {} SET SCHEMA {}", from.sql(), q(&to.schema)));
+        moves.push(from.alter_part("SET SCHEMA", &to.schema));
     }
     if from.name != to.name {
-        moves.push(format!("ALTER TABLE {} RENAME TO {}", Name::new(&to.schema, &from.name).sql(), q(&to.name)));
+        moves.push(Name::new(&to.schema, &from.name).alter_part("RENAME TO", &to.name));
     }
     moves
 }
@@ -51,14 +44,11 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
         return Err(Refusal::new(
             format!(
-                "a trigger of {other} calls {function}, which uses {}: every write there would fail in the end",
-                from.key()
+                "a trigger of {other} calls {function}, which uses {from}: every write there would fail in the end"
             ),
             format!(
-                "let the function do with either name, in a change before: `IF to_regclass({}) IS NULL THEN ... {} ... ELSE ... {} ... END IF`",
-                literal(&to.key()),
-                from.key(),
-                to.key()
+                "let the function do with either name, in a change before: `IF to_regclass({}) IS NULL THEN ... {from} ... ELSE ... {to} ... END IF`",
+                literal(&to.key())
             ),
         ));
     }
@@ -71,36 +61,23 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     ];
     let drop_view = format!("DROP VIEW {}", from.sql());
     forward.extend(view.clone());
-    let back = [drop_view.clone()].into_iter().chain(back).collect();
-    let mut renamed = Draft::statements(
-        &format!("rename {}, and keep the old name", from.key()),
-        Phase::Expand,
-        forward,
-        Some(back),
-    )
-    .holds(from, ACCESS_EXCLUSIVE)
-    .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
-    .as_scaffolding();
+    let back = [vec![drop_view.clone()], back].concat();
+    let mut renamed = step(format!("rename {from}, and keep the old name"), Phase::Expand, forward, back)
+        .holds(from, ACCESS_EXCLUSIVE)
+        .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
+        .as_scaffolding();
     // What going back locks.
     renamed.step.targets.push(to.key());
-    let dropped = Draft::statements(
-        &format!("drop the old name {}", from.key()),
-        Phase::Contract,
-        vec![drop_view],
-        Some(view),
-    )
-    .holds(from, ACCESS_EXCLUSIVE)
-    .drops_object("view", &from.key(), None)
-    .why("No client is left that says the old name.");
-    let steps = vec![renamed, switch(Phase::SwitchReads, &format!("say {}", to.key())), dropped];
-    let mut drafts = Drafts { as_written: Some(lock::impact(from, ACCESS_EXCLUSIVE)), ..on(from, steps) };
-    drafts.hazards.push(format!("as written every client that says {} fails from that moment on", from.key()));
-    drafts.hazards.extend(
-        functions
-            .iter()
-            .map(|(name, _)| format!("{name} uses {}: replace it before the old name goes", from.key())),
+    let dropped = step(format!("drop the old name {from}"), Phase::Contract, drop_view, view)
+        .holds(from, ACCESS_EXCLUSIVE)
+        .drops_object("view", &from.key(), None)
+        .why("No client is left that says the old name.");
+    let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
+    let mut drafts = removal::of_name(found, from, steps);
+    drafts = drafts.with_hazards(
+        functions.iter().map(|(name, _)| format!("{name} uses {from}: replace it before the old name goes")),
     );
-    drafts.hazards.push(
+    drafts.warn(
         "through a view TRUNCATE, COPY FROM, LOCK, system columns and ON CONFLICT ON CONSTRAINT do not work"
             .to_owned(),
     );
@@ -127,22 +104,17 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
         view = literal(&view.sql()),
         table = literal(&table.sql()),
     );
-    format!("DO {}", sync::dollar_quoted(&body))
+    sync::do_block(&body)
 }
 
-fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name, is_new: bool) {
+fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
     let (old, new) = (from.key(), to.key());
-    let Some(mut table) = rule.catalog.schema.tables.remove(&old) else { return };
+    let Some(table) = rule.catalog.rename_table(&old, &new) else { return };
     for index in table.indexes.values_mut() {
         index.definition = index.definition.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
     }
     for trigger in table.triggers.values_mut() {
         *trigger = trigger.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
-    }
-    if is_new {
-        rule.catalog.create_table(&new, table);
-    } else {
-        rule.catalog.schema.tables.insert(new.clone(), table);
     }
     for table in rule.catalog.schema.tables.values_mut() {
         for constraint in table.constraints.values_mut() {

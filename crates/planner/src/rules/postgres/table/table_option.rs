@@ -1,31 +1,32 @@
 //! Forms of ALTER TABLE that concern the table as a whole, or something of it that is no column.
 
-use crate::draft::{Draft, switch};
+use crate::draft::{Drafts, step, switch};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, Locks, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::rule::{Found, Planned, Rule, on};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::{attached, notes, refused};
+use crate::rules::rule::{Planned, on};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterTableOperation, ReplicaIdentity};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Planned {
-    let table = found.name.sql();
+    let table = found.sql();
     let step = |what: &str, forward: String, revert: Option<Vec<String>>| {
-        Draft::statements(&format!("{what} of {}", found.name.key()), Phase::Expand, vec![forward], revert)
+        step(format!("{what} of {found}"), Phase::Expand, forward, revert)
     };
     match operation {
         AlterTableOperation::RenameConstraint { old_name, new_name } => {
             let (from, to) = (name::meant(old_name), name::meant(new_name));
-            let constraints = &mut rule.table_mut(&found.name).constraints;
+            let constraints = &mut rule.table_mut(&found).constraints;
             if let Some(constraint) = constraints.remove(&from) {
                 constraints.insert(to.clone(), constraint);
             }
             let rename =
                 |from: &str, to: &str| format!("ALTER TABLE {table} RENAME CONSTRAINT {} TO {}", q(from), q(to));
             let step = step(&format!("name {to}"), rename(&from, &to), Some(vec![rename(&to, &from)]))
-                .holds(&found.name, ACCESS_EXCLUSIVE)
+                .holds(&found, ACCESS_EXCLUSIVE)
                 .why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.");
-            Ok(on(&found.name, vec![step]))
+            Ok(on(&found, vec![step]))
         }
         AlterTableOperation::EnableTrigger { name } | AlterTableOperation::DisableTrigger { name } => {
             let enable = matches!(operation, AlterTableOperation::EnableTrigger { .. });
@@ -33,7 +34,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 format!("ALTER TABLE {table} {} TRIGGER {name}", if enable { "ENABLE" } else { "DISABLE" })
             };
             let step = step(&format!("trigger {name}"), say(enable), Some(vec![say(!enable)]))
-                .holds(&found.name, SHARE_ROW_EXCLUSIVE)
+                .holds(&found, SHARE_ROW_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
             let (trigger, of_table) = (name::meant(name), found.name.key());
             let step = if enable {
@@ -41,7 +42,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             } else {
                 step.drops_object("trigger", &trigger, Some(&of_table))
             };
-            Ok(on(&found.name, vec![step]))
+            Ok(on(&found, vec![step]))
         }
         AlterTableOperation::EnableAlwaysTrigger { name } | AlterTableOperation::EnableReplicaTrigger { name } => {
             let always = matches!(operation, AlterTableOperation::EnableAlwaysTrigger { .. });
@@ -55,9 +56,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             let say = |how: &str| format!("ALTER TABLE {table} {how} TRIGGER {name}");
             let after = if always { "ENABLE ALWAYS" } else { "ENABLE REPLICA" };
             let step = step(&format!("trigger {name}"), say(after), Some(vec![say(before)]))
-                .holds(&found.name, SHARE_ROW_EXCLUSIVE)
+                .holds(&found, SHARE_ROW_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
-            Ok(on(&found.name, vec![step]))
+            Ok(on(&found, vec![step]))
         }
         AlterTableOperation::EnableRowLevelSecurity
         | AlterTableOperation::DisableRowLevelSecurity
@@ -66,19 +67,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         AlterTableOperation::OwnerTo { new_owner } => {
             let revert = rule.statement.revert_by_directive("nothing is known of who owned it before")?;
             let step = step("owner", format!("ALTER TABLE {table} OWNER TO {new_owner}"), revert)
-                .holds(&found.name, ACCESS_EXCLUSIVE)
+                .holds(&found, ACCESS_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
-            Ok(on(&found.name, vec![step]))
+            Ok(on(&found, vec![step]))
         }
-        AlterTableOperation::SetOptionsParens { .. } => {
-            let (forward, revert) =
-                notes::settings(rule, &format!("ALTER TABLE {table}"), &found.name, &operation.to_string());
-            let name = format!("settings of {}", found.name.key());
-            let step = Draft::statements(&name, Phase::Expand, forward, Some(revert))
-                .holds(&found.name, SHARE_UPDATE_EXCLUSIVE)
-                .why("It counts for rows that are written from here on.");
-            Ok(on(&found.name, vec![step]))
-        }
+        AlterTableOperation::SetOptionsParens { .. } => Ok(settings(rule, found, &operation.to_string())),
         AlterTableOperation::ReplicaIdentity { identity } => {
             let known = match identity {
                 ReplicaIdentity::Default => None,
@@ -86,7 +79,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 ReplicaIdentity::Nothing => Some("nothing".to_owned()),
                 ReplicaIdentity::Index(index) => Some(format!("index {}", name::meant(index))),
             };
-            let options = &mut rule.table_mut(&found.name).options;
+            let options = &mut rule.table_mut(&found).options;
             options.remove(attached::IDENTITY);
             options.extend(known.map(|known| (attached::IDENTITY.to_owned(), known)));
             let before = match found.table.options.get(attached::IDENTITY).map(|known| known.split_once(' ')) {
@@ -97,21 +90,17 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             let before = vec![format!("ALTER TABLE {table} REPLICA IDENTITY {before}")];
             let revert = Some(rule.statement.directed_revert().unwrap_or(before));
             let step = step("replica identity", format!("ALTER TABLE {table} {operation}"), revert)
-                .holds(&found.name, ACCESS_EXCLUSIVE)
+                .holds(&found, ACCESS_EXCLUSIVE)
                 .why(
                     "It counts for what is written to the log from here on; subscribers must be able to read it.",
                 );
-            Ok(on(&found.name, vec![step]))
+            Ok(on(&found, vec![step]))
         }
         _ => refused::without_rule(rule),
     }
 }
 
-pub(crate) fn row_security(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    operation: &AlterTableOperation,
-) -> crate::draft::Drafts {
+pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Drafts {
     use AlterTableOperation::{DisableRowLevelSecurity, EnableRowLevelSecurity, ForceRowLevelSecurity};
     let (word, opposite, option) = match operation {
         EnableRowLevelSecurity => ("ENABLE", "DISABLE", Some("enabled")),
@@ -119,21 +108,29 @@ pub(crate) fn row_security(
         ForceRowLevelSecurity => ("FORCE", "NO FORCE", Some("forced")),
         _ => ("NO FORCE", "FORCE", Some("enabled")),
     };
-    let options = &mut rule.table_mut(&found.name).options;
+    let options = &mut rule.table_mut(&found).options;
     match option {
         Some(option) => options.insert("row security".to_owned(), option.to_owned()),
         None => options.remove("row security"),
     };
-    let say = |word: &str| format!("ALTER TABLE {} {word} ROW LEVEL SECURITY", found.name.sql());
+    let say = |word: &str| found.name.alter(format!("{word} ROW LEVEL SECURITY"));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
-    let name = format!("row security of {}", found.name.key());
-    let change = Draft::statements(&name, phase, vec![say(word)], Some(vec![say(opposite)]))
-        .holds(&found.name, ACCESS_EXCLUSIVE)
+    let name = format!("row security of {found}");
+    let change = found
+        .ddl(&name, phase, say(word), say(opposite))
         .why("From here on the policies decide which rows a client sees.");
     let steps = if found.is_new {
         vec![change]
     } else {
-        vec![switch(Phase::SwitchReads, &format!("see only allowed rows of {}", found.name.key())), change]
+        vec![switch(Phase::SwitchReads, format!("see only allowed rows of {found}")), change]
     };
-    on(&found.name, steps)
+    on(&found, steps)
+}
+
+/// `SET (...)` and `RESET (...)`.
+pub(crate) fn settings(rule: &mut Rule<'_>, found: &Found, change: &str) -> Drafts {
+    let (forward, revert) = notes::settings(rule, &format!("ALTER TABLE {}", found.sql()), &found.name, change);
+    let step =
+        step(format!("settings of {found}"), Phase::Expand, forward, revert).holds(found, SHARE_UPDATE_EXCLUSIVE);
+    on(found, vec![step.why("It counts for rows that are written from here on.")])
 }

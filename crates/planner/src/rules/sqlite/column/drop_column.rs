@@ -1,38 +1,34 @@
 //! ALTER TABLE DROP COLUMN.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, together};
 use crate::name::quote;
 use crate::plan::Refusal;
+use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::add_column;
-use crate::rules::sqlite::scope::{Found, Scope, backfill_of, cost, drafts, on, tell, users_of};
+use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, drafts, users_of};
 use crate::rules::sqlite::table::copy::plain_values;
-use crate::rules::sqlite::table::definition::{foreign_parts, is_constant, write_table};
+use crate::rules::sqlite::table::definition::{References, is_constant, write_table};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::text::{mentions, tokens};
+use crate::rules::sqlite::text::{includes, mentions, tokens};
+use crate::rules::strategy::removal;
 use crate::script::Statement;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
-pub(crate) fn plan(
-    statement: &Statement,
-    scope: Scope,
-    column: &str,
-    catalog: &mut Catalog,
-) -> Result<Drafts, Refusal> {
-    let found = scope.known("whether clients can do without a value in the column depends on its definition")?;
+pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
+    found.must_be_known("whether clients can do without a value in the column depends on its definition")?;
     let known = found.column(column)?.clone();
-    check_uses(catalog, &found, &known.name)?;
-    let scope = Scope::There(found.clone());
-    let forward = vec![format!("ALTER TABLE {} DROP COLUMN {}", quote(&found.name), quote(&known.name))];
-    let step = format!("drop {}.{}", found.name, known.name);
+    check_uses(rule.catalog, &found, &known.name)?;
+    let forward = vec![format!("ALTER TABLE {} DROP COLUMN {}", found.sql(), quote(&known.name))];
+    let step = format!("drop {found}.{}", known.name);
     let steps = if found.is_new {
         let revert = add_column::statement(&found, &known)?;
-        vec![on(&scope, &step, Phase::Expand, forward, Some(vec![revert])).why("The table is new.")]
+        vec![found.step(&step, Phase::Expand, forward, revert).why("The table is new.")]
     } else {
         let why = "Clients stop reading and writing the column before it goes.";
-        let mut drop = on(&scope, &step, Phase::Contract, forward, None).why(
+        let mut drop = found.step(&step, Phase::Contract, forward, None).why(
             "Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.",
         );
         drop.impact.rewrites = known.generated.is_none();
@@ -40,24 +36,24 @@ pub(crate) fn plan(
         let mut steps = if known.nullable || known.default.is_some() || known.generated.is_some() {
             Vec::new()
         } else {
-            optional(statement, &found, &known)?
+            optional(rule.statement, &found, &known)?
         };
-        steps.push(tell(&format!("do without {}.{}", found.name, known.name), Phase::SwitchReads, why));
-        drop.is_of_own = catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
+        steps.push(removal::do_without(format!("{found}.{}", known.name)).why(why));
+        drop.is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
         if drop.is_of_own && stands_alone(&found, &known) {
             // It has no values that anybody misses: it comes back without them.
             let statements = vec![add_column::statement(&found, &known)?];
-            drop.step.revert = Some(Action::Statements { statements, transactional: true });
+            drop.step.revert = Some(together(statements));
         }
         steps.push(drop);
         steps
     };
-    if let Some(table) = catalog.schema.tables.get_mut(&found.name) {
+    if let Some(table) = rule.catalog.schema.tables.get_mut(&found.name) {
         table.columns.retain(|other| other.name != known.name);
         table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     }
-    let as_written = if found.is_new { None } else { cost(&scope, true, true) };
-    Ok(Drafts { as_written, ..drafts(steps, vec![found.name]) })
+    let as_written = if found.is_new { None } else { cost(&found, true, true) };
+    Ok(drafts(steps, vec![found.name]).instead_of(as_written))
 }
 
 /// True when nothing goes with the column, and SQLite adds it as it was.
@@ -72,11 +68,8 @@ fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec
     let default = backfill_of(statement, &column.name).map(str::to_owned).or_else(|| plain_default(column));
     let default = default.ok_or_else(|| {
         Refusal::new(
-            format!(
-                "`{}.{}` is NOT NULL without a default: a release that does not know it any more inserts rows without it, \
-                 and old releases must read something there",
-                found.name, column.name
-            ),
+            format!("`{found}.{}` is NOT NULL without a default: a release that does not know it any more inserts rows without it, \
+                 and old releases must read something there", column.name),
             format!("put `-- lockstep: backfill {} = VALUE` above it: what they read", quote(&column.name)),
         )
     })?;
@@ -84,7 +77,7 @@ fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec
     for other in becomes.columns.iter_mut().filter(|other| other.name == column.name) {
         other.default = Some(default.clone());
     }
-    let purpose = format!("give {}.{} a default", found.name, column.name);
+    let purpose = format!("give {found}.{} a default", column.name);
     let create = write_table(&copy_name(&found.name), &becomes)?;
     Redefinition { found, becomes, values: plain_values(&found.table), purpose }.steps(create)
 }
@@ -111,7 +104,7 @@ fn is_own(constraint: &Constraint, column: &str) -> bool {
 
 /// What SQLite refuses to drop, said before it is tried, with what to do.
 fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refusal> {
-    let names = |columns: &[String]| columns.iter().any(|other| other.eq_ignore_ascii_case(column));
+    let names = |columns: &[String]| includes(&columns, column);
     for constraint in found.table.constraints.values() {
         let what = match constraint.kind {
             ConstraintKind::PrimaryKey if names(&constraint.columns) => "the primary key",
@@ -125,7 +118,7 @@ fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refu
             _ => continue,
         };
         return Err(Refusal::new(
-            format!("`{}.{column}` is part of {what}, which SQLite cannot drop", found.name),
+            format!("`{found}.{column}` is part of {what}, which SQLite cannot drop"),
             "rebuild the table without it: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO",
         ));
     }
@@ -145,12 +138,12 @@ fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refu
     users.extend(
         generated.filter(|other| computes(&other.generated)).map(|c| format!("generated column `{}`", c.name)),
     );
-    users.extend(users_of(catalog, &[&found.name, column], Some(&found.name)));
+    users.extend(users_of(catalog, &[&found.name, column], Some(&found.name)).iter().map(User::to_string));
     users.extend(parents(catalog, found, column));
     match users.first() {
         None => Ok(()),
         Some(user) => Err(Refusal::new(
-            format!("{user} uses `{}.{column}`", found.name),
+            format!("{user} uses `{found}.{column}`"),
             "drop that one first, in the same file or in an earlier change",
         )),
     }
@@ -167,15 +160,7 @@ fn names_others(found: &Found, constraint: &Constraint, column: &str) -> bool {
 
 /// Foreign keys of other tables that point at the column.
 fn parents(catalog: &Catalog, found: &Found, column: &str) -> Vec<String> {
-    let points_here = |constraint: &Constraint| {
-        foreign_parts(&constraint.definition).is_some_and(|(parent, columns, _)| {
-            parent.eq_ignore_ascii_case(&found.name)
-                && columns.split(", ").any(|named| named.eq_ignore_ascii_case(column))
-        })
-    };
-    let tables = catalog.schema.tables.iter();
-    tables
-        .filter(|(_, table)| table.constraints.values().any(&points_here))
-        .map(|(name, _)| format!("a foreign key of table `{name}`"))
-        .collect()
+    let points_here = |key: References| key.is_at(&found.name) && includes(&key.columns, column);
+    let children = catalog.schema.tables.iter().filter(|(_, table)| References::all(table).any(points_here));
+    children.map(|(name, _)| format!("a foreign key of table `{name}`")).collect()
 }

@@ -5,18 +5,20 @@
 //! as it stands: what SQLite then has is what the plain statement gives.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts, INSERT_FAILS, two_forms};
-use crate::name::{own, quote};
+use crate::draft::{Draft, INSERT_FAILS, step, two_forms};
+use crate::name::{joined, own, quote};
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{BLOCKS, Found, LOCK, Scope, cost, drafts, on, users_of, without_orphans};
+use crate::rules::rule::Planned;
+use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, drafts, offer, users_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
     self, Copy, copied_indexes, key_for_copy, plain_values, rename_silently, same_sequence,
 };
-use crate::rules::sqlite::table::definition::{self, foreign_parts, write_default, write_table};
-use crate::rules::sqlite::text::{Reader, mentions, renamed, render, tokens};
+use crate::rules::sqlite::table::definition::write_default;
+use crate::rules::sqlite::table::definition::{self, References, write_table};
+use crate::rules::sqlite::text::{Reader, includes, mentions, tokens, with_name};
 use crate::script::Statement;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table RENAME [COLUMN] from TO to`: the table, and the two names.
 pub(crate) fn read(statement: &Statement) -> Option<(String, (String, String))> {
@@ -32,50 +34,47 @@ pub(crate) fn read(statement: &Statement) -> Option<(String, (String, String))> 
     let from = reader.name()?;
     reader.word("to").then_some(())?;
     let to = reader.name()?;
-    reader.rest.is_empty().then_some((table, (from, to)))
+    reader.is_empty().then_some((table, (from, to)))
 }
 
 /// Renames columns, each from one name to another.
-pub(crate) fn plan(scope: Scope, pairs: &[(String, String)], catalog: &mut Catalog) -> Result<Drafts, Refusal> {
-    let found = scope.known("a rename needs its columns and its key")?;
+pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]) -> Planned {
+    found.must_be_known("a rename needs its columns and its key")?;
     let mut renamed = Vec::new();
     for (from, to) in pairs {
         let column = found.column(from)?.clone();
         if !column.name.eq_ignore_ascii_case(to) && found.column(to).is_ok() {
-            return Err(Refusal::new(format!("`{}` has a column `{to}`", found.name), "choose another name"));
+            return Err(Refusal::new(format!("`{found}` has a column `{to}`"), "choose another name"));
         }
         renamed.push((column, to.as_str()));
     }
-    let scope = Scope::There(found.clone());
     let rename = Rename::of(&found, &renamed);
     let touches = vec![found.name.clone()];
     // Only the spelling changes, which SQLite does not tell apart; or nobody uses the table.
     if found.is_new || renamed.iter().all(|(column, to)| column.name.eq_ignore_ascii_case(to)) {
-        let draft =
-            on(&scope, &rename.title(), Phase::Expand, rename.forth_by_name(), Some(rename.back_by_name()));
-        rename.move_on(catalog);
+        let draft = found.step(&rename.title(), Phase::Expand, rename.forth_by_name(), rename.back_by_name());
+        rename.move_on(rule.catalog);
         return Ok(drafts(vec![draft.why("Only the definition is written.")], touches));
     }
     for (column, _) in &renamed {
-        check(catalog, &found, column)?;
+        check(rule.catalog, &found, column)?;
     }
     let steps = rename.steps()?;
-    rename.move_on(catalog);
+    rename.move_on(rule.catalog);
     let hazards = renamed.iter().flat_map(|(column, to)| {
         let told = format!(
             "until `{}` is gone, RETURNING tells of the other column what it was before the triggers ran",
             column.name
         );
-        [told, two_forms(&format!("{}.{to}", found.name), INSERT_FAILS)]
+        [told, two_forms(&format!("{found}.{to}"), INSERT_FAILS)]
     });
-    Ok(Drafts { hazards: hazards.collect(), as_written: cost(&scope, false, false), ..drafts(steps, touches) })
+    Ok(drafts(steps, touches).instead_of(cost(&found, false, false)).with_hazards(hazards))
 }
 
 fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refusal> {
-    let name = format!("`{}.{}`", found.name, column.name);
+    let name = format!("`{found}.{}`", column.name);
     let is_key = |constraint: &Constraint| {
-        constraint.kind == ConstraintKind::PrimaryKey
-            && constraint.columns.iter().any(|other| other.eq_ignore_ascii_case(&column.name))
+        constraint.kind == ConstraintKind::PrimaryKey && includes(&constraint.columns, &column.name)
     };
     if found.table.constraints.values().any(is_key) {
         return Err(Refusal::new(
@@ -91,12 +90,12 @@ fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refusa
     }
     if let Some(trigger) = found.table.triggers.keys().next() {
         return Err(Refusal::new(
-            format!("trigger `{trigger}` would fire for the copy that stands in for `{}` meanwhile", found.name),
+            format!("trigger `{trigger}` would fire for the copy that stands in for `{found}` meanwhile"),
             "drop the triggers of the table before it and create them after it, each in a change of its own",
         ));
     }
     let views = users_of(catalog, &[&found.name, &column.name], None);
-    if let Some(view) = views.iter().find(|user| user.starts_with("view")) {
+    if let Some(view) = views.iter().find(|user| user.kind == "view") {
         return Err(Refusal::new(
             format!("{view} shows {name}: its own column would change its name in one moment for all"),
             "drop the view before it and create it after it, each in a change of its own",
@@ -181,8 +180,7 @@ impl<'a> Rename<'a> {
             expression: quote(&column.name),
         };
         values.extend(self.renamed.iter().map(second));
-        let (from, to, replaces) = (from.to_owned(), to.to_owned(), Vec::new());
-        Copy { from, to, key: key.to_vec(), values, replaces, purpose: "forth" }
+        Copy::new(from, to, key, values, "forth")
     }
 
     /// From the one with both columns into the table, also for rows that triggers have not made equal yet.
@@ -195,8 +193,7 @@ impl<'a> Rename<'a> {
                     if column.nullable { given.clone() } else { format!("coalesce({given}, {old}, {new})") };
             }
         }
-        let (from, to, replaces) = (from.to_owned(), to.to_owned(), Vec::new());
-        Copy { from, to, key: key.to_vec(), values, replaces, purpose: "back" }
+        Copy::new(from, to, key, values, "back")
     }
 
     /// Triggers that keep two columns equal, with their names.
@@ -234,15 +231,19 @@ impl<'a> Rename<'a> {
         let name = &self.found.name;
         let key = key_for_copy(self.found)?;
         let before = self.forth(name, &self.both, &key);
-        let mut steps = before.steps(self.found, self.make(&self.both)?);
+        let mut steps = before.steps(self.found, self.make(&self.both)?).steps();
         steps.push(self.stand_in(&before, &key));
-        let tell = |phase, verb: &str, why: &str| {
-            let names: Vec<String> = self.renamed.iter().map(|(_, to)| format!("{name}.{to}")).collect();
-            let step = format!("{verb} {}", names.join(", "));
-            Draft::new(&step, phase, Action::Nothing, Some(Action::Nothing)).why(why)
-        };
-        steps.push(tell(Phase::SwitchWrites, "write", "Clients may write the new name from here on."));
-        steps.push(tell(Phase::SwitchReads, "read", "Clients may read the new name from here on."));
+        let names = joined(self.renamed, ", ", |(_, to)| format!("{name}.{to}"));
+        steps.push(offer(
+            Phase::SwitchWrites,
+            format!("write {names}"),
+            "Clients may write the new name from here on.",
+        ));
+        steps.push(offer(
+            Phase::SwitchReads,
+            format!("read {names}"),
+            "Clients may read the new name from here on.",
+        ));
         steps.push(self.come_back(&key)?);
         Ok(steps)
     }
@@ -261,8 +262,7 @@ impl<'a> Rename<'a> {
     fn stand_in(&self, before: &Copy, key: &[String]) -> Draft {
         let name = &self.found.name;
         let after = self.back(name, &self.aside, key);
-        let mut forward = vec![before.drop_view()];
-        forward.extend(before.drop_triggers());
+        let mut forward = before.stop();
         forward.extend(same_sequence(&self.found.table, name, &self.both));
         forward.extend(rename_silently(&[(name, &self.aside), (&self.both, name)]));
         forward.extend(after.triggers());
@@ -271,10 +271,9 @@ impl<'a> Rename<'a> {
         let mut revert: Vec<String> = self.equalizers(key).iter().map(drop).collect();
         revert.extend(after.drop_triggers());
         revert.extend(rename_silently(&[(name, &self.both), (&self.aside, name)]));
-        revert.extend(before.triggers());
-        revert.extend(before.view());
-        Draft::statements(&format!("let {name} have both columns"), Phase::Expand, forward, Some(revert))
-            .locks(name, LOCK, BLOCKS)
+        revert.extend(before.start());
+        step(format!("let {name} have both columns"), Phase::Expand, forward, revert)
+            .holds(name, LOCK)
             .why("The copy has both columns, which triggers keep equal: releases of both kinds find theirs.")
     }
 
@@ -292,7 +291,7 @@ impl<'a> Rename<'a> {
         revert.extend(rename_silently(&[(&self.both, name)]));
         revert.extend(self.back(name, &self.aside, key).triggers());
         revert.extend(self.make_equalizers(key));
-        Ok(without_orphans(Draft::statements(&self.title(), Phase::Contract, forward, Some(revert))).locks(name, LOCK, BLOCKS).why(
+        Ok(without_orphans(step(&self.title(), Phase::Contract, forward, revert)).holds(name, LOCK).why(
             "Nobody uses the old name any more: the table itself comes back, which held every write meanwhile, and is renamed.",
         ))
     }
@@ -316,18 +315,18 @@ fn move_on(catalog: &mut Catalog, name: &str, from: &str, to: &str) {
             .map(|constraint| (constraint.describe(), constraint))
             .collect();
         for trigger in table.triggers.values_mut().filter(|text| is_it || mentions(&tokens(text), name)) {
-            *trigger = render(&renamed(&tokens(trigger), from, to)).trim().to_owned();
+            *trigger = with_name(trigger, from, to);
         }
         if is_it {
             for index in table.indexes.values_mut() {
-                index.definition = render(&renamed(&tokens(&index.definition), from, to)).trim().to_owned();
+                index.definition = with_name(&index.definition, from, to);
             }
             for column in &mut table.columns {
                 if column.name == from {
                     to.clone_into(&mut column.name);
                 }
                 if let Some(text) = &mut column.generated {
-                    *text = render(&renamed(&tokens(text), from, to)).trim().to_owned();
+                    *text = with_name(text, from, to);
                 }
             }
         }
@@ -340,16 +339,15 @@ fn renamed_constraint(mut constraint: Constraint, is_it: bool, name: &str, from:
             to.clone_into(column);
         }
         if constraint.kind == ConstraintKind::Check {
-            constraint.definition = render(&renamed(&tokens(&constraint.definition), from, to)).trim().to_owned();
+            constraint.definition = with_name(&constraint.definition, from, to);
         }
     }
-    if let Some((parent, columns, actions)) = foreign_parts(&constraint.definition)
-        && parent.eq_ignore_ascii_case(name)
-    {
-        let columns =
-            columns.split(", ").map(|column| if column.eq_ignore_ascii_case(from) { to } else { column });
-        let columns = columns.collect::<Vec<_>>().join(", ");
-        constraint.definition = format!("references {parent} ({columns}) on update {actions}");
+    if let Some(mut key) = References::of(&constraint).filter(|key| key.is_at(name)) {
+        key.columns
+            .iter_mut()
+            .filter(|column| column.eq_ignore_ascii_case(from))
+            .for_each(|column| to.clone_into(column));
+        constraint.definition = key.to_string();
     }
     constraint
 }

@@ -3,14 +3,17 @@
 //! A batch is an UPDATE of a view on the first table whose trigger inserts into the second: neither the rows of the first nor its
 //! own triggers notice.
 
-use crate::draft::Draft;
-use crate::name::{own, quote};
+use crate::draft::{Draft, assertion, step};
+use crate::name::{joined, own, quote};
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{self, BATCH_ROWS_MAX, Found};
+use crate::rules::reader::{Lexeme, find_word, items};
+use crate::rules::sqlite::dialect::{Found, LOCK};
 use crate::rules::sqlite::table::definition::key;
-use crate::rules::sqlite::text::{self, Reader, Token, items, render, tokens};
+use crate::rules::sqlite::text::{self, Reader, Token, includes, quoted_list, render, tokens};
+use crate::rules::strategy::table_copy::TableCopy;
+use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use lockstep_core::step::{Phase, RowWrite};
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -48,13 +51,18 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
 pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refusal> {
     key(&found.table).ok_or_else(|| {
         Refusal::new(
-            format!("table `{}` has no primary key, by which rows of a copy could be found", found.name),
+            format!("table `{found}` has no primary key, by which rows of a copy could be found"),
             "rename it in a maintenance window, and accept that with `-- lockstep: opaque`",
         )
     })
 }
 
 impl Copy {
+    /// Between tables that have the same unique indexes.
+    pub(crate) fn new(from: &str, to: &str, key: &[String], values: Vec<Value>, purpose: &'static str) -> Self {
+        Self { from: from.to_owned(), to: to.to_owned(), key: key.to_vec(), values, replaces: Vec::new(), purpose }
+    }
+
     /// `"a" IS row."a" AND ...`
     fn is_row(&self, row: &str) -> String {
         let parts = self.key.iter().map(|column| format!("{0} IS {row}.{0}", quote(column)));
@@ -93,7 +101,7 @@ impl Copy {
             return Vec::new();
         }
         let (replaced, from) = (quote(&self.replaced_name()), quote(&self.from));
-        let key = self.key.iter().map(|column| quote(column)).collect::<Vec<_>>().join(", ");
+        let key = quoted_list(&self.key);
         let body = |also: &str| {
             let note =
                 |row: &String| format!("INSERT INTO {replaced} SELECT {key} FROM {from} WHERE {row}{also}; ");
@@ -114,7 +122,7 @@ impl Copy {
             return Vec::new();
         }
         let (replaced, from, to) = (quote(&self.replaced_name()), quote(&self.from), quote(&self.to));
-        let key = self.key.iter().map(|column| quote(column)).collect::<Vec<_>>().join(", ");
+        let key = quoted_list(&self.key);
         let is_there = self.key.iter().map(|column| format!("one.{0} IS {to}.{0}", quote(column)));
         let is_there = is_there.collect::<Vec<_>>().join(" AND ");
         vec![
@@ -222,65 +230,48 @@ impl Copy {
         ]
     }
 
-    pub(crate) fn drop_view(&self) -> String {
-        format!("DROP VIEW {}", quote(&self.view_name()))
+    /// Creates the triggers and the view by which the copy is filled.
+    pub(crate) fn start(&self) -> Vec<String> {
+        [self.triggers(), self.view()].concat()
+    }
+
+    /// Drops them.
+    pub(crate) fn stop(&self) -> Vec<String> {
+        [vec![format!("DROP VIEW {}", quote(&self.view_name()))], self.drop_triggers()].concat()
     }
 
     /// Steps that make the copy: the table and its triggers, the rows, the proof.
-    pub(crate) fn steps(&self, found: &Found, make: Vec<String>) -> Vec<Draft> {
-        let mut forward = make;
-        forward.extend(self.triggers());
-        forward.extend(self.view());
-        let mut revert = vec![self.drop_view()];
-        revert.extend(self.drop_triggers());
-        revert.push(format!("DROP TABLE {}", quote(&self.to)));
+    pub(crate) fn steps(&self, found: &Found, make: Vec<String>) -> TableCopy {
+        let forward = [make, self.start()].concat();
+        let revert = [self.stop(), vec![format!("DROP TABLE {}", quote(&self.to))]].concat();
         let name = &found.name;
-        let make = Draft::statements(&format!("make a copy of {name}"), Phase::Expand, forward, Some(revert))
-            .locks(name, scope::LOCK, scope::BLOCKS)
-            .why("SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.")
-            .as_scaffolding();
-        vec![with_whole_key(make, found, &self.key), self.fill(found), self.proof(name)]
+        let make = step(format!("make a copy of {name}"), Phase::Expand, forward, revert)
+            .holds(name, LOCK)
+            .why("SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.");
+        let make = with_whole_key(make, found, &self.key);
+        TableCopy { make, fill: self.fill(found), attach: Vec::new(), compare: self.proof(name) }
     }
 
     fn fill(&self, found: &Found) -> Draft {
-        let forward = Backfill {
-            table: quote(&self.view_name()),
-            key: self.key.clone(),
-            write: RowWrite::Set(format!("{COPIED} = 1")),
-            only_where: None,
-            batch_rows_max: BATCH_ROWS_MAX,
-        };
-        let name = format!("fill the copy of {}", found.name);
-        let mut draft = Draft::new(&name, Phase::Backfill, Action::Backfill(forward), Some(Action::Nothing))
-            .why("Rows that are there are copied in small batches, between which others write.");
-        draft.impact.rows_estimate = found.rows;
-        draft
+        let write = RowWrite::Set(format!("{COPIED} = 1"));
+        let batches = Found::unknown(self.view_name()).batches(self.key.clone(), write, None);
+        Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
+            .goes_through(found.rows)
+            .why("Rows that are there are copied in small batches, between which others write.")
     }
 
     fn proof(&self, name: &str) -> Draft {
-        let key: Vec<String> = self.key.iter().map(|column| quote(column)).collect();
-        let assertion = |name: String, of: &str, other: &str, equal: bool| Assertion {
-            name,
-            violations_query: format!(
-                "SELECT {} FROM {} AS one WHERE NOT EXISTS (SELECT 1 FROM {} AS other WHERE {}{})",
-                key.join(", "),
-                quote(of),
-                quote(other),
-                self.key
-                    .iter()
-                    .map(|k| format!("other.{0} IS one.{0}", quote(k)))
-                    .collect::<Vec<_>>()
-                    .join(" AND "),
-                if equal { self.equal_values() } else { String::new() }
-            ),
-            names_remedies: false,
+        let (key, from, to) = (quoted_list(&self.key), quote(&self.from), quote(&self.to));
+        let is_row = joined(&self.key, " AND ", |column| format!("other.{0} IS one.{0}", quote(column)));
+        let missing = |of: &str, other: &str, equal: &str| {
+            format!(
+                "SELECT {key} FROM {of} AS one WHERE NOT EXISTS (SELECT 1 FROM {other} AS other WHERE {is_row}{equal})"
+            )
         };
-        let assertions = vec![
-            assertion(format!("every row of {name} is in its copy"), &self.from, &self.to, true),
-            assertion(format!("the copy has no other row than {name}"), &self.to, &self.from, false),
-        ];
-        let name = format!("check the copy of {name}");
-        Draft::new(&name, Phase::Validate, Action::Assert { assertions }, Some(Action::Nothing))
+        let complete =
+            assertion(format!("every row of {name} is in its copy"), missing(&from, &to, &self.equal_values()));
+        let exact = assertion(format!("the copy has no other row than {name}"), missing(&to, &from, ""));
+        Draft::proof(format!("check the copy of {name}"), vec![complete, exact])
             .why("Nothing goes on unless the copy holds exactly the same rows.")
     }
 
@@ -301,9 +292,7 @@ impl Copy {
 /// Columns of a key that can hold NULL: SQLite allows it in every primary key but an `INTEGER PRIMARY KEY`.
 pub(crate) fn may_be_null(table: &Table, key: &[String]) -> Vec<String> {
     let is_row_id = |column: &Column| key.len() == 1 && column.data_type == "integer";
-    let is_open = |column: &&Column| {
-        key.iter().any(|name| name.eq_ignore_ascii_case(&column.name)) && column.nullable && !is_row_id(column)
-    };
+    let is_open = |column: &&Column| includes(&key, &column.name) && column.nullable && !is_row_id(column);
     table.columns.iter().filter(is_open).map(|column| column.name.clone()).collect()
 }
 
@@ -315,8 +304,8 @@ pub(crate) fn with_whole_key(draft: Draft, found: &Found, key: &[String]) -> Dra
     }
     let is_null = open.iter().map(|column| format!("{} IS NULL", quote(column))).collect::<Vec<_>>();
     draft.only_if(
-        &format!("every row of {} has a value in its key ({})", found.name, open.join(", ")),
-        format!("SELECT rowid FROM {} WHERE {}", quote(&found.name), is_null.join(" OR ")),
+        &format!("every row of {found} has a value in its key ({})", open.join(", ")),
+        format!("SELECT rowid FROM {} WHERE {}", found.sql(), is_null.join(" OR ")),
     )
 }
 
@@ -358,7 +347,7 @@ fn same_in_index(table: &Table, rest: &[Token]) -> Option<String> {
         let part = &part[..part.len() - usize::from(is_order)];
         format!("({}) = ({})", render(part).trim(), render(&of_new(part)).trim())
     };
-    let mut conditions: Vec<String> = items(reader.group()?).iter().map(same).collect();
+    let mut conditions: Vec<String> = items(reader.bracketed()?).iter().map(same).collect();
     if reader.word("where") {
         conditions.push(format!("({})", render(reader.rest).trim()));
     }
@@ -376,7 +365,7 @@ pub(crate) fn rename_silently(renames: &[(&str, &str)]) -> Vec<String> {
 
 /// Gives a copy the same next row id, also after rows that are deleted.
 pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> {
-    let text = |name: &str| format!("'{}'", name.replace('\'', "''"));
+    let text = |name: &str| lockstep_sql::literal(Engine::Sqlite, name);
     let is_counted = |option: &String| option == "autoincrement";
     if !table.columns.iter().any(|column| column.options.iter().any(is_counted)) {
         return Vec::new();
@@ -422,6 +411,6 @@ pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]
 /// What stands after the name of the table in CREATE INDEX.
 fn after_table(definition: &str) -> Option<Vec<Token>> {
     let tokens = tokens(definition);
-    let on = text::find_word(&tokens, &["on"])?;
+    let on = find_word(&tokens, &["on"])?;
     Some(tokens.get(on + 2..)?.to_vec())
 }

@@ -1,22 +1,18 @@
 //! CREATE TABLE: nobody uses it yet.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Drafts, step};
 use crate::name::quote;
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{self, drafts, find, object, touched};
+use crate::rules::reader::Lexeme;
+use crate::rules::rule::Planned;
+use crate::rules::sqlite::dialect::{self, Rule, drafts, object, touched};
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::text::{Reader, render, tokens};
-use crate::script::Statement;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
 /// `CREATE TABLE [IF NOT EXISTS] name (...)`.
-pub(crate) fn plan(
-    statement: &Statement,
-    mut reader: Reader<'_>,
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.object()?;
     if reader.word("as") {
@@ -25,52 +21,42 @@ pub(crate) fn plan(
             "write CREATE TABLE with its columns, then INSERT INTO it with the query",
         )));
     }
-    let body = reader.group()?;
+    let body = reader.bracketed()?;
     let table = read_table(body, reader.rest)?;
-    Some(added(statement, &name, table, if_not_exists, catalog))
+    Some(added(rule, &name, table, if_not_exists))
 }
 
 /// `CREATE VIRTUAL TABLE [IF NOT EXISTS] name USING module (...)`.
-pub(crate) fn plan_virtual(
-    statement: &Statement,
-    mut reader: Reader<'_>,
-    catalog: &mut Catalog,
-) -> Option<Result<Drafts, Refusal>> {
+pub(crate) fn plan_virtual(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.object()?;
     let mut table = Table::default();
-    table.options.insert("virtual".to_owned(), statement.sql.clone());
-    Some(added(statement, &name, table, if_not_exists, catalog))
+    table.options.insert("virtual".to_owned(), rule.statement.sql.clone());
+    Some(added(rule, &name, table, if_not_exists))
 }
 
-fn added(
-    statement: &Statement,
-    name: &str,
-    table: Table,
-    if_not_exists: bool,
-    catalog: &mut Catalog,
-) -> Result<Drafts, Refusal> {
-    let is_taken = matches!(find(catalog, name), Some(scope::Scope::There(_)));
+fn added(rule: &mut Rule<'_>, name: &str, table: Table, if_not_exists: bool) -> Planned {
+    let is_taken = dialect::is_table(rule.catalog, name);
     if is_taken && if_not_exists {
         let hazards = vec![format!("`{name}` is there already: nothing is done, whatever its columns")];
-        return Ok(Drafts { hazards, ..Drafts::default() });
+        return Ok(Drafts::default().with_hazards(hazards));
     }
-    if is_taken || object(catalog, "view", name).is_some() {
+    if is_taken || object(rule.catalog, "view", name).is_some() {
         return Err(Refusal::new(
             format!("the name `{name}` is taken"),
             "choose another name, or drop what has it first, in a change of its own",
         ));
     }
-    let mut touches = touched(catalog, &tokens(&statement.sql));
+    let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
     touches.push(name.to_owned());
-    let draft = Draft::statements(
-        &format!("create {name}"),
+    let draft = step(
+        format!("create {name}"),
         Phase::Expand,
-        vec![surely(&statement.sql, if_not_exists)],
-        Some(vec![format!("DROP TABLE {}", quote(name))]),
+        surely(&rule.statement.sql, if_not_exists),
+        format!("DROP TABLE {}", quote(name)),
     )
     .creates(name);
-    catalog.create_table(name, table);
+    rule.catalog.create_table(name, table);
     Ok(drafts(vec![draft.why("Nobody uses a table that is not there yet.")], touches))
 }
 

@@ -1,9 +1,12 @@
 //! A table's definition, read from its text, and written again.
 
+use crate::name::quote;
 use crate::plan::Refusal;
-use crate::rules::sqlite::text::{self, Reader, Token, find_word, items, render};
+use crate::rules::reader::{Lexeme, find_word, items};
+use crate::rules::sqlite::text::{self, Reader, Token, includes, names_of, quoted_list, render};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use std::collections::BTreeMap;
+use std::fmt::{self, Display};
 
 /// What stands after the name of a column.
 pub(crate) struct ColumnRead {
@@ -60,16 +63,12 @@ pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
     let without_rowid = table.options.contains_key("without rowid");
     for constraint in table.constraints.values().filter(|_| without_rowid) {
         if constraint.kind == ConstraintKind::PrimaryKey {
-            for column in table.columns.iter_mut().filter(|column| names(&constraint.columns, &column.name)) {
+            for column in table.columns.iter_mut().filter(|column| includes(&constraint.columns, &column.name)) {
                 column.nullable = false;
             }
         }
     }
     Some(table)
-}
-
-fn names(columns: &[String], name: &str) -> bool {
-    columns.iter().any(|column| column.eq_ignore_ascii_case(name))
 }
 
 /// Reads a column: its name, its type, what it must be.
@@ -81,7 +80,7 @@ pub(crate) fn read_column(item: &[Token]) -> Option<ColumnRead> {
     reader.rest = &reader.rest[type_length..];
     let column = Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
     let mut read = ColumnRead { column, constraints: Vec::new() };
-    while !reader.rest.is_empty() {
+    while !reader.is_empty() {
         read_clause(&mut reader, &mut read)?;
     }
     Some(read)
@@ -99,7 +98,7 @@ fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
     } else if reader.word("unique") {
         read.constraints.push(constraint(ConstraintKind::Unique, own(), String::new()));
     } else if reader.word("check") {
-        let condition = format!("({})", render(reader.group()?));
+        let condition = format!("({})", render(reader.bracketed()?));
         read.constraints.push(constraint(ConstraintKind::Check, Vec::new(), condition));
     } else if reader.word("default") {
         read.column.default = Some(read_default(reader)?);
@@ -110,7 +109,7 @@ fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
         read.constraints.push(constraint(ConstraintKind::ForeignKey, own(), definition));
     } else if reader.words(&["generated", "always"]) || reader.word("as") {
         let _ = reader.word("as");
-        let expression = render(reader.group()?);
+        let expression = render(reader.bracketed()?);
         let kept = if reader.word("stored") { "stored" } else { "virtual" };
         let _ = reader.word("virtual");
         read.column.generated = Some(format!("({expression}) {kept}"));
@@ -140,7 +139,7 @@ fn read_option(reader: &mut Reader<'_>) -> Option<String> {
 }
 
 fn read_default(reader: &mut Reader<'_>) -> Option<String> {
-    if let Some(expression) = reader.group() {
+    if let Some(expression) = reader.bracketed() {
         return Some(format!("({})", render(expression)));
     }
     let length = 1 + usize::from(reader.rest.first()?.is_symbol("-") || reader.rest.first()?.is_symbol("+"));
@@ -152,7 +151,7 @@ fn read_default(reader: &mut Reader<'_>) -> Option<String> {
 /// As introspection has it.
 fn read_references(reader: &mut Reader<'_>) -> Option<String> {
     let parent = reader.name()?;
-    let columns = reader.group().map_or_else(String::new, |group| column_names(group).join(", "));
+    let columns = reader.bracketed().map_or_else(String::new, |group| names_of(group).join(", "));
     let (mut update, mut delete) = ("no action".to_owned(), "no action".to_owned());
     loop {
         if reader.words(&["on", "update"]) {
@@ -174,25 +173,21 @@ fn read_foreign_action(reader: &mut Reader<'_>) -> Option<String> {
     ACTIONS.iter().find(|words| reader.words(words)).map(|words| words.join(" "))
 }
 
-fn column_names(group: &[Token]) -> Vec<String> {
-    items(group).iter().filter_map(|item| Reader::new(item).name()).collect()
-}
-
 fn read_constraint(item: &[Token], table: &mut Table) -> Option<Vec<Constraint>> {
     let mut reader = Reader::new(item);
     let mut read = Vec::new();
-    while !reader.rest.is_empty() {
+    while !reader.is_empty() {
         if reader.word("constraint") {
             reader.name()?;
         } else if reader.words(&["primary", "key"]) {
-            read.push(constraint(ConstraintKind::PrimaryKey, column_names(reader.group()?), String::new()));
+            read.push(constraint(ConstraintKind::PrimaryKey, names_of(reader.bracketed()?), String::new()));
         } else if reader.word("unique") {
-            read.push(constraint(ConstraintKind::Unique, column_names(reader.group()?), String::new()));
+            read.push(constraint(ConstraintKind::Unique, names_of(reader.bracketed()?), String::new()));
         } else if reader.word("check") {
-            let condition = format!("({})", render(reader.group()?));
+            let condition = format!("({})", render(reader.bracketed()?));
             read.push(constraint(ConstraintKind::Check, Vec::new(), condition));
         } else if reader.words(&["foreign", "key"]) {
-            let columns = column_names(reader.group()?);
+            let columns = names_of(reader.bracketed()?);
             let definition = if reader.word("references") { read_references(&mut reader)? } else { return None };
             read.push(constraint(ConstraintKind::ForeignKey, columns, definition));
         } else {
@@ -223,7 +218,7 @@ pub(crate) fn is_constant(default: &str) -> bool {
 /// The columns that identify a row: a primary key, or else a unique key without NULL.
 pub(crate) fn key(table: &Table) -> Option<Vec<String>> {
     let is_filled = |constraint: &&Constraint| {
-        let mut columns = table.columns.iter().filter(|column| names(&constraint.columns, &column.name));
+        let mut columns = table.columns.iter().filter(|column| includes(&constraint.columns, &column.name));
         columns.all(|column| !column.nullable)
     };
     let of = |kind: ConstraintKind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
@@ -233,11 +228,8 @@ pub(crate) fn key(table: &Table) -> Option<Vec<String>> {
         .map(|constraint| constraint.columns.clone())
 }
 
-/// What the planner needs of a table to write it again is not in the catalog.
-pub(crate) type Unwritable = Refusal;
-
 /// Writes a CREATE TABLE.
-pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Unwritable> {
+pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refusal> {
     let by_column: BTreeMap<&str, &Column> =
         table.columns.iter().map(|column| (column.name.as_str(), column)).collect();
     let is_alone = |constraint: &&Constraint| {
@@ -263,9 +255,7 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Unwritabl
         return Err(unwritable(name, "clauses of its constraints"));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
-    Ok(format!("CREATE TABLE {} ({}) {}", crate::name::quote(name), parts.join(", "), options.join(", "))
-        .trim_end()
-        .to_owned())
+    Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
 }
 
 fn unwritable(what: &str, why: &str) -> Refusal {
@@ -292,7 +282,7 @@ pub(crate) fn write_default(default: &str) -> String {
 }
 
 pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constraint]) -> Result<String, Refusal> {
-    let mut parts = vec![crate::name::quote(&column.name)];
+    let mut parts = vec![quote(&column.name)];
     if !column.data_type.is_empty() {
         parts.push(text::executable(&column.data_type));
     }
@@ -328,8 +318,7 @@ pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constr
 }
 
 fn write_constraint(constraint: &Constraint) -> Result<String, Refusal> {
-    let columns: Vec<String> = constraint.columns.iter().map(|column| crate::name::quote(column)).collect();
-    let columns = columns.join(", ");
+    let columns = quoted_list(&constraint.columns);
     Ok(match constraint.kind {
         ConstraintKind::PrimaryKey => format!("PRIMARY KEY ({columns})"),
         ConstraintKind::Unique => format!("UNIQUE ({columns})"),
@@ -339,20 +328,42 @@ fn write_constraint(constraint: &Constraint) -> Result<String, Refusal> {
     })
 }
 
-/// The parent of a foreign key, its columns there, and what stands after them.
-pub(crate) fn foreign_parts(definition: &str) -> Option<(&str, &str, &str)> {
-    let rest = definition.strip_prefix("references ")?;
-    let (head, actions) = rest.rsplit_once(") on update ")?;
-    let (parent, columns) = head.rsplit_once(" (")?;
-    Some((parent, columns, actions))
+/// What a foreign key points at. It displays as the catalog has it.
+pub(crate) struct References {
+    pub(crate) parent: String,
+    /// None for the parent's primary key.
+    pub(crate) columns: Vec<String>,
+    /// What follows `on update`.
+    actions: String,
+}
+
+impl References {
+    /// `None` for a constraint of another kind.
+    pub(crate) fn of(constraint: &Constraint) -> Option<Self> {
+        let (head, actions) = constraint.definition.strip_prefix("references ")?.rsplit_once(") on update ")?;
+        let (parent, columns) = head.rsplit_once(" (")?;
+        let columns = columns.split(", ").filter(|column| !column.is_empty()).map(str::to_owned).collect();
+        Some(Self { parent: parent.to_owned(), columns, actions: actions.to_owned() })
+    }
+
+    pub(crate) fn all(table: &Table) -> impl Iterator<Item = Self> {
+        table.constraints.values().filter_map(Self::of)
+    }
+
+    pub(crate) fn is_at(&self, table: &str) -> bool {
+        self.parent.eq_ignore_ascii_case(table)
+    }
+}
+
+impl Display for References {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "references {} ({}) on update {}", self.parent, self.columns.join(", "), self.actions)
+    }
 }
 
 fn write_references(constraint: &Constraint) -> Result<String, Refusal> {
-    let (parent, columns, actions) =
-        foreign_parts(&constraint.definition).ok_or_else(|| unwritable(&constraint.definition, "it"))?;
-    let columns: Vec<String> =
-        columns.split(", ").filter(|column| !column.is_empty()).map(crate::name::quote).collect();
-    let columns = if columns.is_empty() { String::new() } else { format!(" ({})", columns.join(", ")) };
-    let actions = actions.split(" match ").next().unwrap_or(actions).to_uppercase();
-    Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", crate::name::quote(parent)))
+    let key = References::of(constraint).ok_or_else(|| unwritable(&constraint.definition, "it"))?;
+    let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
+    let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
+    Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))
 }

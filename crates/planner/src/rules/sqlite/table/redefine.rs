@@ -1,14 +1,14 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{BLOCKS, Found, LOCK, tell, without_orphans};
+use crate::rules::sqlite::dialect::{Found, LOCK, without_orphans};
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
-use crate::rules::sqlite::text::{self, definition_of};
+use crate::rules::sqlite::text::{self, definition_of, quoted_list};
 use lockstep_core::schema::{Column, Constraint, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 
@@ -37,19 +37,18 @@ impl Redefinition<'_> {
         let tighter = self.tighter();
         if !tighter.is_empty() {
             let why = format!("Clients write only what the new definition takes: {}.", tighter.join(", "));
-            steps.push(tell(&format!("write {name} as it will be"), Phase::SwitchWrites, &why));
+            steps.push(switch(Phase::SwitchWrites, format!("write {name} as it will be")).why(&why));
         }
         let mut made = copy.steps(self.found, vec![create.clone()]);
         for (column, expression) in self.must_be_filled() {
-            let key = copy.key.iter().map(|column| quote(column)).collect::<Vec<_>>().join(", ");
+            let key = quoted_list(&copy.key);
             let query = format!("SELECT {key} FROM {} WHERE ({expression}) IS NULL", quote(name));
-            let first = made.remove(0).only_if(&format!("no row of {name} would have NULL in {column}"), query);
-            made.insert(0, first);
+            made.make.require([assertion(format!("no row of {name} would have NULL in {column}"), query)]);
         }
-        steps.extend(made);
+        steps.extend(made.steps());
         if !self.is_harmless() {
             let why = "Clients must be at home with both definitions when the one takes the other's place.";
-            steps.push(tell(&format!("be ready: {}", self.purpose), Phase::SwitchReads, why));
+            steps.push(switch(Phase::SwitchReads, format!("be ready: {}", self.purpose)).why(why));
         }
         steps.push(self.swap(&copy, create)?);
         Ok(steps)
@@ -73,17 +72,16 @@ impl Redefinition<'_> {
 
     fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refusal> {
         let name = &self.found.name;
-        let mut forward = vec![copy.drop_view()];
-        forward.extend(copy.drop_triggers());
+        let mut forward = copy.stop();
         forward.extend(same_sequence(&self.becomes, name, &copy.to));
         forward.push(format!("DROP TABLE {}", quote(name)));
         forward.extend(rename_silently(&[(&copy.to, name)]));
         forward.extend(belongings(&self.becomes));
         let revert = self.back(copy, create);
         let has_revert = revert.is_some();
-        let draft = Draft::statements(&self.purpose, Phase::Contract, forward, revert);
+        let draft = step(&self.purpose, Phase::Contract, forward, revert);
         let mut draft = without_orphans(draft)
-            .locks(name, LOCK, BLOCKS)
+            .holds(name, LOCK)
             .why("The copy takes the table's place in one transaction; readers see the one or the other.");
         draft.step.needs_approval = !has_revert || !self.is_harmless();
         if self.is_harmless() {
@@ -112,14 +110,7 @@ impl Redefinition<'_> {
             return None;
         }
         let Ok(create) = write_table(&copy.to, old) else { return None };
-        let again = Copy {
-            from: self.found.name.clone(),
-            to: copy.to.clone(),
-            key: copy.key.clone(),
-            values: plain_values(old),
-            replaces: Vec::new(),
-            purpose: "back",
-        };
+        let again = Copy::new(&self.found.name, &copy.to, &copy.key, plain_values(old), "back");
         let mut statements = vec![create, again.insert("")];
         statements.extend(same_sequence(old, &again.from, &again.to));
         statements.push(format!("DROP TABLE {}", quote(&again.from)));
@@ -128,8 +119,7 @@ impl Redefinition<'_> {
         // The copy of before is there again, too.
         statements.push(create_copy);
         statements.push(copy.insert(""));
-        statements.extend(copy.triggers());
-        statements.extend(copy.view());
+        statements.extend(copy.start());
         Some(statements)
     }
 

@@ -3,26 +3,27 @@
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, step};
 use crate::name::{own, quote};
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{
-    BLOCKS, Found, LOCK, Scope, another_form, children, cost, drafts, find, object, on, without_orphans,
+use crate::rules::rule::Planned;
+use crate::rules::sqlite::dialect::{
+    self, Found, LOCK, Rule, another_form, children, cost, drafts, object, offer, without_orphans,
 };
 use crate::rules::sqlite::table::copy::{Copy, copied_indexes, key_for_copy, plain_values, same_sequence};
-use crate::rules::sqlite::table::definition::{foreign_parts, write_table};
-use crate::rules::sqlite::text::{mentions, renamed, render, tokens};
-use lockstep_core::step::{Action, Phase};
+use crate::rules::sqlite::table::definition::{References, write_table};
+use crate::rules::sqlite::text::{mentions, tokens, with_name};
+use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table RENAME TO name`.
-pub(crate) fn plan(scope: Scope, name: &str, catalog: &mut Catalog) -> Result<Drafts, Refusal> {
-    let found = scope.known("a rename needs its columns and its key")?;
+pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
+    found.must_be_known("a rename needs its columns and its key")?;
     let is_same = found.name.eq_ignore_ascii_case(name);
-    let is_taken = matches!(find(catalog, name), Some(Scope::There(_))) || object(catalog, "view", name).is_some();
+    let is_taken = dialect::is_table(rule.catalog, name) || object(rule.catalog, "view", name).is_some();
     if is_taken && !is_same {
         return Err(Refusal::new(format!("the name `{name}` is taken"), "choose another name"));
     }
-    if let Some(child) = children(catalog, name).first().filter(|_| !is_same) {
+    if let Some(child) = children(rule.catalog, name).first().filter(|_| !is_same) {
         return Err(Refusal::new(
             format!(
                 "a foreign key of table `{child}` names `{name}`, which is not there: on the way back it would follow the rename"
@@ -30,19 +31,18 @@ pub(crate) fn plan(scope: Scope, name: &str, catalog: &mut Catalog) -> Result<Dr
             format!("drop `{child}` before and make it again after; {}", another_form(name)),
         ));
     }
-    let scope = Scope::There(found.clone());
     let touches = vec![found.name.clone(), name.to_owned()];
     let rename = Rename { found: &found, to: name, copy: own("copy", &[&found.name, name]) };
     if found.is_new || is_same {
         let (forward, revert) = (vec![statement(&found.name, name)], vec![statement(name, &found.name)]);
-        let step = format!("rename {}", found.name);
-        let draft = on(&scope, &step, Phase::Expand, forward, Some(revert)).why("Only the definition is written.");
-        move_on(catalog, &found, name);
+        let step = format!("rename {found}");
+        let draft = found.step(&step, Phase::Expand, forward, revert).why("Only the definition is written.");
+        move_on(rule.catalog, &found, name);
         return Ok(drafts(vec![draft], touches));
     }
     let steps = rename.steps()?;
-    move_on(catalog, &found, name);
-    Ok(Drafts { as_written: cost(&scope, false, false), ..drafts(steps, touches) })
+    move_on(rule.catalog, &found, name);
+    Ok(drafts(steps, touches).instead_of(cost(&found, false, false)))
 }
 
 fn statement(from: &str, to: &str) -> String {
@@ -59,8 +59,7 @@ struct Rename<'a> {
 
 impl Rename<'_> {
     fn between(&self, from: &str, to: &str, key: &[String], purpose: &'static str) -> Copy {
-        let values = plain_values(&self.found.table);
-        Copy { from: from.to_owned(), to: to.to_owned(), key: key.to_vec(), values, replaces: Vec::new(), purpose }
+        Copy::new(from, to, key, plain_values(&self.found.table), purpose)
     }
 
     fn make(&self) -> Result<Vec<String>, Refusal> {
@@ -73,13 +72,19 @@ impl Rename<'_> {
         let key = key_for_copy(self.found)?;
         let name = &self.found.name;
         let before = self.between(name, &self.copy, &key, "forth");
-        let mut steps = before.steps(self.found, self.make()?);
+        let mut steps = before.steps(self.found, self.make()?).steps();
         steps.push(self.show(&before, &key));
-        let tell = |phase, verb: &str, why: &str| {
-            Draft::new(&format!("{verb} {}", self.to), phase, Action::Nothing, Some(Action::Nothing)).why(why)
-        };
-        steps.push(tell(Phase::SwitchWrites, "write", "Clients may write to the new name from here on."));
-        steps.push(tell(Phase::SwitchReads, "read", "Clients may read from the new name from here on."));
+        let to = self.to;
+        steps.push(offer(
+            Phase::SwitchWrites,
+            format!("write {to}"),
+            "Clients may write to the new name from here on.",
+        ));
+        steps.push(offer(
+            Phase::SwitchReads,
+            format!("read {to}"),
+            "Clients may read from the new name from here on.",
+        ));
         steps.push(self.end(&key)?);
         Ok(steps)
     }
@@ -93,17 +98,15 @@ impl Rename<'_> {
     fn show(&self, before: &Copy, key: &[String]) -> Draft {
         let name = &self.found.name;
         let both = self.both_ways(key);
-        let mut forward = vec![before.drop_view()];
-        forward.extend(before.drop_triggers());
+        let mut forward = before.stop();
         forward.extend(same_sequence(&self.found.table, name, &self.copy));
         forward.push(statement(&self.copy, self.to));
         forward.extend(both.iter().flat_map(Copy::mutual_triggers));
         let mut revert: Vec<String> = both.iter().flat_map(Copy::drop_triggers).collect();
         revert.push(statement(self.to, &self.copy));
-        revert.extend(before.triggers());
-        revert.extend(before.view());
-        Draft::statements(&format!("let {} have both names", name), Phase::Expand, forward, Some(revert))
-            .locks(name, LOCK, BLOCKS)
+        revert.extend(before.start());
+        step(format!("let {} have both names", name), Phase::Expand, forward, revert)
+            .holds(name, LOCK)
             .why("Each of the two tables brings every write to the other: releases of both kinds find theirs.")
     }
 
@@ -121,9 +124,9 @@ impl Rename<'_> {
         revert.push(statement(&self.copy, self.to));
         revert.extend(of_table.mutual_triggers());
         revert.extend(of_copy.mutual_triggers());
-        let draft = Draft::statements(&format!("rename {name}"), Phase::Contract, forward, Some(revert));
+        let draft = step(format!("rename {name}"), Phase::Contract, forward, revert);
         Ok(without_orphans(draft)
-            .locks(name, LOCK, BLOCKS)
+            .holds(name, LOCK)
             .why("Nobody uses the old name any more: the copy goes, and the table itself is renamed."))
     }
 }
@@ -131,14 +134,8 @@ impl Rename<'_> {
 /// The catalog after the rename.
 fn move_on(catalog: &mut Catalog, found: &Found, to: &str) {
     let from = found.name.as_str();
-    let text = |text: &str| render(&renamed(&tokens(text), from, to)).trim().to_owned();
-    if let Some(table) = catalog.schema.tables.remove(from) {
-        if found.is_new {
-            catalog.create_table(to, table);
-        } else {
-            catalog.schema.tables.insert(to.to_owned(), table);
-        }
-    }
+    let text = |text: &str| with_name(text, from, to);
+    catalog.rename_table(from, to);
     if let Some(size) = catalog.sizes.remove(from) {
         catalog.sizes.insert(to.to_owned(), size);
     }
@@ -151,10 +148,9 @@ fn move_on(catalog: &mut Catalog, found: &Found, to: &str) {
         }
         let constraints = std::mem::take(&mut table.constraints);
         for mut constraint in constraints.into_values() {
-            if let Some((parent, columns, actions)) = foreign_parts(&constraint.definition)
-                && parent.eq_ignore_ascii_case(from)
-            {
-                constraint.definition = format!("references {to} ({columns}) on update {actions}");
+            if let Some(mut key) = References::of(&constraint).filter(|key| key.is_at(from)) {
+                to.clone_into(&mut key.parent);
+                constraint.definition = key.to_string();
             }
             table.constraints.insert(constraint.describe(), constraint);
         }

@@ -1,16 +1,17 @@
 //! How a table is given another definition in SQLite: CREATE TABLE new, INSERT INTO new SELECT FROM old, DROP TABLE old,
 //! ALTER TABLE new RENAME TO old; or the old one is renamed first. Tools write it so, and SQLite's manual does.
 
-use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::name::quote;
 use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{Scope, cost, drafts, table};
+use crate::rules::reader::{Lexeme, find_word, items};
+use crate::rules::rule::Planned;
+use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table};
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::create_table;
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::text::{Reader, Token, find_word, items, renamed, render, tokens};
+use crate::rules::sqlite::text::{Reader, Token, names_of, renamed, render, tokens};
 use crate::script::{Directive, Statement};
 use lockstep_core::schema::{Index, Table};
 use std::collections::BTreeMap;
@@ -42,35 +43,23 @@ struct Belonging {
     sql: String,
 }
 
-/// Plans one statement.
-type PlanOne = fn(&Statement, &mut Catalog) -> Result<Drafts, Refusal>;
-
 /// The steps of the sequence that begins here, and how many statements it has. `None`: none begins here.
-pub(crate) fn plan(
-    statements: &[Statement],
-    catalog: &mut Catalog,
-    plan_one: PlanOne,
-) -> Option<(usize, Result<Drafts, Refusal>)> {
+pub(crate) fn plan(rule: &mut Rule<'_>, statements: &[Statement]) -> Option<(usize, Planned)> {
     let sequence = recognise(statements)?;
-    let scope = table(catalog, &sequence.name).ok()?;
-    if scope.is_new() {
+    let found = table(rule, &sequence.name).ok()?;
+    if found.is_new {
         return None;
     }
-    Some((sequence.length, all_planned(&sequence, scope, catalog, plan_one)))
+    Some((sequence.length, all_planned(rule, &sequence, found)))
 }
 
 /// Rows that are put elsewhere do not mind whether the copy is there: they go first.
-fn all_planned(
-    sequence: &Sequence,
-    scope: Scope,
-    catalog: &mut Catalog,
-    plan_one: PlanOne,
-) -> Result<Drafts, Refusal> {
+fn all_planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
     let mut all = Drafts::default();
     for statement in &sequence.aside {
-        all.append(plan_one(statement, catalog)?);
+        all.append(rule.plan_another(statement)?);
     }
-    all.append(planned(sequence, scope, catalog)?);
+    all.append(planned(rule, sequence, found)?);
     Ok(all)
 }
 
@@ -155,7 +144,7 @@ fn rename(tokens: &[Token]) -> Option<(String, String)> {
     reader.words(&["alter", "table"]).then_some(())?;
     let from = reader.object()?;
     reader.words(&["rename", "to"]).then_some(())?;
-    Some((from, reader.name()?)).filter(|_| reader.rest.is_empty())
+    Some((from, reader.name()?)).filter(|_| reader.is_empty())
 }
 
 fn dropped(tokens: &[Token]) -> Option<String> {
@@ -169,7 +158,7 @@ fn dropped_index(tokens: &[Token]) -> Option<String> {
     let mut reader = Reader::new(tokens);
     reader.words(&["drop", "index"]).then_some(())?;
     let _ = reader.words(&["if", "exists"]);
-    reader.object().filter(|_| reader.rest.is_empty())
+    reader.object().filter(|_| reader.is_empty())
 }
 
 /// True for an INSERT into a table other than these.
@@ -184,7 +173,7 @@ fn created(tokens: &[Token]) -> Option<(String, Vec<Token>, Vec<Token>)> {
     reader.words(&["create", "table"]).then_some(())?;
     let _ = reader.words(&["if", "not", "exists"]);
     let name = reader.object()?;
-    let body = reader.group()?.to_vec();
+    let body = reader.bracketed()?.to_vec();
     Some((name, body, reader.rest.to_vec()))
 }
 
@@ -194,15 +183,14 @@ fn inserted(tokens: &[Token]) -> Option<Inserted> {
     let mut reader = Reader::new(tokens);
     reader.words(&["insert", "into"]).then_some(())?;
     let into = reader.object()?;
-    let columns =
-        reader.group().map(|group| items(group).iter().filter_map(|item| Reader::new(item).name()).collect());
+    let columns = reader.bracketed().map(names_of);
     reader.word("select").then_some(())?;
     let end = find_word(reader.rest, &["from"])?;
     let selected = reader.rest[..end].to_vec();
     let mut reader = Reader::new(&reader.rest[end + 1..]);
     let from = reader.object()?;
     // Rows that are left out, or come from elsewhere, are no copy.
-    reader.rest.is_empty().then_some((into, columns, selected, from))
+    reader.is_empty().then_some((into, columns, selected, from))
 }
 
 fn belonging(tokens: &[Token], table: &str, statement: &Statement) -> Option<Belonging> {
@@ -219,18 +207,17 @@ fn belonging(tokens: &[Token], table: &str, statement: &Statement) -> Option<Bel
     owner.eq_ignore_ascii_case(table).then_some(Belonging { is_trigger, unique, name, sql })
 }
 
-fn planned(sequence: &Sequence, scope: Scope, catalog: &mut Catalog) -> Result<Drafts, Refusal> {
-    let found = scope.known("its rows are copied by its key")?;
+fn planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
+    found.must_be_known("its rows are copied by its key")?;
     let is_there = |name: &&String| found.table.indexes.keys().any(|known| known.eq_ignore_ascii_case(name));
     if let Some(missing) = sequence.dropped.iter().find(|name| !is_there(name)) {
-        let reason = format!("there is no index `{missing}` on `{}`, which is to be dropped with it", found.name);
+        let reason = format!("there is no index `{missing}` on `{found}`, which is to be dropped with it");
         return Err(Refusal::new(reason, "leave that DROP INDEX out, or write it before the new definition"));
     }
     // What points at the copy means the table.
     let body = renamed(&sequence.body, &sequence.interim, &found.name);
-    let mut becomes = read_table(&body, &sequence.options).ok_or_else(|| {
-        Refusal::new(format!("the new definition of `{}` is not understood", found.name), "correct it")
-    })?;
+    let mut becomes = read_table(&body, &sequence.options)
+        .ok_or_else(|| Refusal::new(format!("the new definition of `{found}` is not understood"), "correct it"))?;
     for belonging in &sequence.belongings {
         if belonging.is_trigger {
             becomes.triggers.insert(belonging.name.clone(), belonging.sql.clone());
@@ -240,7 +227,7 @@ fn planned(sequence: &Sequence, scope: Scope, catalog: &mut Catalog) -> Result<D
         }
     }
     let values = values(sequence, &found.table, &becomes)?;
-    let purpose = format!("give {} its new definition", found.name);
+    let purpose = format!("give {found} its new definition");
     let options = render(&sequence.options);
     let create = format!("CREATE TABLE {} ({}) {options}", quote(&copy_name(&found.name)), render(&body))
         .trim_end()
@@ -248,17 +235,17 @@ fn planned(sequence: &Sequence, scope: Scope, catalog: &mut Catalog) -> Result<D
     let redefinition = Redefinition { found: &found, becomes, values, purpose };
     let steps = redefinition.steps(create)?;
     let touches = vec![found.name.clone(), sequence.interim.clone()];
-    let as_written = cost(&Scope::There(found.clone()), true, true);
-    catalog.schema.tables.insert(found.name.clone(), redefinition.becomes);
+    let as_written = cost(&found, true, true);
+    rule.catalog.schema.tables.insert(found.name.clone(), redefinition.becomes);
     let mut hazards = vec![format!("the {} statements from here on are taken together", sequence.length)];
-    let becomes = &catalog.schema.tables[&found.name];
+    let becomes = &rule.catalog.schema.tables[&found.name];
     let triggers = found.table.triggers.keys().filter(|name| !has(&becomes.triggers, name));
     let indexes = found.table.indexes.keys().filter(|name| !has(&becomes.indexes, name));
     let lost = triggers.map(|name| format!("trigger {name}")).chain(indexes.map(|name| format!("index {name}")));
     hazards.extend(lost.map(|what| {
         format!("{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it")
     }));
-    Ok(Drafts { as_written, hazards, ..drafts(steps, touches) })
+    Ok(drafts(steps, touches).instead_of(as_written).with_hazards(hazards))
 }
 
 fn has<Value>(kept: &BTreeMap<String, Value>, name: &str) -> bool {

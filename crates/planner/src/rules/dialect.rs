@@ -1,0 +1,64 @@
+//! What an engine tells the shared strategies: how it spells things, and what its statements lock.
+
+use crate::draft::{Draft, Mode, Revert, Sql};
+use crate::name;
+use crate::plan::Refusal;
+use lockstep_core::schema::Table;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
+
+/// An engine, or a family of engines with one grammar.
+pub(crate) trait Dialect: Clone {
+    /// A table's name. It displays as the catalog has it.
+    type Name: Clone + Display;
+    /// The lock of DDL that only changes the server's catalog.
+    const DDL_LOCK: Mode;
+    /// The lock of statements that write rows.
+    const ROW_LOCK: Mode;
+    /// Rows in a batch at most: the executor starts smaller and goes by the time that a batch takes.
+    const BATCH_ROWS_MAX: u32 = 10_000;
+
+    /// A name, quoted.
+    fn quote(name: &str) -> String {
+        name::quote(name)
+    }
+
+    /// A table's name as a statement writes it.
+    fn table_sql(table: &Self::Name) -> String {
+        Self::quote(&table.to_string())
+    }
+
+    /// A column's name as a message shows it.
+    fn shown(column: &str) -> String {
+        column.to_owned()
+    }
+
+    /// True when the engine takes two column names for the same.
+    fn same(one: &str, other: &str) -> bool;
+
+    /// A step of DDL statements.
+    fn ddl(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+        crate::draft::step(name, phase, forward, revert)
+    }
+
+    /// The statement that renames a table within its schema.
+    fn rename_table(from: &Self::Name, to: &Self::Name) -> String;
+
+    /// Columns by which batches can go through a table: its primary key, or a unique key without NULL.
+    fn batch_key(table: &Table) -> Option<Vec<String>>;
+
+    /// SQL as words: names without quotes, and symbols, in lower case; no literals.
+    fn words(sql: &str) -> Vec<String>;
+
+    /// The refusal for a column that does not exist.
+    fn no_column(table: &Self::Name, column: &str) -> Refusal {
+        Refusal::missing(
+            column,
+            format!("table {table} has no column `{column}`"),
+            "correct the name, or plan against a database whose schema is up to date",
+        )
+    }
+
+    /// The refusal for a table without a [`Self::batch_key`].
+    fn no_batch_key(table: &Self::Name) -> Refusal;
+}

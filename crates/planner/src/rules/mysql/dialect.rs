@@ -1,0 +1,121 @@
+//! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
+
+use crate::draft::{Draft, Mode, Revert, Sql};
+use crate::name::backquote as q;
+use crate::plan::Refusal;
+use crate::rules::dialect::Dialect;
+use crate::rules::mysql::index::key;
+use crate::rules::mysql::known;
+use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
+use crate::rules::mysql::text::{self, Kind, Reader, same};
+use crate::rules::rule;
+use lockstep_core::schema::Table;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
+
+/// The dialect.
+#[derive(Clone)]
+pub(crate) struct Mysql;
+
+pub(crate) type Rule<'a> = rule::Rule<'a, Mysql>;
+pub(crate) type Found = rule::Found<Mysql>;
+
+impl Dialect for Mysql {
+    type Name = String;
+    const DDL_LOCK: Mode = EXCLUSIVE;
+    const ROW_LOCK: Mode = ROWS;
+
+    fn quote(name: &str) -> String {
+        q(name)
+    }
+
+    fn same(one: &str, other: &str) -> bool {
+        same(one, other)
+    }
+
+    fn ddl(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+        step(name, phase, forward, revert)
+    }
+
+    fn rename_table(from: &String, to: &String) -> String {
+        format!("RENAME TABLE {} TO {}", q(from), q(to))
+    }
+
+    fn batch_key(table: &Table) -> Option<Vec<String>> {
+        let is_not_null = |column: &String| known::column(table, column).is_some_and(|column| !column.nullable);
+        let unique = table
+            .indexes
+            .values()
+            .filter(|index| index.unique)
+            .filter_map(|index| key::of_index(&index.definition));
+        let whole = unique.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
+        let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| key.iter().all(is_not_null));
+        known::primary_key(table).map(<[String]>::to_vec).or_else(filled)
+    }
+
+    fn words(sql: &str) -> Vec<String> {
+        let words = text::tokens(sql).into_iter().filter(|token| !matches!(token.kind, Kind::Text | Kind::Number));
+        words.map(|token| token.value.to_lowercase()).collect()
+    }
+
+    fn no_batch_key(table: &String) -> Refusal {
+        Refusal::new(
+            format!("table {table} has no primary key by which its rows could be filled in batches"),
+            "add a primary key first, or a unique key on columns that are NOT NULL",
+        )
+    }
+}
+
+impl Rule<'_> {
+    /// What existing rows of a column are to get, by directive.
+    pub(crate) fn backfill_of(&self, column: &str) -> Option<&str> {
+        self.statement.backfill_where(|named| same(bare(named), column))
+    }
+
+    /// A table of which facts are needed.
+    pub(crate) fn found(&self, name: &str) -> Result<Found, Refusal> {
+        self.known(name.to_owned())
+    }
+}
+
+/// A name in a directive without its quotes.
+pub(crate) fn bare(written: &str) -> &str {
+    written.trim_matches(['`', '"'])
+}
+
+/// A table's name; its database's name before it is an error that says so.
+pub(crate) fn table_name(reader: &mut Reader<'_>) -> Option<Result<String, Refusal>> {
+    let name = reader.name()?;
+    if !reader.symbol(".") {
+        return Some(Ok(name));
+    }
+    let table = reader.name()?;
+    Some(Err(Refusal::new(
+        format!("`{name}.{table}` names a database, and each agent has its own"),
+        format!("write `{table}` alone"),
+    )))
+}
+
+/// A step whose statements run one by one.
+pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+    Draft { joins: true, ..Draft::autocommit(name, phase, forward, revert) }
+}
+
+pub(crate) fn dropping_alone(found: &Found) -> Refusal {
+    Refusal::new(
+        format!(
+            "without a primary key {found} is rewritten while writes wait, and its rows cannot be filled in batches"
+        ),
+        "give it another primary key in the same statement: `DROP PRIMARY KEY, ADD PRIMARY KEY (...)`",
+    )
+}
+
+pub(crate) fn refuse_taken(found: &Found, name: &str) -> Result<(), Refusal> {
+    match known::column(&found.table, name) {
+        None => Ok(()),
+        Some(_) => Err(Refusal::new(
+            format!("{} already exists", found.shown(name)),
+            "leave the clause out, or choose another name",
+        )),
+    }
+}

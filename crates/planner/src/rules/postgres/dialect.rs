@@ -1,0 +1,121 @@
+//! PostgreSQL as the shared strategies see it, and how its rules look a table up.
+
+use crate::catalog::Known;
+use crate::draft::{Mode, assertion};
+use crate::name::{joined, quote as q};
+use crate::plan::{Refusal, Target};
+use crate::rules::dialect::Dialect;
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, ROW_EXCLUSIVE};
+use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::{foreign, words};
+use crate::rules::rule::{self, Planned};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_core::step::Assertion;
+use sqlparser::ast::ObjectName;
+
+/// The dialect.
+#[derive(Clone)]
+pub(crate) struct Postgres;
+
+pub(crate) type Rule<'a> = rule::Rule<'a, Postgres>;
+pub(crate) type Found = rule::Found<Postgres>;
+
+impl Dialect for Postgres {
+    type Name = Name;
+    const DDL_LOCK: Mode = ACCESS_EXCLUSIVE;
+    const ROW_LOCK: Mode = ROW_EXCLUSIVE;
+
+    fn table_sql(table: &Name) -> String {
+        table.sql()
+    }
+
+    fn shown(column: &str) -> String {
+        as_printed(column)
+    }
+
+    fn same(one: &str, other: &str) -> bool {
+        one == other
+    }
+
+    fn rename_table(from: &Name, to: &Name) -> String {
+        from.alter(format!("RENAME TO {}", q(&to.name)))
+    }
+
+    fn batch_key(table: &Table) -> Option<Vec<String>> {
+        let nullable = |name: &String| table.columns.iter().any(|column| column.name == *name && column.nullable);
+        let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
+        let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(nullable));
+        of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
+    }
+
+    fn words(sql: &str) -> Vec<String> {
+        words::plain(sql)
+    }
+
+    fn no_batch_key(table: &Name) -> Refusal {
+        Refusal::new(
+            format!("table {table} has no primary key by which its rows could be filled in batches"),
+            "add a primary key first, or a unique constraint on columns that are NOT NULL",
+        )
+    }
+}
+
+impl Found {
+    pub(crate) fn constraint(&self, name: &str) -> Result<&Constraint, Refusal> {
+        self.table.constraints.get(name).ok_or_else(|| {
+            Refusal::missing(
+                name,
+                format!("table {self} has no constraint {name}"),
+                "correct the name, or plan against a database whose schema is up to date",
+            )
+        })
+    }
+
+    /// Asserts that it has no row.
+    pub(crate) fn without_rows(&self) -> Assertion {
+        assertion(format!("table {self} is empty"), format!("SELECT * FROM {}", self.sql()))
+    }
+
+    /// As [`Self::batch_key`], for rows that show whether they still need it: where they lie is key enough, from PostgreSQL 14 on.
+    pub(crate) fn key_or_place(&self, target: Target) -> Result<Vec<String>, Refusal> {
+        match self.batch_key() {
+            Err(_) if target.version >= 14 && !self.table.is_partitioned() => Ok(vec!["ctid".to_owned()]),
+            key => key,
+        }
+    }
+}
+
+impl Rule<'_> {
+    /// A table of which facts are needed.
+    pub(crate) fn found(&self, written: &ObjectName) -> Result<Found, Refusal> {
+        self.found_named(Name::of(written)?)
+    }
+
+    pub(crate) fn found_named(&self, name: Name) -> Result<Found, Refusal> {
+        match self.catalog.table(&name.key()) {
+            Known::Table(table) if foreign::is_foreign(table) => Err(foreign::refusal(&name)),
+            Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
+            _ => self.known(name),
+        }
+    }
+
+    /// Plans for a table of which nothing is known, and leaves it unknown.
+    pub(crate) fn on_unknown(&mut self, name: &Name, plan: impl FnOnce(&mut Self, &Found) -> Planned) -> Planned {
+        let found = Found { is_new: false, ..self.assumed(name.clone()) };
+        self.catalog.schema.tables.insert(name.key(), Table::default());
+        let planned = plan(self, &found);
+        self.catalog.schema.tables.remove(&name.key());
+        planned
+    }
+}
+
+/// A text as a statement writes it.
+pub(crate) fn literal(text: &str) -> String {
+    lockstep_sql::literal(Engine::Postgres, text)
+}
+
+/// Quoted column names with commas between.
+pub(crate) fn q_list(columns: &[String]) -> String {
+    joined(columns, ", ", |column| q(column))
+}

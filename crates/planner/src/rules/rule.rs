@@ -1,0 +1,181 @@
+//! What the rules of every engine work with: the statement, the catalog, and the table that the statement is about.
+
+use crate::catalog::{Catalog, Known};
+use crate::draft::{Draft, Drafts, EVERYTHING, Revert, Role, Sql, assertion};
+use crate::plan::{Refusal, Target};
+use crate::rules::dialect::Dialect;
+use crate::script::Statement;
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use std::fmt::{self, Display};
+
+/// What a rule returns.
+pub(crate) type Planned = Result<Drafts, Refusal>;
+
+/// The context of a rule.
+pub(crate) struct Rule<'a, D> {
+    pub(crate) target: Target,
+    pub(crate) statement: &'a Statement,
+    /// The statements that follow it in the change.
+    pub(crate) later: &'a [Statement],
+    pub(crate) catalog: &'a mut Catalog,
+    /// The engine's dispatch: it plans a statement of any kind.
+    pub(crate) plan: fn(&mut Rule<'_, D>) -> Planned,
+}
+
+impl<D: Dialect> Rule<'_, D> {
+    /// Plans a statement that this one consists of.
+    pub(crate) fn plan_another(&mut self, statement: &Statement) -> Planned {
+        (self.plan)(&mut Rule { statement, catalog: self.catalog, ..*self })
+    }
+
+    /// A table as far as it is known. An unknown one has no columns.
+    pub(crate) fn assumed(&self, name: D::Name) -> Found<D> {
+        let key = name.to_string();
+        let known = self.catalog.schema.tables.get(&key).cloned();
+        let (is_new, rows) = (self.catalog.is_created_here(&key), self.catalog.rows(&key));
+        Found { name, is_known: known.is_some(), table: known.unwrap_or_default(), is_new, rows }
+    }
+
+    /// A table of which facts are needed.
+    pub(crate) fn known(&self, name: D::Name) -> Result<Found<D>, Refusal> {
+        let table = name.to_string();
+        match self.catalog.table(&table) {
+            Known::Table(_) => Ok(self.assumed(name)),
+            Known::Absent => Err(Refusal::missing(
+                &table,
+                format!("there is no table {table}"),
+                "correct the name, or plan against a database whose schema is up to date",
+            )),
+            Known::Unknown => Err(Refusal::new(
+                format!("nothing is known of table {table}, and a safe plan depends on what it is like"),
+                "plan against a cluster, or put the CREATE TABLE into a file of the schema that is read before",
+            )),
+        }
+    }
+
+    /// True when the table is known to exist.
+    pub(crate) fn has_table(&self, table: impl Display) -> bool {
+        self.catalog.schema.tables.contains_key(&table.to_string())
+    }
+
+    /// True when the table is known not to exist.
+    pub(crate) fn lacks_table(&self, table: impl Display) -> bool {
+        self.catalog.table(&table.to_string()) == Known::Absent
+    }
+
+    /// The definition of an object that is no table.
+    pub(crate) fn object(&self, kind: &str, name: &str) -> Option<String> {
+        self.catalog.object(kind, name).cloned()
+    }
+
+    pub(crate) fn rows(&self, table: impl Display) -> Option<u64> {
+        self.catalog.rows(&table.to_string())
+    }
+
+    pub(crate) fn table_mut(&mut self, table: impl Display) -> &mut Table {
+        self.catalog.schema.tables.entry(table.to_string()).or_default()
+    }
+
+    /// Changes a column in the catalog, if it exists.
+    pub(crate) fn edit_column(&mut self, table: impl Display, column: &str, edit: impl FnOnce(&mut Column)) {
+        self.table_mut(table).columns.iter_mut().find(|known| D::same(&known.name, column)).map(edit);
+    }
+}
+
+/// A table as it was when the rule looked it up. It displays as its name.
+#[derive(Clone)]
+pub(crate) struct Found<D: Dialect> {
+    pub(crate) name: D::Name,
+    pub(crate) table: Table,
+    /// False: the catalog does not have it, and `table` is empty.
+    pub(crate) is_known: bool,
+    /// This change made it: nobody uses it.
+    pub(crate) is_new: bool,
+    /// On the node that was looked at.
+    pub(crate) rows: Option<u64>,
+}
+
+impl<D: Dialect> Display for Found<D> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.name.fmt(formatter)
+    }
+}
+
+impl<D: Dialect> Found<D> {
+    /// A table of which only the name is known. It is taken to be in use.
+    pub(crate) fn unknown(name: D::Name) -> Self {
+        Self { name, table: Table::default(), is_known: false, is_new: false, rows: None }
+    }
+
+    pub(crate) fn column(&self, column: &str) -> Result<&Column, Refusal> {
+        let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
+        known.ok_or_else(|| D::no_column(&self.name, column))
+    }
+
+    /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.
+    pub(crate) fn is_empty_here(&self) -> bool {
+        self.rows == Some(0)
+    }
+
+    /// See [`Dialect::batch_key`].
+    pub(crate) fn batch_key(&self) -> Result<Vec<String>, Refusal> {
+        D::batch_key(&self.table).ok_or_else(|| D::no_batch_key(&self.name))
+    }
+
+    /// Its name as a statement writes it.
+    pub(crate) fn sql(&self) -> String {
+        D::table_sql(&self.name)
+    }
+
+    /// One of its columns as a message shows it.
+    pub(crate) fn shown(&self, column: &str) -> String {
+        format!("{self}.{}", D::shown(column))
+    }
+
+    /// A step of DDL that locks it for a moment.
+    pub(crate) fn ddl(&self, name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+        D::ddl(name, phase, forward, revert).holds(self, D::DDL_LOCK)
+    }
+
+    /// A step that writes its rows. It has no revert until it is given one.
+    pub(crate) fn dml(&self, name: impl Display, phase: Phase, forward: Action) -> Draft {
+        Draft::new(&name.to_string(), phase, forward, None).holds(self, D::ROW_LOCK).role(Role::RowWrite)
+    }
+
+    /// Writes its rows in batches, in the order of the key.
+    pub(crate) fn batches(&self, key: Vec<String>, write: RowWrite, only_where: Option<String>) -> Action {
+        Action::Backfill(Backfill { table: self.sql(), key, write, only_where, batch_rows_max: D::BATCH_ROWS_MAX })
+    }
+
+    /// Asserts that no row meets the condition.
+    pub(crate) fn no_row(&self, name: impl Display, condition: impl Display) -> Assertion {
+        assertion(name, format!("SELECT * FROM {} WHERE {condition}", self.sql()))
+    }
+
+    /// Asserts that no row has NULL in the column.
+    pub(crate) fn no_null(&self, column: &str) -> Assertion {
+        let name = format!("every row has a value in {}", self.shown(column));
+        self.no_row(name, format!("{} IS NULL", D::quote(column)))
+    }
+}
+
+/// Drafts that touch one table.
+pub(crate) fn on(table: impl Display, steps: Vec<Draft>) -> Drafts {
+    Drafts { steps, ..Drafts::default() }.touching([table])
+}
+
+/// Drafts that may touch any table: no statement overtakes them.
+pub(crate) fn anywhere(steps: Vec<Draft>) -> Drafts {
+    on(EVERYTHING, steps)
+}
+
+/// Drafts that do nothing to a table, and say why.
+pub(crate) fn nothing(table: impl Display, hazard: String) -> Drafts {
+    nothing_at_all(hazard).touching([table])
+}
+
+/// The same, for what belongs to no table.
+pub(crate) fn nothing_at_all(hazard: String) -> Drafts {
+    Drafts::default().with_hazard(hazard)
+}

@@ -1,0 +1,206 @@
+//! SQLite as the shared strategies see it, and what its rules ask of the catalog.
+
+use crate::catalog::{Catalog, Known};
+use crate::draft::{Draft, Drafts, Impact, Mode, Revert, Role, Sql, step};
+use crate::name::quote;
+use crate::plan::Refusal;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule;
+use crate::rules::sqlite::table::definition::{self, References};
+use crate::rules::sqlite::text::{Token, mentions, tokens};
+use crate::script::{Directive, Statement};
+use lockstep_core::schema::Table;
+use lockstep_core::step::{Action, Phase};
+use std::fmt::{self, Display};
+
+/// The lock of everything that writes: SQLite locks the file, not a table.
+pub(crate) const LOCK: Mode = Mode { name: "RESERVED", blocks: "writes to the whole file" };
+
+/// The dialect.
+#[derive(Clone)]
+pub(crate) struct Sqlite;
+
+pub(crate) type Rule<'a> = rule::Rule<'a, Sqlite>;
+pub(crate) type Found = rule::Found<Sqlite>;
+
+impl Dialect for Sqlite {
+    type Name = String;
+    const DDL_LOCK: Mode = LOCK;
+    const ROW_LOCK: Mode = LOCK;
+    const BATCH_ROWS_MAX: u32 = 1_000;
+
+    fn same(one: &str, other: &str) -> bool {
+        one.eq_ignore_ascii_case(other)
+    }
+
+    fn rename_table(from: &String, to: &String) -> String {
+        format!("ALTER TABLE {} RENAME TO {}", quote(from), quote(to))
+    }
+
+    fn batch_key(table: &Table) -> Option<Vec<String>> {
+        definition::key(table)
+    }
+
+    fn words(sql: &str) -> Vec<String> {
+        let word = |token: Token| match token {
+            Token::Word(word) | Token::Quoted(word) | Token::Symbol(word) => Some(word.to_lowercase()),
+            Token::Literal(_) => None,
+        };
+        tokens(sql).into_iter().filter_map(word).collect()
+    }
+
+    fn no_column(table: &String, column: &str) -> Refusal {
+        Refusal::new(format!("table `{table}` has no column `{column}`"), "write the name of one of its columns")
+    }
+
+    fn no_batch_key(table: &String) -> Refusal {
+        Refusal::new(
+            format!("table `{table}` has no primary key, by which batches could go through it"),
+            "rebuild the table with a primary key first, or accept the statement with `-- lockstep: opaque`",
+        )
+    }
+}
+
+impl Found {
+    /// Refuses a table of which nothing is known.
+    pub(crate) fn must_be_known(&self, why: &str) -> Result<(), Refusal> {
+        if self.is_known { Ok(()) } else { Err(unknown(&format!("table `{self}`"), why)) }
+    }
+
+    /// Statements in one transaction; no lock counts on a table that nobody uses yet.
+    pub(crate) fn step(&self, name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
+        step(name, phase, forward, revert).holds_all((!self.is_new).then_some(self), LOCK)
+    }
+}
+
+/// What a plan without a cluster cannot know.
+pub(crate) fn unknown(what: &str, why: &str) -> Refusal {
+    Refusal::new(
+        format!("nothing is known of {what}, and {why}"),
+        "plan against the cluster, or give the schema with the files that made it",
+    )
+}
+
+/// The name as the catalog has it: SQLite compares names without regard to the case of ASCII letters.
+pub(crate) fn spelled(catalog: &Catalog, name: &str) -> String {
+    let same = |known: &&String| known.eq_ignore_ascii_case(name);
+    catalog.schema.tables.keys().find(same).cloned().unwrap_or_else(|| name.to_owned())
+}
+
+/// The table of this name, as far as it is known.
+pub(crate) fn find(rule: &Rule<'_>, name: &str) -> Option<Found> {
+    let name = spelled(rule.catalog, name);
+    match rule.catalog.table(&name) {
+        Known::Absent => None,
+        Known::Unknown => Some(Found::unknown(name)),
+        Known::Table(_) => Some(rule.assumed(name)),
+    }
+}
+
+/// True when a table is known to have this name.
+pub(crate) fn is_table(catalog: &Catalog, name: &str) -> bool {
+    catalog.schema.tables.contains_key(&spelled(catalog, name))
+}
+
+/// The table of this name; refused when there is none.
+pub(crate) fn table(rule: &Rule<'_>, name: &str) -> Result<Found, Refusal> {
+    find(rule, name).ok_or_else(|| {
+        let is_view = object(rule.catalog, "view", name).is_some();
+        let what = if is_view { "is a view, not a table" } else { "is not there" };
+        Refusal::new(format!("table `{name}` {what}"), "write the name of a table, or make it first")
+    })
+}
+
+/// An object that is no table: its name as the catalog has it, and its definition.
+pub(crate) fn object<'a>(catalog: &'a Catalog, kind: &str, name: &str) -> Option<(&'a String, &'a String)> {
+    catalog.schema.objects.get(kind)?.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))
+}
+
+/// Tables and views that a text names: what it touches.
+pub(crate) fn touched(catalog: &Catalog, text: &[Token]) -> Vec<String> {
+    let views = catalog.schema.objects.get("view").into_iter().flat_map(|views| views.keys());
+    catalog.schema.tables.keys().chain(views).filter(|name| mentions(text, name)).cloned().collect()
+}
+
+/// A view or trigger that depends on something.
+pub(crate) struct User<'a> {
+    /// As the catalog has it.
+    pub(crate) kind: &'a str,
+    pub(crate) name: &'a str,
+}
+
+impl Display for User<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} `{}`", self.kind, self.name)
+    }
+}
+
+/// Views and triggers whose text names all of these; triggers of `except` aside.
+pub(crate) fn users_of<'a>(catalog: &'a Catalog, names: &[&str], except: Option<&str>) -> Vec<User<'a>> {
+    let objects = catalog.schema.objects.iter().map(|(kind, all)| (kind.as_str(), all));
+    let is_excepted = |table: &str| except.is_some_and(|except| except.eq_ignore_ascii_case(table));
+    let tables = catalog.schema.tables.iter().filter(|(table, _)| !is_excepted(table));
+    let kinds = objects.chain(tables.map(|(_, known)| ("trigger", &known.triggers)));
+    let all =
+        kinds.flat_map(|(kind, all)| all.iter().map(move |(name, text)| (User { kind, name }, tokens(text))));
+    all.filter(|(_, text)| names.iter().all(|name| mentions(text, name))).map(|(user, _)| user).collect()
+}
+
+/// How a file gives a table another form by hand.
+pub(crate) fn another_form(name: &str) -> String {
+    format!(
+        "to give `{name}` another form write all of it in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER \
+         TABLE new RENAME TO {name}"
+    )
+}
+
+/// Tables with a foreign key that points at this one, itself aside.
+pub(crate) fn children(catalog: &Catalog, parent: &str) -> Vec<String> {
+    let points_here = |table: &Table| References::all(table).any(|key| key.is_at(parent));
+    let others = catalog.schema.tables.iter().filter(|(name, _)| !name.eq_ignore_ascii_case(parent));
+    others.filter(|(_, table)| points_here(table)).map(|(name, _)| name.clone()).collect()
+}
+
+/// The executor takes no step that drops a table unless every foreign key points at a row: said before it is tried.
+pub(crate) fn without_orphans(draft: Draft) -> Draft {
+    draft.only_if(
+        "every foreign key points at a row",
+        "SELECT \"table\", rowid, parent FROM pragma_foreign_key_check".to_owned(),
+    )
+}
+
+/// What a statement as written would cost on a table.
+pub(crate) fn cost(found: &Found, scans: bool, rewrites: bool) -> Option<Impact> {
+    let locks = if found.is_new { Vec::new() } else { LOCK.on(found).locks };
+    Some(Impact { locks, scans, rewrites, rows_estimate: found.rows })
+}
+
+/// Clients may use a new name from here on; none has to yet.
+pub(crate) fn offer(phase: Phase, name: String, why: &str) -> Draft {
+    Draft::traceless(name, phase, Action::Nothing).role(Role::Switch).why(why)
+}
+
+/// Drafts of one statement.
+pub(crate) fn drafts(steps: Vec<Draft>, touches: Vec<String>) -> Drafts {
+    Drafts { steps, touches, ..Drafts::default() }
+}
+
+/// What a directive says undoes the statement: `Some(None)` that nothing does; `None` when there is no directive.
+pub(crate) fn directed_revert(statement: &Statement) -> Option<Option<Vec<String>>> {
+    statement.directed_revert().map(Some).or(statement.says(&Directive::Irreversible).then_some(None))
+}
+
+/// As [`directed_revert`]; refused without one.
+pub(crate) fn must_be_directed(statement: &Statement, what: &str) -> Result<Option<Vec<String>>, Refusal> {
+    directed_revert(statement).ok_or_else(|| {
+        Refusal::new(
+            format!("nothing is known that undoes {what}"),
+            "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted",
+        )
+    })
+}
+
+/// What existing rows of a column are to get, by directive.
+pub(crate) fn backfill_of<'a>(statement: &'a Statement, column: &str) -> Option<&'a str> {
+    statement.backfill_where(|named| matches!(tokens(named).as_slice(), [token] if token.names(column)))
+}

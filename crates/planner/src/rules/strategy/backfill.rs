@@ -1,0 +1,65 @@
+//! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
+
+use crate::draft::{Draft, Mode, switch, together};
+use crate::plan::Refusal;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{Found, Rule};
+use lockstep_core::step::{Action, Phase};
+
+/// The step that runs the batches. `shown` is the column.
+pub(crate) fn fill<D: Dialect>(found: &Found<D>, shown: &str, batches: Action) -> Draft {
+    let why = "Rows are filled in short transactions, each of a few rows in the order of the key.";
+    let step = found.dml(format!("fill {shown}"), Phase::Backfill, batches);
+    step.reverted_by(Action::Nothing).goes_through(found.rows).why(why)
+}
+
+/// Clients that write NULL would fail: after this step there are none.
+pub(crate) fn forbid_null(shown: &str) -> Draft {
+    switch(Phase::SwitchWrites, format!("write no NULL into {shown}"))
+        .why("Clients of an older release may write NULL; the next step waits until none of them is left.")
+}
+
+/// What takes the values out of an existing column again. Only a directive can say.
+pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refusal> {
+    let reverts =
+        rule.statement.revert_by_directive("nothing tells the filled rows from those that had a value")?;
+    Ok(reverts.map(together))
+}
+
+/// Triggers that fill a column until every client writes it.
+pub(crate) struct Triggers<'a, D: Dialect> {
+    pub(crate) found: &'a Found<D>,
+    pub(crate) column: &'a str,
+    pub(crate) create: Vec<String>,
+    pub(crate) drop: Vec<String>,
+}
+
+impl<D: Dialect> Triggers<'_, D> {
+    /// Creates them under `lock`, then runs `fill`. `revert` takes the values out again.
+    pub(crate) fn start(&self, lock: Mode, mut fill: Draft, revert: Option<Action>) -> Vec<Draft> {
+        let shown = self.found.shown(self.column);
+        let mut steps = Vec::new();
+        match revert {
+            None => fill.step.revert = None,
+            // First, so that it is reverted last: the triggers would fill the values in again.
+            Some(Action::Statements { .. }) => steps.push(
+                Draft::new(&format!("room for {shown}"), Phase::Expand, Action::Nothing, revert)
+                    .why("Nothing is done; a rollback takes the filled values out here."),
+            ),
+            Some(_) => {}
+        }
+        let name = format!("fill {shown} as rows are written");
+        let create = D::ddl(name, Phase::Expand, self.create.clone(), self.drop.clone())
+            .holds(self.found, lock)
+            .why("Clients that leave the column out get its value from the directive.");
+        steps.extend([create.as_scaffolding(), fill]);
+        steps
+    }
+
+    /// Drops them.
+    pub(crate) fn stop(self) -> Draft {
+        let Self { found, column, create, drop } = self;
+        let name = format!("stop filling {}", found.shown(column));
+        found.ddl(name, Phase::Contract, drop, create).why("No client is left that leaves the column out.")
+    }
+}

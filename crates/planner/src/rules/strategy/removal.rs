@@ -1,0 +1,114 @@
+//! Takes a name away from clients, by a drop or a rename. What is dropped is hidden first, so that a forgotten client fails while a
+//! rollback can still bring everything back.
+
+use crate::draft::{Draft, Drafts, Sql, switch};
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{Found, Rule, on};
+use lockstep_core::step::{Assertion, Phase};
+use std::fmt::Display;
+
+/// Clients stop using something.
+pub(crate) fn do_without(what: impl Display) -> Draft {
+    switch(Phase::SwitchReads, format!("do without {what}"))
+}
+
+/// The drafts for a statement that, as written, would take `name` away at once.
+pub(crate) fn of_name<D: Dialect>(found: &Found<D>, name: impl Display, steps: Vec<Draft>) -> Drafts {
+    on(found, steps)
+        .instead_of(D::DDL_LOCK.on(found))
+        .with_hazard(format!("as written every client that says {name} fails from that moment on"))
+}
+
+/// Renames a table that this change made, or a column of it.
+pub(crate) fn rename_new<D: Dialect>(
+    found: &Found<D>,
+    name: impl Display,
+    forward: impl Sql,
+    revert: impl Sql,
+) -> Drafts {
+    let step = found.ddl(format!("rename {name}"), Phase::Expand, forward, revert);
+    on(found, vec![step.why("The table is new: nobody uses the old name.")])
+}
+
+/// What a directive recreates has the name that clients know: it is hidden until the step before is reverted.
+fn directed_revert<D>(rule: &Rule<'_, D>, hide: &str) -> Option<Vec<String>> {
+    Some([rule.statement.directed_revert()?, vec![hide.to_owned()]].concat())
+}
+
+/// A table to drop.
+pub(crate) struct DropTable<D: Dialect> {
+    /// Its name while it is hidden.
+    pub(crate) hidden: D::Name,
+    /// The tables that its foreign keys point at. Dropping it locks them.
+    pub(crate) parents: Vec<D::Name>,
+    /// Checked before clients are told.
+    pub(crate) precondition: Option<Assertion>,
+    pub(crate) hazards: Vec<String>,
+}
+
+impl<D: Dialect> DropTable<D> {
+    pub(crate) fn plan(self, rule: &mut Rule<'_, D>, found: &Found<D>) -> Drafts {
+        rule.catalog.drop_table(&found.to_string());
+        let drop = |table: &D::Name, phase, revert: Option<Vec<String>>| {
+            let step =
+                D::ddl(format!("drop {found}"), phase, format!("DROP TABLE {}", D::table_sql(table)), revert);
+            step.holds(table, D::DDL_LOCK).holds_all(&self.parents, D::DDL_LOCK)
+        };
+        if found.is_new {
+            let step = drop(&found.name, Phase::Expand, None).why("The table is new: nobody uses it.");
+            return on(found, vec![step.drops(&found.to_string())]).touching(&self.parents);
+        }
+        let mut leave = do_without(found);
+        leave.require(self.precondition);
+        let (hide, show) =
+            (D::rename_table(&found.name, &self.hidden), D::rename_table(&self.hidden, &found.name));
+        let drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &hide))
+            .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
+        let hide = found.ddl(format!("hide {found}"), Phase::Contract, hide, show)
+            .why("A table that nobody sees has nobody who needs it: whoever still does fails now, while it can be brought back.");
+        let is_lost = drop.step.revert.is_none();
+        let drafts =
+            of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
+        drafts.with_hazards(is_lost.then(|| "the last step cannot be taken back: the rows are gone".to_owned()))
+    }
+}
+
+/// The statements that drop a column.
+pub(crate) struct DropColumn {
+    /// Renames it to its hidden name.
+    pub(crate) hide: String,
+    /// Renames it back.
+    pub(crate) show: String,
+    pub(crate) drop: Vec<String>,
+    /// Adds it again, hidden and without values; `None` where more than its values goes with it.
+    pub(crate) add_again: Option<String>,
+}
+
+impl DropColumn {
+    /// The step that hides the column, and the one that drops it.
+    pub(crate) fn steps<D: Dialect>(self, rule: &Rule<'_, D>, found: &Found<D>, column: &str) -> [Draft; 2] {
+        let shown = found.shown(column);
+        // What the same change made has no values that anybody misses.
+        let again = self.add_again.filter(|_| rule.catalog.is_column_created_here(&found.to_string(), column));
+        let revert = directed_revert(rule, &self.hide).or(again.map(Sql::statements));
+        let hide = found.ddl(format!("hide {shown}"), Phase::Contract, self.hide, self.show)
+            .why("A column that nobody sees has nobody who needs it: whoever still does fails now, while it can be brought back.");
+        let drop = found.ddl(format!("drop {shown}"), Phase::Contract, self.drop, revert).unmerged();
+        [hide, drop.why("Approve it when the column has been hidden for long enough: its values are gone then.")]
+    }
+}
+
+/// Completes the drafts that drop a column.
+pub(crate) fn of_column<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &Found<D>,
+    column: &str,
+    mut drafts: Drafts,
+) -> Drafts {
+    let is_own = rule.catalog.is_column_created_here(&found.to_string(), column);
+    drafts.steps.iter_mut().for_each(|draft| draft.is_of_own = is_own);
+    let is_lost = drafts.steps.iter().any(|draft| draft.step.revert.is_none());
+    drafts
+        .with_hazards(is_lost.then(|| "the last step cannot be taken back: the values are gone".to_owned()))
+        .of_columns(&[column])
+}

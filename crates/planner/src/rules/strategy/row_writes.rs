@@ -1,0 +1,87 @@
+//! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
+
+use crate::draft::{Drafts, together};
+use crate::name::joined;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{Found, Planned, Rule, on};
+use lockstep_core::step::{Action, Phase, RowWrite};
+
+/// Rows that a literal INSERT may have without a hazard.
+const LITERAL_ROWS_MAX: usize = 1_000;
+
+/// The rows behind VALUES. A value that is no literal is `None`.
+pub(crate) type Rows = Vec<Vec<Option<String>>>;
+
+/// An INSERT with so many literal `rows`; `keys` has the columns of the primary key and each row's values of them, if all are known.
+pub(crate) fn insert<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &Found<D>,
+    sql: String,
+    rows: usize,
+    keys: Option<Keys>,
+) -> Drafts {
+    let delete = format!("DELETE FROM {}", found.sql());
+    let by_key = keys.map(|keys| {
+        let columns = joined(&keys.columns, ", ", |column| D::quote(column));
+        let rows = joined(&keys.rows, ", ", |row| format!("({})", row.join(", ")));
+        vec![format!("{delete} WHERE ({columns}) IN ({rows})")]
+    });
+    let (phase, revert) = match found.is_new {
+        true => (Phase::Expand, Some(vec![delete])),
+        false => (Phase::Backfill, rule.statement.directed_revert().or(by_key)),
+    };
+    let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
+    on(found, vec![step.why("New rows stand in nobody's way.")])
+        .with_hazards((rows > LITERAL_ROWS_MAX).then(|| format!("{rows} rows in one statement")))
+}
+
+/// The keys of inserted rows, by which a revert deletes them.
+pub(crate) struct Keys {
+    pub(crate) columns: Vec<String>,
+    pub(crate) rows: Vec<Vec<String>>,
+}
+
+impl Keys {
+    /// `None` unless every row has literals in the whole key. `written` are the statement's columns, if it lists them.
+    pub(crate) fn of<D: Dialect>(
+        found: &Found<D>,
+        key: &[String],
+        written: Option<Vec<String>>,
+        rows: &Rows,
+    ) -> Option<Self> {
+        let written =
+            written.unwrap_or_else(|| found.table.columns.iter().map(|column| column.name.clone()).collect());
+        let place = |key: &String| written.iter().position(|column| D::same(column, key));
+        let places: Vec<usize> = key.iter().map(place).collect::<Option<_>>()?;
+        let rows = rows.iter().map(|row| places.iter().map(|place| row.get(*place)?.clone()).collect());
+        Some(Self { columns: key.to_vec(), rows: rows.collect::<Option<_>>()? })
+    }
+}
+
+/// Nobody uses the table. A rollback drops it with its rows.
+pub(crate) fn at_once<D: Dialect>(found: &Found<D>, verb: &str, sql: &str) -> Drafts {
+    let step = found.dml(format!("{verb} {found}"), Phase::Expand, together(sql.to_owned()));
+    on(found, vec![step.reverted_by(Action::Nothing).why("The table is new: nobody waits for it.")])
+}
+
+/// What reverts an UPDATE or DELETE. One that only sets columns of the same change needs nothing: a rollback drops them.
+pub(crate) fn revert<D>(rule: &Rule<'_, D>, sets_new_columns_only: bool) -> Option<Action> {
+    rule.statement.directed_revert().map(together).or(sets_new_columns_only.then_some(Action::Nothing))
+}
+
+/// An UPDATE or DELETE in batches.
+pub(crate) fn in_batches<D: Dialect>(
+    found: &Found<D>,
+    write: RowWrite,
+    only_where: Option<String>,
+    revert: Option<Action>,
+) -> Planned {
+    let (verb, rows) = if write == RowWrite::Delete { ("delete from", "go") } else { ("update", "are written") };
+    let batches = found.batches(found.batch_key()?, write, only_where);
+    let step = found.dml(format!("{verb} {found}"), Phase::Backfill, batches).reverted_by(revert);
+    let why = format!("Rows {rows} in short transactions, each of a few rows in the order of the key.");
+    let drafts = on(found, vec![step.goes_through(found.rows).why(&why)]);
+    Ok(drafts.instead_of(D::ROW_LOCK.scanning(found, found.rows)).with_hazard(
+        "as written it holds the locks of all its rows until it is through with the last one".to_owned(),
+    ))
+}

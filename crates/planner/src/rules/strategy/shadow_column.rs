@@ -1,0 +1,85 @@
+//! Two columns that hold the same, each in its own form, while clients move from the one to the other.
+//!
+//! Making the second column and taking the first away are mirror images: each step of the one, with its two directions exchanged
+//! and in reverse order, is a step of the other. So the way back is as careful as the way there.
+
+use crate::draft::{Draft, switch};
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::Found;
+use lockstep_core::step::{Action, Assertion, Phase};
+
+/// The steps that build a column beside another one, by their roles.
+pub(crate) struct ShadowColumn {
+    /// The column, for messages.
+    pub(crate) shown: String,
+    /// Adds the column and its triggers. It carries the preconditions.
+    pub(crate) add: Draft,
+    pub(crate) fill: Draft,
+    pub(crate) not_null: Option<Draft>,
+    /// Give it the indexes and constraints of the other column.
+    pub(crate) attach: Vec<Draft>,
+}
+
+/// The steps that take a column away, by their roles.
+pub(crate) struct Retirement {
+    /// Drop its indexes and constraints.
+    pub(crate) detach: Vec<Draft>,
+    /// After these it needs no value.
+    pub(crate) release: Vec<Draft>,
+    /// Drops the column and its triggers, once an operator approves.
+    pub(crate) drop: Draft,
+}
+
+impl ShadowColumn {
+    /// Builds the column, compares it with the other one, and sends clients to `what`.
+    pub(crate) fn introduce(self, compare: Draft, what: &str) -> Vec<Draft> {
+        let built = [self.add, self.fill].into_iter().chain(self.not_null).chain(self.attach);
+        built.chain([compare]).chain(switches(what)).collect()
+    }
+
+    /// The mirror image.
+    pub(crate) fn retire(self) -> Retirement {
+        let mut drop = self.add.reversed();
+        (drop.step.name, drop.step.needs_approval) = (format!("drop {}", self.shown), true);
+        let detach = self.attach.into_iter().rev().map(Draft::reversed).collect();
+        let release = self.not_null.into_iter().chain([self.fill]).map(Draft::reversed).collect();
+        Retirement { detach, release, drop }
+    }
+}
+
+impl Retirement {
+    /// In the usual order.
+    pub(crate) fn steps(self) -> Vec<Draft> {
+        [self.detach, self.release, vec![self.drop]].concat()
+    }
+}
+
+/// Clients write `what`, and then read it.
+pub(crate) fn switches(what: &str) -> [Draft; 2] {
+    [switch(Phase::SwitchWrites, format!("write {what}")), switch(Phase::SwitchReads, format!("read {what}"))]
+}
+
+/// Proof that both columns hold the same.
+pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
+    Draft::proof(format!("compare {shown}"), vec![are_equal])
+        .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
+}
+
+/// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.
+pub(crate) fn fits<D: Dialect>(found: &Found<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
+    let shown = found.shown(column);
+    let check = found.no_row(format!("every value of {shown} is one of {old_type}"), misfits);
+    on_rollback(&format!("values of {shown}"), check)
+        .why("Nothing is done; a rollback begins here, and only if every value has an old form.")
+}
+
+/// A rollback goes on only if every value of the new column is in the old one.
+pub(crate) fn came_back<D: Dialect>(found: &Found<D>, column: &str, differs: &str) -> Draft {
+    let shown = found.shown(column);
+    on_rollback(&format!("all of {shown}"), found.no_row(format!("every value of {shown} came back"), differs))
+}
+
+fn on_rollback(name: &str, check: Assertion) -> Draft {
+    let revert = Action::Assert { assertions: vec![check] };
+    Draft::new(name, Phase::Contract, Action::Nothing, Some(revert)).restored_at_once()
+}
