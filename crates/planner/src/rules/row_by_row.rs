@@ -2,6 +2,7 @@
 //! nothing that the statement itself changes elsewhere.
 
 use crate::catalog::Catalog;
+use crate::catalog::trigger::Event;
 use crate::name;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule};
@@ -101,7 +102,7 @@ impl Written<'_> {
 
     /// The words of what its triggers do.
     fn fired(&self) -> BTreeSet<String> {
-        let event = if self.assigned.is_empty() { "delete" } else { "update" };
+        let event = if self.assigned.is_empty() { Event::Delete } else { Event::Update };
         let known =
             self.catalog.schema.tables.get(self.table).into_iter().flat_map(|known| known.triggers.values());
         let body = |definition: &String| {

@@ -1,6 +1,7 @@
 //! Triggers of the application, beside what a plan writes.
 
 use crate::catalog::Catalog;
+use crate::catalog::trigger::{Event, Firing, State};
 use crate::draft::Drafts;
 use crate::name;
 use crate::plan::Target;
@@ -23,7 +24,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
         else {
             continue;
         };
-        let triggers = fired_by(catalog, &draft.step.targets, "update", &set);
+        let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &set);
         if is_copy && catalog.silences_triggers && !fires_for_replicas(catalog, &draft.step.targets) {
             are_silenced |= !triggers.is_empty();
             continue;
@@ -70,13 +71,13 @@ fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
     let known = tables.iter().filter_map(|table| catalog.schema.tables.get(table));
     known
         .flat_map(|table| table.triggers.values())
-        .any(|definition| definition.ends_with("(R)") || definition.ends_with("(A)"))
+        .any(|definition| matches!(Firing::of(definition).state, State::Replica | State::Always))
 }
 
 /// Names the triggers that a written INSERT, UPDATE or DELETE fires. Who writes rows may mean them, so nothing waits for that.
 pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     let words: Vec<String> = sql.split_whitespace().map(str::to_lowercase).collect();
-    let verbs = [("insert", "inserted"), ("update", "updated"), ("delete", "deleted")];
+    let events = Event::ALL.into_iter().zip(["inserted", "updated", "deleted"]);
     // Behind WITH, and for REPLACE, which deletes what it meets.
     let is_verb = |verb: &str| match words.first().map(String::as_str) {
         Some("with") => words.iter().any(|word| word.trim_start_matches('(') == verb),
@@ -87,14 +88,14 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     let mut tables: Vec<String> = written.flat_map(|draft| draft.step.targets.clone()).collect();
     tables.retain(|table| !catalog.is_created_here(table));
     tables.dedup();
-    for (verb, done) in verbs.into_iter().filter(|(verb, _)| is_verb(verb)) {
-        let fired = fired_by(catalog, &tables, verb, sql);
+    for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
+        let fired = fired_by(catalog, &tables, event, sql);
         drafts.hazards.extend(fired.iter().map(|trigger| format!("{trigger} fires for every row that is {done}")));
     }
 }
 
 /// `trigger a of b`, for each that fires.
-fn fired_by(catalog: &Catalog, tables: &[String], event: &str, sets: &str) -> Vec<String> {
+fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> Vec<String> {
     let of_table = |table: &String| {
         let known = catalog.schema.tables.get(table).into_iter().flat_map(|known| &known.triggers);
         let fired = known.filter(|(_, definition)| fires(definition, event, sets));
@@ -113,25 +114,11 @@ fn all(triggers: &[String]) -> String {
 }
 
 /// True when the trigger fires for the event; `sets` has an UPDATE's assignments.
-pub(super) fn fires(definition: &str, event: &str, sets: &str) -> bool {
-    if definition.ends_with("(disabled)") || definition.ends_with("(R)") {
-        return false;
-    }
-    let upper = definition.to_ascii_uppercase();
-    // MariaDB and MySQL have one event a trigger, and say it first.
-    let end = [" ON ", " FOR EACH ROW"].iter().filter_map(|word| upper.find(word)).min().unwrap_or(upper.len());
-    let words: Vec<&str> = definition[..end].split_whitespace().collect();
-    let is = |word: &&str, keyword: &str| word.eq_ignore_ascii_case(keyword);
-    let behind_name = words.iter().position(|word| is(word, "trigger")).map_or(0, |at| at + 2);
-    let events = words.get(behind_name..).unwrap_or_default();
-    let Some(at) = events.iter().position(|word| is(word, event)) else { return false };
-    match events.get(at + 1..) {
-        Some([of, columns @ ..]) if is(of, "of") => {
-            let columns = columns.join(" ");
-            columns.split(',').any(|one| is_set(sets, one.trim().trim_matches(['"', '`'])))
-        }
-        _ => true,
-    }
+pub(super) fn fires(definition: &str, event: Event, sets: &str) -> bool {
+    let Firing { state, events, columns } = Firing::of(definition);
+    let is_meant =
+        event != Event::Update || columns.is_none_or(|all| all.iter().any(|column| is_set(sets, column)));
+    matches!(state, State::Enabled | State::Always) && events.contains(&event) && is_meant
 }
 
 /// True when the column stands left of an equals sign: once too often rather than once too little.
@@ -144,7 +131,7 @@ fn is_set(sets: &str, column: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::fires;
+    use super::{Event, fires};
 
     #[test]
     fn a_backfill_fires_triggers_of_its_column() {
@@ -161,7 +148,7 @@ mod tests {
             ("BEFORE UPDATE FOR EACH ROW SET NEW.a = 1", true),
             ("CREATE TRIGGER a UPDATE OF b ON t BEGIN SELECT 1; END", true),
         ] {
-            assert_eq!(fires(definition, "update", "\"b\" = 1"), expected, "{definition}");
+            assert_eq!(fires(definition, Event::Update, "\"b\" = 1"), expected, "{definition}");
         }
     }
 
@@ -173,8 +160,8 @@ mod tests {
             ("UPDATE t SET \"c\"=b + 1", true),
             ("UPDATE t SET b = c", false),
         ] {
-            assert_eq!(fires(definition, "update", sql), expected, "{sql}");
+            assert_eq!(fires(definition, Event::Update, sql), expected, "{sql}");
         }
-        assert!(!fires(definition, "insert", "INSERT INTO t VALUES (1)"));
+        assert!(!fires(definition, Event::Insert, "INSERT INTO t VALUES (1)"));
     }
 }

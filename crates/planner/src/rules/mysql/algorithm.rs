@@ -1,5 +1,6 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Mode};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
@@ -100,9 +101,8 @@ pub(crate) fn drop_column(target: Target) -> Algorithm {
 
 /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
 pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refusal> {
-    let mut computed = found.table.columns.iter().filter(|column| {
-        column.generated.as_deref().is_some_and(|generated| generated.to_lowercase().ends_with("virtual"))
-    });
+    let is_virtual = |column: &&Column| matches!(Attributes::of(column).generated, Some((_, false)));
+    let mut computed = found.table.columns.iter().filter(is_virtual);
     let index = |column: &Column| {
         let indexes = found.table.indexes.iter();
         indexes

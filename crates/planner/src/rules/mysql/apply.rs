@@ -1,5 +1,7 @@
 //! What a clause of ALTER TABLE makes of the catalog.
 
+use crate::catalog::column::{Attributes, set_collation};
+use crate::catalog::table::{COLLATION, ENGINE, Options, PARTITION_BY};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::clause::Clause;
@@ -106,10 +108,10 @@ fn set_default(engine: Engine, table: &mut Table, name: &str, value: Option<&str
 fn convert(table: &mut Table, charset: Option<&str>, collation: Option<&str>) {
     let collation = collation.map(str::to_owned).or_else(|| charset.map(column::default_collation));
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
-        column.options.retain(|option| !option.starts_with("collate "));
+        set_collation(column, None);
     }
     if let Some(collation) = collation {
-        table.options.insert("collation".to_owned(), collation);
+        table.options.insert(COLLATION.to_owned(), collation);
     }
 }
 
@@ -120,7 +122,7 @@ pub(crate) fn option(table: &mut Table, name: &str, value: &str) {
         "engine" => {
             table
                 .options
-                .insert("engine".to_owned(), if same(&plain, "innodb") { "InnoDB".to_owned() } else { plain });
+                .insert(ENGINE.to_owned(), if same(&plain, "innodb") { "InnoDB".to_owned() } else { plain });
         }
         "charset" => new_collation(table, column::default_collation(&plain.to_lowercase())),
         "collate" => new_collation(table, plain.to_lowercase()),
@@ -142,10 +144,10 @@ pub(crate) fn option(table: &mut Table, name: &str, value: &str) {
 
 /// Columns that had the table's collation keep it, and so say it themselves from now on.
 fn new_collation(table: &mut Table, collation: String) {
-    let Some(old) = table.options.insert("collation".to_owned(), collation.clone()) else { return };
+    let Some(old) = table.options.insert(COLLATION.to_owned(), collation.clone()) else { return };
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
-        let own = column::option(column, "collate").map(str::to_owned);
-        column.options.retain(|option| !option.starts_with("collate "));
+        let own = Attributes::of(column).collation.map(str::to_owned);
+        set_collation(column, None);
         let now = own.unwrap_or_else(|| old.clone());
         if now != collation {
             column.options.insert(0, format!("collate {now}"));
@@ -156,9 +158,9 @@ fn new_collation(table: &mut Table, collation: String) {
 fn partition(table: &mut Table, text: &str) {
     let lower = text.to_lowercase();
     if lower.starts_with("partition by") {
-        table.options.insert("partition by".to_owned(), text["partition by".len()..].trim().to_owned());
+        table.options.insert(PARTITION_BY.to_owned(), text["partition by".len()..].trim().to_owned());
     } else if lower.starts_with("remove") {
-        table.options.remove("partition by");
+        table.options.remove(PARTITION_BY);
     }
 }
 
@@ -167,5 +169,5 @@ pub(crate) fn in_place(target: Target, found: &Found, there: &Column, new: &New)
     let mut table = found.table.clone();
     known::change_column(&mut table, target.engine, &there.name, new);
     let made = known::column(&table, &new.name).cloned();
-    made.unwrap_or_else(|| new.in_catalog(target.engine, known::collation(&found.table)))
+    made.unwrap_or_else(|| new.in_catalog(target.engine, Options::of(&found.table).collation))
 }

@@ -1,12 +1,13 @@
 //! INSERT, UPDATE, DELETE: over a table in use, in batches.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
 use crate::plan::Refusal;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::dialect::{Found, Mysql, Rule, table_name};
+use crate::rules::mysql::known;
 use crate::rules::mysql::lock::ROWS;
 use crate::rules::mysql::text::{self, Kind, Reader};
-use crate::rules::mysql::{column, known};
 use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::row_writes;
@@ -156,7 +157,7 @@ pub(crate) fn truncate(rule: &Rule<'_>, mut reader: Reader<'_>) -> Option<Drafts
     reader.word("table");
     let name = table_name(&mut reader)?.ok()?;
     let found = rule.found(&name).ok().filter(|found| found.is_new)?;
-    if found.table.columns.iter().any(column::counts) {
+    if found.table.columns.iter().any(|column| Attributes::of(column).auto_increment) {
         return None;
     }
     Some(row_writes::at_once(&found, "truncate", &format!("DELETE FROM {}", found.sql())))

@@ -1,5 +1,6 @@
 //! The catalog's tables as these engines have them: what a clause makes of one.
 
+use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{New, Position};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
@@ -12,10 +13,6 @@ pub(crate) const PRIMARY: &str = "PRIMARY";
 
 pub(crate) fn column<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
     table.columns.iter().find(|known| same(&known.name, name))
-}
-
-pub(crate) fn collation(table: &Table) -> Option<&str> {
-    table.options.get("collation").map(String::as_str)
 }
 
 /// Name and definition of an index, whatever the case of its name.
@@ -62,7 +59,7 @@ pub(crate) fn foreign_keys(table: &Table) -> Vec<(String, ForeignKey)> {
 }
 
 pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
-    let column = new.in_catalog(engine, collation(table));
+    let column = new.in_catalog(engine, Options::of(table).collation);
     let place = match &new.position {
         Some(Position::First) => 0,
         Some(Position::After(before)) => table
@@ -78,7 +75,7 @@ pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
 /// Puts another definition in the place of a column's, under the name that it gives.
 pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: &New) {
     rename_column(table, from, &new.name);
-    let made = new.in_catalog(engine, collation(table));
+    let made = new.in_catalog(engine, Options::of(table).collation);
     let Some(at) = table.columns.iter().position(|known| same(&known.name, &new.name)) else { return };
     // A column of the primary key is never NULL.
     let is_key = primary_key(table).is_some_and(|key| includes(&key, &new.name));

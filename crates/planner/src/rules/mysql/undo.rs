@@ -1,5 +1,6 @@
 //! What undoes a clause of ALTER TABLE, as clauses: for tables that nobody uses, where each is simply done.
 
+use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, MYSQL_NOW, in_brackets};
@@ -103,9 +104,7 @@ pub(crate) fn place(table: &Table, name: &str) -> String {
 pub(crate) fn default(column: &lockstep_core::schema::Column) -> String {
     match &column.default {
         // See `column::set_default`.
-        Some(default) if default.starts_with(MYSQL_NOW) => {
-            format!("MODIFY COLUMN {} {}", q(&column.name), column::definition_of(column))
-        }
+        Some(default) if default.starts_with(MYSQL_NOW) => column::modify(column),
         Some(default) => format!("ALTER COLUMN {} SET DEFAULT {}", q(&column.name), in_brackets(default)),
         None if column.nullable => format!("ALTER COLUMN {} SET DEFAULT NULL", q(&column.name)),
         None => format!("ALTER COLUMN {} DROP DEFAULT", q(&column.name)),
@@ -113,14 +112,14 @@ pub(crate) fn default(column: &lockstep_core::schema::Column) -> String {
 }
 
 fn charset_of(table: &Table) -> Option<String> {
-    let collation = known::collation(table)?;
+    let collation = Options::of(table).collation?;
     Some(format!("CHARACTER SET {} COLLATE {collation}", column::charset_of(collation)))
 }
 
 fn option(before: &Table, name: &str) -> Vec<String> {
     match name {
         "charset" | "collate" => charset_of(before).map(|text| format!("DEFAULT {text}")).into_iter().collect(),
-        "engine" => before.options.get("engine").map(|engine| format!("ENGINE={engine}")).into_iter().collect(),
+        "engine" => Options::of(before).engine.map(|engine| format!("ENGINE={engine}")).into_iter().collect(),
         "row_format" | "key_block_size" => {
             let known = before.options.get("options").map(String::as_str).unwrap_or_default();
             let old = known.split(' ').find_map(|option| option.strip_prefix(&format!("{name}=")));

@@ -1,31 +1,24 @@
 //! What the server knows of a table, and a second form of a column would not have, or would set in motion: what the catalog tells is
 //! refused, the rest is looked for on every node before the first step.
 
+use crate::catalog::postgres::{IndexDefinition, UserType};
+use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafts, catalog_assertion};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::column::types;
 use crate::rules::postgres::column::widening::{Kind, kind};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{rewrite, sync};
-use lockstep_core::schema::{Column, Table};
+use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion};
 use sqlparser::ast::Statement;
 use std::collections::BTreeSet;
 
-/// The option of a table that says by what subscribers tell its rows apart.
-pub(crate) const IDENTITY: &str = "replica identity";
-
-/// The index that is the table's replica identity.
-pub(crate) fn identity_index(table: &Table) -> Option<&str> {
-    table.options.get(IDENTITY)?.strip_prefix("index ")
-}
-
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
 pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Result<(), Refusal> {
-    if identity_index(known) != Some(index) {
+    if Options::of(known).replica_identity != Identity::Index(index) {
         return Ok(());
     }
     Err(Refusal::new(
@@ -70,16 +63,13 @@ pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: 
 
 /// What a domain does to every column of its type.
 fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
-    let known = rule.object("type", data_type).filter(|known| known.starts_with("domain "))?;
-    if types::is_checked_domain(rule, data_type) {
-        return Some("constraint");
-    }
-    known.contains(" default ").then_some("default")
+    let UserType::Domain { is_checked, has_default } = rule.catalog.user_type(data_type)? else { return None };
+    is_checked.then_some("constraint").or(has_default.then_some("default"))
 }
 
 /// NOT NULL of rows within a row cannot be proven beside writes: a check treats a row with a NULL in it as NULL.
 pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
-    let is_composite = rule.object("type", &column.data_type).is_some_and(|known| known.starts_with("composite "))
+    let is_composite = matches!(rule.catalog.user_type(&column.data_type), Some(UserType::Composite))
         || rule.catalog.schema.tables.contains_key(&column.data_type);
     if !is_composite || found.is_empty_here() {
         return Ok(());
@@ -96,15 +86,10 @@ pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) 
 
 /// An index or check in whose expressions the column stands.
 fn comparing(table: &Table, column: &str) -> Option<String> {
-    let is_expression = |definition: &&String| {
-        let (keys, condition) = definition.split_once(" WHERE ").unwrap_or((definition, ""));
-        let keys = keys.split_once('(').map_or("", |(_, keys)| keys);
-        let of_key = |key: &str| (key.contains('(') || key.contains("_ops")) && rewrite::mentions(key, column);
-        (!condition.is_empty() && rewrite::mentions(condition, column)) || keys.split(", ").any(of_key)
-    };
-    let index = table.indexes.iter().find(|(_, index)| is_expression(&&index.definition));
+    let compares = |index: IndexDefinition| index.expressions().any(|text| rewrite::mentions(text, column));
+    let index = table.indexes.iter().find(|(_, index)| IndexDefinition::of(index).is_some_and(compares));
     let check = table.constraints.iter().find(|(_, constraint)| {
-        constraint.definition.starts_with("CHECK") && rewrite::mentions(&constraint.definition, column)
+        constraint.kind == ConstraintKind::Check && rewrite::mentions(&constraint.definition, column)
     });
     index.map(|(name, _)| format!("index {name}")).or_else(|| check.map(|(name, _)| format!("check {name}")))
 }
@@ -341,7 +326,7 @@ pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
     let is_restricted = |table: &&Name| {
         let known = rule.catalog.schema.tables.get(&table.key());
         !rule.catalog.is_created_here(&table.key())
-            && known.is_some_and(|known| known.options.contains_key("row security"))
+            && known.is_some_and(|known| Options::of(known).has_row_security)
     };
     for table in tables.iter().filter(is_restricted) {
         if let Some(first) = drafts.steps.first_mut() {

@@ -1,13 +1,14 @@
 //! PostgreSQL as the shared strategies see it, and how its rules look a table up.
 
 use crate::catalog::Known;
+use crate::catalog::table::Options;
 use crate::draft::{Mode, assertion};
 use crate::name::{joined, quote as q};
 use crate::plan::{Refusal, Target};
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::{foreign, words};
+use crate::rules::postgres::words;
 use crate::rules::rule::{self, Planned};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
@@ -94,7 +95,12 @@ impl Rule<'_> {
 
     pub(crate) fn found_named(&self, name: Name) -> Result<Found, Refusal> {
         match self.catalog.table(&name.key()) {
-            Known::Table(table) if foreign::is_foreign(table) => Err(foreign::refusal(&name)),
+            Known::Table(table) if Options::of(table).is_foreign => Err(Refusal::new(
+                format!(
+                    "{name} is a foreign table: its rows are another server's, which no step can fill or prove"
+                ),
+                "drop it and create it again, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
+            )),
             Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
             _ => self.known(name),
         }

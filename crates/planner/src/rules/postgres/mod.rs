@@ -7,7 +7,6 @@ mod constraint;
 mod dialect;
 mod dml;
 mod do_block;
-mod foreign;
 mod index;
 mod lock;
 mod naming;

@@ -1,6 +1,8 @@
 //! MODIFY and CHANGE COLUMN, and defaults: at once where the server only notes it or rewrites the table online;
 //! what it would copy while writes wait goes another way.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
@@ -43,7 +45,7 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
     let there = found.column(from)?;
     let made = in_place(target, found, there, new);
     let shown = found.shown(from);
-    if column::counts(there) && !column::counts(&made) {
+    if Attributes::of(there).auto_increment && !Attributes::of(&made).auto_increment {
         return Err(Refusal::new(
             format!(
                 "the statement takes AUTO_INCREMENT away from {shown}: rows that are written without it would be refused"
@@ -52,16 +54,18 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
         ));
     }
     match &there.default {
-        Some(default) if made.default.is_none() && !made.nullable && !column::counts(&made) => Err(Refusal::new(
-            format!(
-                "the statement takes the default away from {shown}: rows that are written without it would be refused"
-            ),
-            format!(
-                "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT`",
-                found.sql(),
-                q(from)
-            ),
-        )),
+        Some(default) if made.default.is_none() && !made.nullable && !Attributes::of(&made).auto_increment => {
+            Err(Refusal::new(
+                format!(
+                    "the statement takes the default away from {shown}: rows that are written without it would be refused"
+                ),
+                format!(
+                    "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT`",
+                    found.sql(),
+                    q(from)
+                ),
+            ))
+        }
         _ => Ok(()),
     }
 }
@@ -103,10 +107,10 @@ fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Al
     if needed == Algorithm::NoCopy && new.position.is_some() {
         needed = Algorithm::Inplace;
     }
-    if column::counts(&made) && !column::counts(there) {
+    if Attributes::of(&made).auto_increment && !Attributes::of(there).auto_increment {
         needed = Algorithm::Copy;
     }
-    if target.engine == Engine::Mysql && column::option(&made, "check") != column::option(there, "check") {
+    if target.engine == Engine::Mysql && Attributes::of(&made).check != Attributes::of(there).check {
         return Err(constraint::add_check(target, found));
     }
     Ok(match (needed, target.engine) {
@@ -155,8 +159,8 @@ pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> boo
 
 /// The collation that a column has in a table.
 fn collation<'a>(found: &'a Found, column: &'a Column) -> &'a str {
-    let own = column::option(column, "collate");
-    own.or_else(|| known::collation(&found.table)).unwrap_or("utf8mb4_general_ci")
+    let own = Attributes::of(column).collation;
+    own.or_else(|| Options::of(&found.table).collation).unwrap_or("utf8mb4_general_ci")
 }
 
 fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
@@ -193,8 +197,7 @@ fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algor
         step.step.phase = Phase::Validate;
         steps.push(backfill::forbid_null(&shown));
     }
-    if let Some(check) =
-        new.check.as_ref().filter(|_| column::option(there, "check") != column::option(&made, "check"))
+    if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(&made).check)
     {
         let violations = format!("SELECT * FROM {} WHERE NOT ({check})", found.sql());
         step = step.only_if(&format!("every row of {found} fulfils the check of {shown}"), violations);

@@ -1,11 +1,12 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, INSERT_FAILS, two_forms};
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
-use crate::rules::mysql::column::{self, New, Position, conversion, fill, rename_column, types};
+use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
 use crate::rules::mysql::lock::COPY;
 use crate::rules::mysql::sync::{self, Trigger};
@@ -52,7 +53,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     if new.not_null {
         algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
     }
-    if column::option(there, "auto_increment").is_none() && new.auto_increment {
+    if !Attributes::of(there).auto_increment && new.auto_increment {
         return Err(Refusal::new(
             format!("making {} count copies the whole table while writes wait", found.shown(&there.name)),
             "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
@@ -81,7 +82,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         position: Some(Position::After(there.name.clone())),
         ..new.clone()
     };
-    let old = fill::as_new(found, &there.name).unwrap_or_default();
+    let old = New::of(there);
     let (coming, going) = (beside(new), beside(&old));
     let carried = twin::carried(found, &there.name, &other, |name| twin::own(found, name))?;
     let kept = twin::carried(found, &there.name, &other, str::to_owned)?;

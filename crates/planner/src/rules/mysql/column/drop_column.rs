@@ -1,5 +1,6 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
@@ -32,7 +33,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
 
 /// True when nothing goes with the column, and it can be made again at once.
 fn stands_alone(found: &Found, column: &Column) -> bool {
-    let is_plain = column.generated.is_none() && !column::counts(column) && !needs_value(column);
+    let is_plain = column.generated.is_none() && !Attributes::of(column).auto_increment && !needs_value(column);
     is_plain
         && types::is_stable(column.default.as_deref())
         && indexes(found, column).is_ok_and(|own| own.is_empty())
@@ -40,7 +41,10 @@ fn stands_alone(found: &Found, column: &Column) -> bool {
 
 /// Who leaves it out cannot write.
 fn needs_value(column: &Column) -> bool {
-    !column.nullable && column.default.is_none() && column.generated.is_none() && !column::counts(column)
+    !column.nullable
+        && column.default.is_none()
+        && column.generated.is_none()
+        && !Attributes::of(column).auto_increment
 }
 
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {

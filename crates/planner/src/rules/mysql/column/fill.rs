@@ -1,15 +1,16 @@
 //! A column that every row is to have a value in: triggers fill what clients leave out, batches fill the rows that are there, clients
 //! write it themselves, then it becomes NOT NULL.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
 use crate::plan::Refusal;
+use crate::rules::mysql::algorithm;
 use crate::rules::mysql::column::{self, New};
 use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{algorithm, known};
 use crate::rules::strategy::backfill;
 use lockstep_core::step::{Action, Phase, RowWrite};
 
@@ -59,36 +60,10 @@ pub(crate) fn backfill(found: &Found, name: &str, expression: &str) -> Result<Dr
 /// What an UPDATE of Lockstep's own sets: one column, and each that the server would move to the present time to what it is. `come` is
 /// such a column that the catalog does not know yet.
 pub(crate) fn set(found: &Found, name: &str, value: &str, come: Option<&str>) -> String {
-    let moving = found.table.columns.iter().filter(|column| column::moves_by_itself(column));
+    let moving = found.table.columns.iter().filter(|column| Attributes::of(column).on_update.is_some());
     let mut kept: Vec<&str> = moving.map(|column| column.name.as_str()).collect();
     kept.extend(come.filter(|come| !kept.iter().any(|known| same(known, come))));
     let kept = kept.into_iter().filter(|known| !same(known, name));
     let kept = kept.map(|known| format!(", {0} = {0}", q(known))).collect::<String>();
     format!("{} = {value}{kept}", q(name))
-}
-
-/// The catalog's column as a statement writes it, under another name perhaps.
-pub(crate) fn as_new(found: &Found, name: &str) -> Option<New> {
-    known::column(&found.table, name).map(|column| {
-        let generated = column.generated.as_deref().and_then(|text| text.rsplit_once(' '));
-        let is_json = column::is_json(column);
-        New {
-            is_json,
-            name: column.name.clone(),
-            data_type: column.data_type.clone(),
-            collation: column::option(column, "collate").filter(|_| !is_json).map(str::to_owned),
-            not_null: !column.nullable,
-            default: column.default.as_deref().map(column::in_brackets),
-            on_update: column::option(column, "on update").map(str::to_owned),
-            auto_increment: column::counts(column),
-            generated: generated.map(|(expression, kept)| (expression.to_owned(), kept == "stored")),
-            check: column::option(column, "check").filter(|_| !is_json).map(|check| inner(check).to_owned()),
-            invisible: column::option(column, "invisible").is_some(),
-            ..New::default()
-        }
-    })
-}
-
-fn inner(check: &str) -> &str {
-    check.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(check)
 }

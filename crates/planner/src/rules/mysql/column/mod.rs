@@ -10,6 +10,7 @@ pub(crate) mod rename_column;
 pub(crate) mod twin;
 pub(crate) mod types;
 
+use crate::catalog::column::{Attributes, generated_clause};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::index::key::{self, ForeignKey};
@@ -161,17 +162,36 @@ pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
 }
 
 impl New {
+    /// A column of the catalog as a statement writes it. Its comment is not known.
+    pub(crate) fn of(column: &Column) -> Self {
+        let (attributes, is_json) = (Attributes::of(column), is_json(column));
+        let inner = |check: &str| {
+            check.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(check).to_owned()
+        };
+        Self {
+            is_json,
+            name: column.name.clone(),
+            data_type: column.data_type.clone(),
+            collation: attributes.collation.filter(|_| !is_json).map(str::to_owned),
+            not_null: !column.nullable,
+            default: column.default.as_deref().map(in_brackets),
+            on_update: attributes.on_update.map(str::to_owned),
+            auto_increment: attributes.auto_increment,
+            generated: attributes.generated.map(|(expression, stored)| (expression.to_owned(), stored)),
+            check: attributes.check.filter(|_| !is_json).map(inner),
+            invisible: attributes.invisible,
+            ..Self::default()
+        }
+    }
+
     /// What stands behind the column's name in a statement. Keys and references are statements of their own.
     pub(crate) fn definition(&self) -> String {
-        let kept = |stored: bool| if stored { "STORED" } else { "VIRTUAL" };
         let null = if self.not_null { Some("NOT NULL") } else { self.generated.is_none().then_some("NULL") };
         let parts = [
             Some(if self.is_json { "json".to_owned() } else { self.data_type.clone() }),
             self.charset.as_ref().filter(|_| !self.is_json).map(|charset| format!("CHARACTER SET {charset}")),
             self.collation.as_ref().map(|collation| format!("COLLATE {collation}")),
-            self.generated
-                .as_ref()
-                .map(|(from, stored)| format!("GENERATED ALWAYS AS ({from}) {}", kept(*stored))),
+            self.generated.clone().map(generated_clause),
             null.map(str::to_owned),
             self.default.as_ref().map(|default| format!("DEFAULT {default}")),
             self.on_update.as_ref().map(|value| format!("ON UPDATE {value}")),
@@ -266,23 +286,9 @@ pub(crate) fn bytes_max(charset: &str) -> u32 {
     }
 }
 
-/// What the catalog says of an option of the column, e.g. `collate`.
-pub(crate) fn option<'a>(column: &'a Column, name: &str) -> Option<&'a str> {
-    column.options.iter().find_map(|option| option.strip_prefix(name)).map(str::trim)
-}
-
-pub(crate) fn counts(column: &Column) -> bool {
-    option(column, "auto_increment").is_some()
-}
-
 /// True where `SELECT *` and an INSERT without a list of columns can do without a column. Versions are known to a tenth, and MySQL has this since 8.0.23.
 pub(crate) fn can_be_invisible(target: Target) -> bool {
     target.engine == Engine::Mariadb || target.version > 800
-}
-
-/// True when the server writes the column by itself as rows are written.
-pub(crate) fn moves_by_itself(column: &Column) -> bool {
-    option(column, "on update").is_some()
 }
 
 /// The clause that gives a column its default. MySQL takes the present time in a column's definition only; in brackets it would be another
@@ -298,39 +304,14 @@ pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
 /// True for what MariaDB makes of `json`. Said in other words it is another type to the server.
 pub(crate) fn is_json(column: &Column) -> bool {
     column.data_type == "longtext"
-        && option(column, "collate") == Some("utf8mb4_bin")
-        && option(column, "check").is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
+        && Attributes::of(column).collation == Some("utf8mb4_bin")
+        && Attributes::of(column).check.is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
 }
 
 /// What stands behind the column's name in a statement that makes it again. Its comment is not known.
 pub(crate) fn definition_of(column: &Column) -> String {
-    let is_json = is_json(column);
-    let mut text = if is_json { "json".to_owned() } else { column.data_type.clone() };
-    if let Some(collation) = option(column, "collate").filter(|_| !is_json) {
-        text.push_str(&format!(" COLLATE {collation}"));
-    }
-    match column.generated.as_deref().and_then(|generated| generated.rsplit_once(' ')) {
-        Some((expression, kept)) => {
-            text.push_str(&format!(" GENERATED ALWAYS AS ({expression}) {}", kept.to_uppercase()));
-        }
-        None => text.push_str(if column.nullable { " NULL" } else { " NOT NULL" }),
-    }
-    if let Some(default) = &column.default {
-        text.push_str(&format!(" DEFAULT {default}"));
-    }
-    if let Some(value) = option(column, "on update") {
-        text.push_str(&format!(" ON UPDATE {value}"));
-    }
-    if counts(column) {
-        text.push_str(" AUTO_INCREMENT");
-    }
-    if option(column, "invisible").is_some() {
-        text.push_str(" INVISIBLE");
-    }
-    if let Some(check) = option(column, "check").filter(|_| !is_json) {
-        text.push_str(&format!(" CHECK {check}"));
-    }
-    text
+    let not_null = !column.nullable && column.generated.is_none();
+    New { not_null, default: column.default.clone(), ..New::of(column) }.definition()
 }
 
 /// The clause that gives a column the definition that it has in the catalog.

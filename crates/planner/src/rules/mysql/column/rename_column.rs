@@ -1,11 +1,13 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, INSERT_FAILS, assertion, two_forms};
 use crate::name::backquote as q;
 use crate::plan::{Refusal, Target};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
-use crate::rules::mysql::column::{self, New, Position, fill, types};
+use crate::rules::mysql::column::{self, New, Position, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::{mentions, same, with_columns};
@@ -28,8 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
         return Ok(on(&found, vec![step]));
     }
     refuse_taken(found, to)?;
-    let new = fill::as_new(found, from).map(|new| renamed_in(&new, from, to));
-    let new = new.ok_or_else(|| Refusal::new("the column is gone", "plan again"))?;
+    let new = renamed_in(&New::of(&there), from, to);
     beside(rule, found, &there, &new, &q(&there.name), &q(to))
 }
 
@@ -120,9 +121,8 @@ pub(crate) fn beside(
 /// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
 fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refusal> {
     for (name, key) in known::foreign_keys(&found.table) {
-        let writes = key.rules.contains("SET ") || key.rules.contains("ON UPDATE CASCADE");
         let is_used = |column: &&String| expressions.iter().any(|text| mentions(text, column));
-        if let Some(column) = key.columns.iter().find(is_used).filter(|_| writes) {
+        if let Some(column) = key.columns.iter().find(is_used).filter(|_| key.updates_rows()) {
             return Err(Refusal::new(
                 format!(
                     "foreign key {name} writes {} by itself, and triggers do not see that",
@@ -219,7 +219,7 @@ fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<String> 
             q(&new.name)
         ));
     }
-    if column::moves_by_itself(there) {
+    if Attributes::of(there).on_update.is_some() {
         hazards.push(format!(
             "until {old} is gone, an UPDATE that sets {new_shown} to what it is moves it to the present time all the same"
         ));
@@ -238,7 +238,7 @@ struct Both {
 impl Both {
     fn of(found: &Found, there: &Column, new: &New) -> Self {
         let is_stable = types::is_stable(new.default.as_deref());
-        let old = fill::as_new(found, &there.name).unwrap_or_default();
+        let old = New::of(there);
         let is_moved = new.position != Some(Position::After(there.name.clone()));
         let original = known::position(&found.table, &there.name);
         let new = New {
@@ -263,7 +263,7 @@ impl Both {
 /// What can stand on one of the two only, or can be so only when clients are off the old one: NOT NULL, defaults that are another for
 /// every row, what the server writes by itself.
 fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Both) -> Option<Draft> {
-    let old = fill::as_new(found, &there.name)?;
+    let old = New::of(there);
     let definition = |new: &New| new.definition();
     let (first, last) = ((definition(&both.new), definition(&old)), (definition(new), definition(&both.old)));
     if first == last {
@@ -353,7 +353,7 @@ impl Initial {
             return Self { value: Some(format!("current_timestamp({digits})")), declaration: String::new() };
         }
         let collation = column.in_catalog(Engine::Mariadb, None);
-        let collation = column::option(&collation, "collate").or_else(|| known::collation(table));
+        let collation = Attributes::of(&collation).collation.or_else(|| Options::of(table).collation);
         let charset = collation.filter(|_| types::is_text(data_type)).map(column::charset_of);
         let charset = charset.map(|charset| format!(" CHARACTER SET {charset}")).unwrap_or_default();
         let declaration = format!("DECLARE {VARIABLE} {data_type}{charset} DEFAULT {default}; ");

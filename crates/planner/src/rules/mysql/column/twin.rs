@@ -1,5 +1,7 @@
 //! These engines' statements for a [`ShadowColumn`]: the column, and the keys that are carried over to it.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::Draft;
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
@@ -97,7 +99,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
     let shown = found.shown(&column.name);
     let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
     let window = "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
-    if column::counts(column) {
+    if Attributes::of(column).auto_increment {
         return refuse(format!("{shown} counts, which a second column cannot do"), window);
     }
     algorithm::refuse_beside_virtual_index(rule.target, found)?;
@@ -116,8 +118,8 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
             "drop the foreign key before, and add it after",
         );
     }
-    let cascades = |key: &ForeignKey| key.rules.contains("SET ") || key.rules.contains("ON UPDATE CASCADE");
-    if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).find(|(_, key)| cascades(key)) {
+    if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).find(|(_, key)| key.updates_rows())
+    {
         return refuse(
             format!("foreign key {name} writes {shown} by itself, and triggers do not see that"),
             "drop the foreign key before, and add it after",
@@ -145,7 +147,7 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
     let table = &found.table;
     let computed = table.columns.iter().find(|known| {
         let is_other = !same(&known.name, column);
-        let checks = column::option(known, "check").is_some_and(|check| mentions(check, column));
+        let checks = Attributes::of(known).check.is_some_and(|check| mentions(check, column));
         is_other && (checks || known.generated.as_deref().is_some_and(|text| mentions(text, column)))
     });
     let default = table.columns.iter().find(|known| {
@@ -156,7 +158,7 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
         .iter()
         .find(|(_, known)| known.kind == ConstraintKind::Check && mentions(&known.definition, column));
     let trigger = table.triggers.iter().find(|(_, text)| mentions(text, column));
-    let partition = table.options.get("partition by").filter(|text| mentions(text, column));
+    let partition = Options::of(table).partitioning.filter(|by| mentions(by.text, column));
     computed
         .map(|known| found.shown(&known.name))
         .or_else(|| default.map(|known| format!("the default of {}", found.shown(&known.name))))

@@ -1,8 +1,9 @@
 //! Keys, foreign keys and checks: as they are written, and as the catalog has them.
 
-use crate::name::backquote as q;
+use crate::name::{self, backquote as q};
 use crate::rules::mysql::text::{self, Reader, q_list};
 use crate::rules::reader::Lexeme;
+use sqlparser::ast::ReferentialAction;
 
 /// What kind of key it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,8 +36,9 @@ pub(crate) struct ForeignKey {
     pub(crate) columns: Vec<String>,
     pub(crate) target: String,
     pub(crate) target_columns: Vec<String>,
-    /// ` ON DELETE ...`, ` ON UPDATE ...`, in this order, without those that say nothing.
-    pub(crate) rules: String,
+    /// What the server does to the rows that point; `None` where it refuses instead.
+    pub(crate) on_delete: Option<ReferentialAction>,
+    pub(crate) on_update: Option<ReferentialAction>,
 }
 
 /// What stands in the brackets of CREATE TABLE beside columns.
@@ -142,7 +144,7 @@ pub(crate) fn references(
         return None;
     }
     let target_columns = names(&reader.group()?)?;
-    let (mut on_delete, mut on_update) = (String::new(), String::new());
+    let (mut on_delete, mut on_update) = (None, None);
     loop {
         if reader.words(&["on", "delete"]) {
             on_delete = rule(reader)?;
@@ -154,21 +156,14 @@ pub(crate) fn references(
             break;
         }
     }
-    let told = |event: &str, rule: &str| match rule {
-        "" | "RESTRICT" | "NO ACTION" => String::new(),
-        rule => format!(" ON {event} {rule}"),
-    };
-    let rules = format!("{}{}", told("DELETE", &on_delete), told("UPDATE", &on_update));
-    Some(ForeignKey { name, columns, target, target_columns, rules })
+    Some(ForeignKey { name, columns, target, target_columns, on_delete, on_update })
 }
 
-fn rule(reader: &mut Reader<'_>) -> Option<String> {
-    for words in [&["set", "null"][..], &["set", "default"], &["no", "action"], &["cascade"], &["restrict"]] {
-        if reader.words(words) {
-            return Some(words.join(" ").to_uppercase());
-        }
-    }
-    None
+fn rule(reader: &mut Reader<'_>) -> Option<Option<ReferentialAction>> {
+    use ReferentialAction::{Cascade, NoAction, Restrict, SetDefault, SetNull};
+    let is_next = |action: &ReferentialAction| reader.words(&name::words_in(&action.to_string()));
+    let action = [SetNull, SetDefault, NoAction, Cascade, Restrict].into_iter().find(is_next)?;
+    Some((!matches!(action, NoAction | Restrict)).then_some(action))
 }
 
 fn names(group: &Reader<'_>) -> Option<Vec<String>> {
@@ -225,13 +220,16 @@ impl Key {
 impl ForeignKey {
     /// As the catalog has it.
     pub(crate) fn definition(&self) -> String {
-        format!(
-            "FOREIGN KEY ({}) REFERENCES {} ({}){}",
-            q_list(&self.columns),
-            q(&self.target),
-            q_list(&self.target_columns),
-            self.rules
-        )
+        let (columns, there) = (q_list(&self.columns), q_list(&self.target_columns));
+        let mut text = format!("FOREIGN KEY ({columns}) REFERENCES {} ({there})", q(&self.target));
+        text.extend(self.on_delete.map(|action| format!(" ON DELETE {action}")));
+        text.extend(self.on_update.map(|action| format!(" ON UPDATE {action}")));
+        text
+    }
+
+    /// True when the server writes its columns by itself. Triggers do not see that.
+    pub(crate) fn updates_rows(&self) -> bool {
+        self.on_update.is_some() || self.on_delete.is_some_and(|action| action != ReferentialAction::Cascade)
     }
 
     /// Reads the catalog's definition.

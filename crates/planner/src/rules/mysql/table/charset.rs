@@ -1,5 +1,7 @@
 //! CONVERT TO CHARACTER SET: at once where every value stays as it stands.
 
+use crate::catalog::column::{Attributes, set_collation};
+use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
@@ -21,9 +23,9 @@ pub(crate) fn convert(
     collation: Option<&str>,
 ) -> Planned {
     let wanted = wanted(charset, collation);
-    let own = known::collation(&found.table).map(str::to_owned);
+    let own = Options::of(&found.table).collation.map(str::to_owned);
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
-    let of = |column: &Column| column::option(column, "collate").map(str::to_owned).or_else(|| own.clone());
+    let of = |column: &Column| Attributes::of(column).collation.map(str::to_owned).or_else(|| own.clone());
     if own.as_deref() == Some(&wanted) && texts.iter().all(|column| of(column).as_deref() == Some(&wanted)) {
         return Ok(nothing(&found, format!("{found} is in {wanted} already: nothing is done")));
     }
@@ -98,7 +100,7 @@ pub(crate) fn wanted(charset: Option<&str>, collation: Option<&str>) -> String {
 
 /// The clauses that bring a table's texts back to what they are.
 pub(crate) fn back(table: &Table) -> Vec<String> {
-    let own = known::collation(table);
+    let own = Options::of(table).collation;
     let texts = table.columns.iter().filter(|column| types::is_text(&column.data_type));
     let column = |column: &Column| format!("MODIFY COLUMN {} {}", q(&column.name), in_full(column, own));
     let default = own.map(|own| format!("DEFAULT CHARACTER SET {} COLLATE {own}", charset_of(own)));
@@ -107,13 +109,9 @@ pub(crate) fn back(table: &Table) -> Vec<String> {
 
 /// The column's definition, with a collation that the table would otherwise give it.
 fn in_full(column: &Column, own: Option<&str>) -> String {
-    let mut column = column.clone();
-    if column::option(&column, "collate").is_none()
-        && let Some(own) = own
-    {
-        column.options.push(format!("collate {own}"));
-    }
-    column::definition_of(&column)
+    let mut full = column.clone();
+    set_collation(&mut full, Attributes::of(column).collation.or(own));
+    column::definition_of(&full)
 }
 
 /// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4.

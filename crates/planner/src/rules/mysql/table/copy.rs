@@ -6,6 +6,8 @@
 //! row that is to go is put first. And none writes over a row with another key: where a unique key of the second table meets one, the
 //! key is set to NULL, which the server refuses, so that a row is never lost in silence.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, assertion};
 use crate::name::{backquote as q, own};
 use crate::plan::Target;
@@ -103,7 +105,7 @@ impl Copy<'_> {
     /// time in a column that moves by itself. So what is there is read; the row is locked by who updates it.
     fn left(&self, column: &Column) -> String {
         let name = q(&column.name);
-        if !column::moves_by_itself(column) {
+        if Attributes::of(column).on_update.is_none() {
             return format!("NEW.{name}");
         }
         let keys =
@@ -162,7 +164,9 @@ impl Copy<'_> {
 
     /// True when both number their rows.
     pub(crate) fn counts(&self) -> bool {
-        self.shared().iter().any(|(from, to)| column::counts(from) && column::counts(to))
+        self.shared()
+            .iter()
+            .any(|(from, to)| Attributes::of(from).auto_increment && Attributes::of(to).auto_increment)
     }
 
     /// The second table goes on counting where the first one is.
@@ -287,5 +291,5 @@ impl Copy<'_> {
 
 /// The collation of a column.
 pub(crate) fn collation<'a>(table: &'a Table, column: &'a Column) -> Option<&'a str> {
-    column::option(column, "collate").or_else(|| known::collation(table))
+    Attributes::of(column).collation.or_else(|| Options::of(table).collation)
 }

@@ -1,6 +1,7 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
 use crate::catalog::Known;
+use crate::catalog::table::{ENGINE, Options, PARTITION_BY};
 use crate::name::backquote as q;
 use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
@@ -135,7 +136,7 @@ type Made = Result<(Table, Vec<ForeignKey>), Refusal>;
 fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Option<Made> {
     let Some(group) = reader.group() else { return Some(Err(of_query())) };
     let mut table = Table::default();
-    table.options.insert("engine".to_owned(), "InnoDB".to_owned());
+    table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
     if let Err(refusal) = options(reader, &mut table)? {
         return Some(Err(refusal));
     }
@@ -179,7 +180,7 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refus
             return Some(Err(of_query()));
         }
         if reader.words(&["partition", "by"]) {
-            table.options.insert("partition by".to_owned(), reader.take(reader.rest.len()).text().to_owned());
+            table.options.insert(PARTITION_BY.to_owned(), reader.take(reader.rest.len()).text().to_owned());
             break;
         }
         match clause::table_option(&mut reader)? {
@@ -236,7 +237,7 @@ fn filled(rule: &Rule<'_>, name: &str, mut table: Table, elements: Vec<Element>)
         known::put_check(&mut table, engine, name, check.as_deref(), &expression);
     }
     // Other engines than InnoDB read them, and forget them.
-    let keeps_them = table.options.get("engine").is_none_or(|engine| same(engine, "InnoDB"));
+    let keeps_them = Options::of(&table).engine.is_none_or(|engine| same(engine, "InnoDB"));
     foreign.retain(|key| keeps_them && !same(&key.target, ""));
     (table, foreign)
 }

@@ -8,6 +8,7 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
+use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
 use crate::name::{backquote as q, own};
 use crate::plan::Refusal;
@@ -167,14 +168,14 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refusal> {
     let name = &found.name;
     let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
     let window = "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
-    let option = |option: &str| found.table.options.get(option).map(String::as_str);
-    if option("engine").is_some_and(|engine| !same(engine, "InnoDB")) {
+    let options = Options::of(&found.table);
+    if options.engine.is_some_and(|engine| !same(engine, "InnoDB")) {
         return refuse(
             format!("{name} is not of InnoDB, and has no transactions in which a copy could be kept equal"),
             window,
         );
     }
-    if option("versioning").is_some() {
+    if options.is_versioned {
         return refuse(format!("{name} is system-versioned, and a copy would have no history"), window);
     }
     let trigger = found.table.triggers.keys().next().filter(|_| rule.target.engine == Engine::Mysql);
@@ -184,7 +185,7 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refusal> {
             "drop the trigger before, and make it again after",
         );
     }
-    let writes = |key: &ForeignKey| key.rules.contains("SET ") || key.rules.contains("CASCADE");
+    let writes = |key: &ForeignKey| key.on_delete.or(key.on_update).is_some();
     if let Some((key, _)) = known::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
         return refuse(
             format!(

@@ -5,10 +5,11 @@
 //! `RENAME TABLE` renames several tables and views in one moment: the table and the view change places without one in which a name
 //! is missing.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Drafts, switch};
 use crate::name::{self, backquote as q};
 use crate::plan::Refusal;
-use crate::rules::mysql::column::{self, twin};
+use crate::rules::mysql::column::twin;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::known;
 use crate::rules::mysql::lock::EXCLUSIVE;
@@ -67,7 +68,7 @@ fn view(name: &str, of: &str, columns: &str) -> String {
 
 fn both_names(found: &Found, to: &str) -> Planned {
     let from = &found.name;
-    if found.table.columns.iter().any(|column| column::option(column, "invisible").is_some()) {
+    if found.table.columns.iter().any(|column| Attributes::of(column).invisible) {
         return Err(Refusal::new(
             format!("{from} has invisible columns, and a view cannot show them as the table does"),
             "rename it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",

@@ -1,5 +1,6 @@
 //! Options of a table, and partitions.
 
+use crate::catalog::table::{Method, Options};
 use crate::draft::Draft;
 use crate::name::backquote as q;
 use crate::plan::Refusal;
@@ -7,10 +8,12 @@ use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::charset_of;
 use crate::rules::mysql::dialect::{Found, Rule, step};
+use crate::rules::mysql::index::key::{self, KeyKind};
 use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::{self, same};
-use crate::rules::mysql::{apply, known, refused, undo};
+use crate::rules::mysql::{apply, refused, undo};
 use crate::rules::rule::{Planned, nothing, on};
+use lockstep_core::schema::Index;
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) -> Planned {
@@ -43,7 +46,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
 
 /// FORCE: the table is rewritten as it is. MySQL forgets the row versions of columns that came and went.
 pub(crate) fn rebuilt(rule: &Rule<'_>, found: &Found) -> Planned {
-    let is_words = |index: &&lockstep_core::schema::Index| index.definition.starts_with("FULLTEXT");
+    let is_words =
+        |index: &&Index| key::of_index(&index.definition).is_some_and(|key| key.kind == KeyKind::Fulltext);
     if let Some(index) = found.table.indexes.values().find(is_words) {
         return Err(Refusal::new(
             format!("{found} has {}, and would be rewritten while writes wait", index.definition),
@@ -74,7 +78,7 @@ fn noted(rule: &Rule<'_>, found: &Found, clause: &str, back: Option<&str>) -> Op
 }
 
 fn engine(found: &Found, value: &str) -> Result<Option<Draft>, Refusal> {
-    let now = found.table.options.get("engine").map_or("InnoDB", String::as_str);
+    let now = Options::of(&found.table).engine.unwrap_or("InnoDB");
     if same(now, value.trim_matches(['\'', '"', '`'])) {
         return Ok(None);
     }
@@ -92,7 +96,7 @@ fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> R
     } else {
         format!("DEFAULT COLLATE {plain}")
     };
-    let Some(own) = known::collation(&found.table) else {
+    let Some(own) = Options::of(&found.table).collation else {
         return Err(Refusal::new(
             format!("nothing is known of the character set of {found}, so nothing would bring it back"),
             "plan against a cluster, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
@@ -106,8 +110,7 @@ fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> R
 pub(crate) fn partition(found: &Found, text: &str) -> Planned {
     let lower = text.to_lowercase();
     let words: Vec<&str> = lower.split_whitespace().collect();
-    let kind = found.table.options.get("partition by").map(|by| by.to_lowercase()).unwrap_or_default();
-    let is_ranges = kind.trim_start().starts_with("range") || kind.trim_start().starts_with("list");
+    let is_ranges = Options::of(&found.table).partitioning.is_some_and(|by| by.method != Method::Hash);
     if words.starts_with(&["add", "partition"]) && is_ranges {
         let names = partitions(text);
         if names.is_empty() {

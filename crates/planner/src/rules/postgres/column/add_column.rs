@@ -1,9 +1,9 @@
 //! ADD COLUMN: what changes the catalog only is done at once; everything else is split off.
 
+use crate::catalog::postgres::UserType;
 use crate::draft::{Draft, Impact, switch};
 use crate::plan::Refusal;
 use crate::rules::postgres::column::adding::{add, expand, numbering};
-use crate::rules::postgres::column::types::is_checked_domain;
 use crate::rules::postgres::column::{self, New, fill, identity, not_null};
 use crate::rules::postgres::constraint::add_constraint;
 use crate::rules::postgres::dialect::{Found, Rule};
@@ -54,7 +54,8 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
     let is_numbered = new.has_sequence();
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
-    let is_proven = is_checked_domain(rule, &new.data_type);
+    let is_proven =
+        matches!(rule.catalog.user_type(&new.data_type), Some(UserType::Domain { is_checked: true, .. }));
     if found.is_empty_here()
         && (is_stored || is_proven || (found.batch_key().is_err() && (is_numbered || is_volatile)))
     {

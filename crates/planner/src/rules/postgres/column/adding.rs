@@ -1,5 +1,6 @@
 //! Statements that add a column without writing a row.
 
+use crate::catalog::column::generated_clause;
 use crate::draft::Draft;
 use crate::name::quote as q;
 use crate::rules::postgres::column::{self, New};
@@ -22,10 +23,6 @@ pub(crate) fn expand(found: &Found, new: &New, forward: Vec<String>) -> Draft {
 
 pub(crate) fn add(found: &Found, new: &New, rest: &str) -> String {
     let collation = new.collation.as_ref().map(|collation| format!(" COLLATE {collation}")).unwrap_or_default();
-    let generated = match &new.generated {
-        Some((expression, true)) => format!(" GENERATED ALWAYS AS ({expression}) STORED"),
-        Some((expression, false)) => format!(" GENERATED ALWAYS AS ({expression}) VIRTUAL"),
-        None => String::new(),
-    };
+    let generated = new.generated.clone().map(|from| format!(" {}", generated_clause(from))).unwrap_or_default();
     found.name.alter(format!("ADD COLUMN {} {}{collation}{generated}{rest}", q(&new.name), new.data_type))
 }

@@ -5,13 +5,13 @@ use crate::name;
 use crate::plan::Refusal;
 use crate::rules::postgres::attached;
 use crate::rules::postgres::column::alter_type::{self, NewDefault};
-use crate::rules::postgres::column::{fill, identity_change, not_null, types};
+use crate::rules::postgres::column::{Identity, fill, identity_change, not_null, types};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Expr, GeneratedAs, Ident};
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Expr, Ident};
 
 pub(crate) fn plan(
     rule: &mut Rule<'_>,
@@ -42,9 +42,8 @@ pub(crate) fn plan(
             Ok(drafts)
         }
         AlterColumnOperation::AddGenerated { generated_as, sequence_options } => {
-            let options = sequence_options.iter().flatten().map(ToString::to_string).collect::<String>();
-            let always = *generated_as != Some(GeneratedAs::ByDefault);
-            identity_change::add(rule, found, &column, always, options.trim())
+            let identity = Identity::read(generated_as.as_ref(), sequence_options.as_deref());
+            identity_change::add(rule, found, &column, &identity)
         }
     }
 }

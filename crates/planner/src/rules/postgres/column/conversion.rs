@@ -46,7 +46,7 @@ pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) 
             size[0]
         ),
         _ => {
-            let (fits, by) = match labels_of(catalog, to) {
+            let (fits, by) = match catalog.labels(to) {
                 Some(labels) => (format!("{name} IS NULL OR {name}::text IN ({})", labels.join(", ")), "::text"),
                 None => ("...".to_owned(), ""),
             };
@@ -89,8 +89,8 @@ pub(crate) fn keeps_every_value(catalog: &Catalog, from: &str, to: &str) -> bool
     if let (Some(from), Some(to)) = (from.strip_suffix("[]"), to.strip_suffix("[]")) {
         return keeps_every_value(catalog, from, to);
     }
-    if let Some(old) = labels_of(catalog, from) {
-        return match labels_of(catalog, to) {
+    if let Some(old) = catalog.labels(from) {
+        return match catalog.labels(to) {
             Some(new) => old.iter().all(|label| new.contains(label)),
             None => is_text(to) && old.iter().all(|label| has_room(to, label.chars().count())),
         };
@@ -135,12 +135,6 @@ pub(crate) fn keeps_every_value(catalog: &Catalog, from: &str, to: &str) -> bool
 
 fn has_room(to: &str, length: usize) -> bool {
     parts(to).1.first().is_none_or(|room| length <= *room as usize)
-}
-
-/// The values of an enum, quoted.
-fn labels_of<'a>(catalog: &'a Catalog, data_type: &str) -> Option<Vec<&'a str>> {
-    let definition = catalog.schema.objects.get("type")?.get(data_type)?;
-    Some(definition.strip_prefix("enum ")?.split(", ").collect())
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
 use crate::catalog::Known;
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -146,16 +147,13 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
 
 /// The catalog without the column, and without what goes with it.
 fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
-    let key = found.name.key();
     let table = rule.table_mut(&found);
     table.columns.retain(|known| known.name != column);
     table.constraints.retain(|_, constraint| {
         let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);
         !constraint.columns.iter().any(|known| known == column) && !rewrite::mentions(own, column)
     });
-    let separator = format!(" ON {key} USING ");
-    table.indexes.retain(|_, index| {
-        index.definition.split_once(&separator).is_none_or(|(_, body)| !rewrite::mentions(body, column))
-    });
+    let goes = |index: IndexDefinition| !index.is_only && rewrite::mentions(&index.body, column);
+    table.indexes.retain(|_, index| !IndexDefinition::of(index).is_some_and(goes));
     rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
 }

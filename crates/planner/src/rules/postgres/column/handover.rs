@@ -5,6 +5,7 @@
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
+use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
 use crate::plan::Refusal;
@@ -168,7 +169,7 @@ fn exchanged_back(
     let mut statements: Vec<String> = key.pointing.iter().map(dropped).collect();
     statements.extend(also.iter().cloned());
     statements.push(taken_over(found, key, &going));
-    let not_valid = |definition: &str| format!("{} NOT VALID", definition.trim_end_matches(" NOT VALID"));
+    let not_valid = |definition: &str| format!("{} NOT VALID", Checking::of(definition).validated);
     statements.extend(key.pointing.iter().map(|key| {
         let definition = not_valid(&key.constraint.definition);
         key.of.alter(format!("ADD CONSTRAINT {} {definition}", q(&key.name)))
@@ -187,7 +188,7 @@ fn exchanged_back(
         // Left by work that stopped half-way.
         all.push(pointing.of.alter_part("DROP CONSTRAINT IF EXISTS", &own));
         all.extend(drop_constraint::back(&twin.found(), &own, &twin.constraint));
-        if !pointing.constraint.definition.ends_with(" NOT VALID") {
+        if Checking::of(&pointing.constraint.definition).is_valid {
             all.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
         }
     }
@@ -226,7 +227,7 @@ fn unless(condition: &str, statements: &[String]) -> String {
 pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refusal> {
     let key = primary(&found.table).filter(|(_, key)| key.columns.iter().any(|one| one == column));
     let Some((name, key)) = key else { return Ok(()) };
-    if key.definition.contains(" DEFERRABLE") {
+    if Checking::of(&key.definition).deferral.is_some() {
         return Err(Refusal::new(
             format!(
                 "{} is of a primary key that is checked late, and an index checks at once",

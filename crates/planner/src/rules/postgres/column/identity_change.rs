@@ -1,9 +1,11 @@
 //! An identity on a column that is there: given, taken away, or made stricter. Clients know before what they must write themselves.
 
+use crate::catalog::column::{Attributes, Generation, set_identity};
+use crate::catalog::postgres::Sequence;
 use crate::draft::{Draft, one_by_one, switch};
 use crate::name::quote as q;
 use crate::plan::Refusal;
-use crate::rules::postgres::column::{self, numbering};
+use crate::rules::postgres::column::{self, Identity};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::object;
 use crate::rules::rule::{Planned, nothing, on};
@@ -15,12 +17,12 @@ fn step(found: &Found, name: &str, phase: Phase, forward: String, revert: String
 }
 
 /// Which kind it is from here on, and from when clients must leave the column out.
-pub(crate) fn kind(found: &Found, column: &str, to: &str) -> Vec<Draft> {
-    let other = if to == "ALWAYS" { "BY DEFAULT" } else { "ALWAYS" };
-    let set = |kind: &str| found.name.alter_column(column, &format!("SET GENERATED {kind}"));
+pub(crate) fn kind(found: &Found, column: &str, to: Generation) -> Vec<Draft> {
+    let other = if to == Generation::Always { Generation::ByDefault } else { Generation::Always };
+    let set = |kind: Generation| found.name.alter_column(column, &format!("SET GENERATED {kind}"));
     let shown = found.shown(column);
-    let name = format!("identity of {shown} {}", to.to_lowercase());
-    if to != "ALWAYS" || found.is_new {
+    let name = format!("identity of {shown} {}", to.words());
+    if to != Generation::Always || found.is_new {
         return vec![step(found, &name, Phase::Expand, set(to), set(other))];
     }
     vec![
@@ -29,26 +31,26 @@ pub(crate) fn kind(found: &Found, column: &str, to: &str) -> Vec<Draft> {
     ]
 }
 
-pub(crate) fn note(rule: &mut Rule<'_>, found: &Found, column: &str, kind: Option<&str>) {
-    rule.edit_column(found, column, |mine| {
-        mine.options.retain(|option| !option.starts_with("identity "));
-        mine.options.extend(kind.map(|kind| format!("identity {}", kind.to_lowercase())));
-    });
+/// Notes a new identity and its sequence in the catalog.
+pub(crate) fn note(rule: &mut Rule<'_>, found: &Found, column: &Column, generation: Generation) {
+    rule.edit_column(found, &column.name, |mine| set_identity(mine, Some(generation)));
+    let sequence = column::sequence_of(&found.name, &column.name);
+    object::put(rule, "sequence", &sequence.key(), Sequence::plain(&column.data_type).to_string());
 }
 
 /// SET GENERATED.
-pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: &str) -> Planned {
+pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generation) -> Planned {
     let known = found.column(column)?;
     let shown = found.shown(column);
-    match numbering::identity(known) {
+    match Attributes::of(known).identity {
         None => return Err(none(&shown)),
-        Some(kind) if kind.eq_ignore_ascii_case(to) => {
-            let hazard = format!("{shown} is generated {} already: nothing is done", to.to_lowercase());
+        Some(kind) if kind == to => {
+            let hazard = format!("{shown} is generated {} already: nothing is done", to.words());
             return Ok(nothing(&found, hazard));
         }
         Some(_) => {}
     }
-    note(rule, found, column, Some(to));
+    rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
     Ok(on(&found, kind(found, column, to)))
 }
 
@@ -56,8 +58,8 @@ fn none(shown: &str) -> Refusal {
     Refusal::new(format!("{shown} has no identity"), "correct the name, or leave the statement out")
 }
 
-/// ADD GENERATED. `options` stand in brackets.
-pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, always: bool, options: &str) -> Planned {
+/// ADD GENERATED.
+pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, identity: &Identity) -> Planned {
     let known = found.column(column)?.clone();
     let shown = found.shown(column);
     if known.nullable || known.default.is_some() || known.generated.is_some() || !known.options.is_empty() {
@@ -68,23 +70,17 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, always: bool
             "write SET NOT NULL and DROP DEFAULT before, each in a statement of its own",
         ));
     }
-    let brackets = if options.is_empty() { String::new() } else { format!(" ({options})") };
     // Clients that write the column go on doing so until they know.
-    let at_first = if always && found.is_new { "ALWAYS" } else { "BY DEFAULT" };
-    let forward = found.name.alter_column(column, &format!("ADD GENERATED {at_first} AS IDENTITY{brackets}"));
-    let mut steps = vec![step(
-        found,
-        &format!("identity of {shown}"),
-        Phase::Expand,
-        forward,
-        found.name.alter_column(column, "DROP IDENTITY"),
-    )];
-    if always && !found.is_new {
-        steps.extend(kind(found, column, "ALWAYS"));
+    let generation = if found.is_new { identity.generation } else { Generation::ByDefault };
+    let forward =
+        found.name.alter_column(column, format!("ADD {}", Identity { generation, ..identity.clone() }.sql()));
+    let revert = found.name.alter_column(column, "DROP IDENTITY");
+    let mut steps = vec![step(found, &format!("identity of {shown}"), Phase::Expand, forward, revert)];
+    if generation != identity.generation {
+        steps.extend(kind(found, column, Generation::Always));
     }
-    note(rule, found, column, Some(if always { "always" } else { "by default" }));
+    note(rule, found, &known, identity.generation);
     let sequence = column::sequence_of(&found.name, column);
-    object::put(rule, "sequence", &sequence.key(), column::sequence_definition(&known.data_type));
     let mut drafts = on(&found, steps);
     if !found.is_new {
         drafts.warn(format!("the numbers begin where the statement says, and not behind those that are there: `SELECT setval('{sequence}', ...)` moves them on"));
@@ -96,7 +92,7 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, always: bool
 pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool) -> Planned {
     let known = found.column(column)?.clone();
     let shown = found.shown(column);
-    let Some(identity) = numbering::identity(&known).map(str::to_uppercase) else {
+    let Some(identity) = Attributes::of(&known).identity else {
         if if_exists {
             let hazard = format!("{shown} has no identity: nothing is done");
             return Ok(nothing(&found, hazard));
@@ -104,8 +100,8 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
         return Err(none(&shown));
     };
     let mut steps = Vec::new();
-    if identity == "ALWAYS" {
-        steps.extend(kind(found, column, "BY DEFAULT"));
+    if identity == Generation::Always {
+        steps.extend(kind(found, column, Generation::ByDefault));
     }
     steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
     let revert = made_again(rule, found, &known)?;
@@ -113,7 +109,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
     let dropped = found.ddl(format!("no identity of {shown}"), Phase::Contract, forward, None);
     let why = "No client is left that leaves the column out. A rollback makes it again behind the highest number.";
     steps.push(dropped.reverted_by(one_by_one(revert)).why(why));
-    note(rule, found, column, None);
+    rule.edit_column(found, column, |mine| set_identity(mine, None));
     rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
     Ok(on(&found, steps))
 }
@@ -121,8 +117,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
 /// The identity with the sequence that it has now, by what the catalog says of it.
 fn made_again(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<String>, Refusal> {
     let sequence = column::sequence_of(&found.name, &column.name);
-    let definition = rule.object("sequence", &sequence.key());
-    let options = definition.as_deref().and_then(numbering::options).ok_or_else(|| {
+    let options = rule.catalog.sequence(&sequence.key()).map(Sequence::options).ok_or_else(|| {
         Refusal::new(
             format!("nothing is known of the sequence of {}", found.shown(&column.name)),
             "accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",

@@ -22,7 +22,9 @@ pub(crate) mod types;
 pub(crate) mod widening;
 
 use crate::catalog::Catalog;
-use crate::name::{self, quote as q};
+use crate::catalog::column::{Attributes, Generation, generated_clause, set_collation, set_identity};
+use crate::catalog::postgres::Sequence;
+use crate::name::{self, joined, quote as q};
 use crate::plan::{Refusal, Target};
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::table_name::Name;
@@ -30,7 +32,7 @@ use crate::rules::postgres::{constraint, naming, sync};
 use lockstep_core::schema::{Column, Table};
 use sqlparser::ast::{
     CheckConstraint, ColumnDef, ColumnOption, Expr, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
-    PrimaryKeyConstraint, TableConstraint, UniqueConstraint,
+    PrimaryKeyConstraint, SequenceOptions, TableConstraint, UniqueConstraint,
 };
 
 /// A column that is to be made.
@@ -53,17 +55,25 @@ pub(crate) struct New {
 /// An identity column.
 #[derive(Clone, Debug)]
 pub(crate) struct Identity {
-    pub(crate) always: bool,
+    pub(crate) generation: Generation,
     /// What stands in brackets.
     pub(crate) options: String,
 }
 
 impl Identity {
+    pub(crate) fn read(generated_as: Option<&GeneratedAs>, options: Option<&[SequenceOptions]>) -> Self {
+        let is_by_default = generated_as == Some(&GeneratedAs::ByDefault);
+        let generation = if is_by_default { Generation::ByDefault } else { Generation::Always };
+        Self {
+            generation,
+            options: joined(options.unwrap_or_default(), "", ToString::to_string).trim().to_owned(),
+        }
+    }
+
     /// As a statement says it.
     pub(crate) fn sql(&self) -> String {
-        let kind = if self.always { "ALWAYS" } else { "BY DEFAULT" };
         let options = if self.options.is_empty() { String::new() } else { format!(" ({})", self.options) };
-        format!("GENERATED {kind} AS IDENTITY{options}")
+        format!("GENERATED {} AS IDENTITY{options}", self.generation)
     }
 }
 
@@ -78,12 +88,7 @@ impl New {
         let serial =
             self.is_serial.then(|| format!("nextval('{}'::regclass)", sequence_of(table, &self.name).key()));
         let default = self.default.as_ref().and_then(|default| types::kept_default(default, &self.data_type));
-        let identity = self
-            .identity
-            .as_ref()
-            .map(|identity| if identity.always { "identity always" } else { "identity by default" });
-        let options = identity.map(str::to_owned).into_iter();
-        Column {
+        let mut column = Column {
             name: self.name.clone(),
             data_type: self.data_type.clone(),
             nullable: !(self.not_null || self.is_serial || self.identity.is_some()),
@@ -91,8 +96,11 @@ impl New {
             generated: self.generated.as_ref().map(|(expression, stored)| {
                 format!("({expression}) {}", if *stored { "stored" } else { "virtual" })
             }),
-            options: options.chain(self.collation.as_ref().map(|name| format!("collate {name}"))).collect(),
-        }
+            options: Vec::new(),
+        };
+        set_identity(&mut column, self.identity.as_ref().map(|identity| identity.generation));
+        set_collation(&mut column, self.collation.as_deref());
+        column
     }
 
     /// True when it brings a sequence along.
@@ -158,11 +166,7 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
                     }
                     new.generated = Some((expression.to_string(), is_stored));
                 }
-                None => {
-                    let options = sequence_options.iter().flatten().map(ToString::to_string);
-                    let options = options.collect::<String>().trim().to_owned();
-                    new.identity = Some(Identity { always: *generated_as == GeneratedAs::Always, options });
-                }
+                None => new.identity = Some(Identity::read(Some(generated_as), sequence_options.as_deref())),
             },
             other => {
                 return Err(Refusal::new(
@@ -203,22 +207,12 @@ fn owned(sequence: &Name, found: &Found, column: &str) -> String {
     sync::do_block(&body)
 }
 
-/// A sequence as the catalog has it.
-pub(crate) fn sequence_definition(data_type: &str) -> String {
-    let max = match data_type {
-        "smallint" => "32767",
-        "integer" => "2147483647",
-        _ => "9223372036854775807",
-    };
-    format!("{data_type} start 1 by 1 from 1 to {max} cache 1")
-}
-
 /// Puts a column, its sequence and its constraints into a table of the catalog.
 pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &New) -> Result<(), Refusal> {
     into.columns.push(new.in_catalog(table));
     if new.has_sequence() {
-        let sequences = catalog.schema.objects.entry("sequence".to_owned()).or_default();
-        sequences.insert(sequence_of(table, &new.name).key(), sequence_definition(&new.data_type));
+        let definition = Sequence::plain(&new.data_type).to_string();
+        catalog.put_object("sequence", &sequence_of(table, &new.name).key(), definition);
     }
     for written in &new.constraints {
         let constraint = constraint::read(catalog, table, into, written, Some(&new.name))?;
@@ -229,23 +223,12 @@ pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &N
 
 /// What follows the name in a definition: type, collation, default, NOT NULL.
 pub(crate) fn definition_of(column: &Column) -> String {
-    let mut text = column.data_type.clone();
-    for option in &column.options {
-        if let Some(collation) = option.strip_prefix("collate ") {
-            text.push_str(&format!(" COLLATE {collation}"));
-        } else if let Some(kind) = option.strip_prefix("identity ") {
-            text.push_str(&format!(" GENERATED {} AS IDENTITY", kind.to_uppercase()));
-        }
-    }
-    if let Some(default) = &column.default {
-        text.push_str(&format!(" DEFAULT {default}"));
-    }
-    if let Some(generated) = &column.generated {
-        let (expression, kind) = generated.rsplit_once(' ').unwrap_or((generated, "stored"));
-        text.push_str(&format!(" GENERATED ALWAYS AS ({expression}) {}", kind.to_uppercase()));
-    }
-    if !column.nullable {
-        text.push_str(" NOT NULL");
-    }
-    text
+    let Attributes { identity, collation, generated, .. } = Attributes::of(column);
+    let mut parts = vec![column.data_type.clone()];
+    parts.extend(identity.map(|generation| format!("GENERATED {generation} AS IDENTITY")));
+    parts.extend(collation.map(|collation| format!("COLLATE {collation}")));
+    parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {default}")));
+    parts.extend(generated.map(generated_clause));
+    parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
+    parts.join(" ")
 }

@@ -1,6 +1,8 @@
 //! What numbers a column, for another one of the same table: an identity, or a sequence that belongs to the column. Both are found
 //! by the server itself, so that their names, bounds and present values stay as they are.
 
+use crate::catalog::column::{Attributes, Generation};
+use crate::catalog::postgres::bounds;
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::Name;
@@ -15,17 +17,13 @@ pub(crate) struct Move<'a> {
 
 /// True when an identity or a sequence numbers it.
 pub(crate) fn is_numbered(column: &Column) -> bool {
-    identity(column).is_some() || column.default.as_ref().is_some_and(|default| default.contains("nextval("))
-}
-
-/// `always` or `by default`.
-pub(crate) fn identity(column: &Column) -> Option<&str> {
-    column.options.iter().find_map(|option| option.strip_prefix("identity "))
+    Attributes::of(column).identity.is_some()
+        || column.default.as_ref().is_some_and(|default| default.contains("nextval("))
 }
 
 /// One statement that moves it; `column` says what numbers it, `types` are those of both columns.
 pub(crate) fn moved(of: &Move<'_>, column: &Column, types: [&str; 2]) -> String {
-    let body = match identity(column) {
+    let body = match Attributes::of(column).identity {
         Some(kind) => identity_moved(of, kind, types),
         None => sequence_moved(of),
     };
@@ -39,81 +37,6 @@ pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<String>
     Some(format!(
         "the sequence of {shown} keeps its own type and end: `ALTER SEQUENCE {sequence} AS {to}` gives it the column's"
     ))
-}
-
-/// What a sequence counts by, as statements say it, from its definition in the catalog.
-pub(crate) fn options(definition: &str) -> Option<String> {
-    let words: Vec<&str> = definition.split(' ').collect();
-    match words.as_slice() {
-        [_, "start", start, "by", by, "from", from, "to", to, "cache", cache, rest @ ..] => {
-            let cycle = if rest == ["cycle"] { "CYCLE" } else { "NO CYCLE" };
-            Some(format!(
-                "START WITH {start} INCREMENT BY {by} MINVALUE {from} MAXVALUE {to} CACHE {cache} {cycle}"
-            ))
-        }
-        _ => None,
-    }
-}
-
-/// The definition after ALTER SEQUENCE with these words; `None` when they say something else.
-pub(crate) fn altered(definition: &str, change: &str) -> Option<String> {
-    let words: Vec<&str> = definition.split(' ').collect();
-    let [data_type, _, start, _, by, _, from, _, to, _, cache, rest @ ..] = words.as_slice() else { return None };
-    let mut known = [*data_type, *start, *by, *from, *to, *cache, rest.first().copied().unwrap_or_default()]
-        .map(str::to_owned);
-    let mut words = change.split_whitespace().filter(|word| *word != "WITH" && *word != "BY").peekable();
-    while let Some(word) = words.next() {
-        let place = match word {
-            "AS" => 0,
-            "START" => 1,
-            "INCREMENT" => 2,
-            "MINVALUE" => 3,
-            "MAXVALUE" => 4,
-            "CACHE" => 5,
-            "CYCLE" => {
-                "cycle".clone_into(&mut known[6]);
-                continue;
-            }
-            "NO" => match words.next()? {
-                "CYCLE" => {
-                    known[6].clear();
-                    continue;
-                }
-                "MINVALUE" => {
-                    "1".clone_into(&mut known[3]);
-                    continue;
-                }
-                "MAXVALUE" => {
-                    bounds(&known[0])[1].clone_into(&mut known[4]);
-                    continue;
-                }
-                _ => return None,
-            },
-            _ => return None,
-        };
-        let value = words.next()?.to_lowercase();
-        if place == 0 {
-            // A bound that was the old type's becomes the new one's.
-            let value = match value.as_str() {
-                "int" | "int4" => "integer".to_owned(),
-                "int8" => "bigint".to_owned(),
-                "int2" => "smallint".to_owned(),
-                _ => value,
-            };
-            if known[4] == bounds(&known[0])[1] {
-                bounds(&value)[1].clone_into(&mut known[4]);
-            }
-            known[0] = value;
-        } else {
-            known[place] = value;
-        }
-    }
-    let [data_type, start, by, from, to, cache, cycle] = &known;
-    Some(
-        format!("{data_type} start {start} by {by} from {from} to {to} cache {cache} {cycle}")
-            .trim_end()
-            .to_owned(),
-    )
 }
 
 fn owned(of: &Move<'_>) -> String {
@@ -132,7 +55,7 @@ fn sequence_moved(of: &Move<'_>) -> String {
 }
 
 /// An identity cannot move: it is made again, with all that its sequence had.
-fn identity_moved(of: &Move<'_>, kind: &str, [from_type, to_type]: [&str; 2]) -> String {
+fn identity_moved(of: &Move<'_>, kind: Generation, [from_type, to_type]: [&str; 2]) -> String {
     let alter = |column: &str| of.table.alter_part("ALTER COLUMN", column);
     let bound = |column: &str, index: usize| {
         let (then, now) = (bounds(from_type)[index], bounds(to_type)[index]);
@@ -159,11 +82,7 @@ fn identity_moved(of: &Move<'_>, kind: &str, [from_type, to_type]: [&str; 2]) ->
         taken = said_of_sequence("pg_catalog.format('REVOKE ALL ON SEQUENCE %s FROM %s', numbers, whom)"),
         drop = alter(of.from),
         // Percent signs of names are none of the format's.
-        add = literal(&format!(
-            "{} ADD GENERATED {} AS IDENTITY",
-            alter(of.to).replace('%', "%%"),
-            kind.to_uppercase()
-        )),
+        add = literal(&format!("{} ADD GENERATED {kind} AS IDENTITY", alter(of.to).replace('%', "%%"))),
         min = bound("seqmin", 0),
         max = bound("seqmax", 1),
     )
@@ -176,12 +95,4 @@ fn said_of_sequence(statement: &str) -> String {
          LATERAL (SELECT CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END) AS role (whom)\n    \
          WHERE known.oid = numbers::pg_catalog.regclass AND one.grantee <> known.relowner)"
     )
-}
-
-fn bounds(data_type: &str) -> [&'static str; 2] {
-    match data_type {
-        "smallint" => ["(-32768)", "32767"],
-        "integer" => ["(-2147483648)", "2147483647"],
-        _ => ["(-9223372036854775807 - 1)", "9223372036854775807"],
-    }
 }

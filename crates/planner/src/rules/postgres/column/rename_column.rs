@@ -1,6 +1,9 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
+use crate::catalog::postgres::{Checking, IndexDefinition};
+use crate::catalog::table::PARTITION_BY;
 use crate::draft::{Draft, Drafts, two_forms};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -43,7 +46,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         name: name.to_owned(),
         nullable: true,
         default: there.default.clone().filter(|default| has_stable_value(Some(default))),
-        options: there.options.iter().filter(|option| option.starts_with("collate ")).cloned().collect(),
+        options: Vec::from_iter(Attributes::of(there).collation.map(|name| format!("collate {name}"))),
         ..there.clone()
     };
     let (coming, going) = (second(to), second(from));
@@ -117,7 +120,8 @@ fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<
 /// An index checks at once: what a constraint checks late is only found by it.
 fn lookup(found: &Found, name: &str, definition: &str, kind: ConstraintKind) -> String {
     let [build, _] = constraint::key_statements(found, name, definition, kind);
-    if definition.contains(" DEFERRABLE") { build.replacen("CREATE UNIQUE ", "CREATE ", 1) } else { build }
+    let is_late = Checking::of(definition).deferral.is_some();
+    if is_late { build.replacen("CREATE UNIQUE ", "CREATE ", 1) } else { build }
 }
 
 /// The column takes the new name, and the second one the old.
@@ -143,7 +147,7 @@ pub(crate) fn moves(found: &Found, there: &Column) -> &'static str {
 /// The new name everywhere in the catalog.
 pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
     if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
-        rename_in_table(known, &table.key(), from, to);
+        rename_in_table(known, from, to);
     }
     pointing::rename_in_catalog(catalog, table, from, to);
     let is_of_table = |text: &&mut String| rewrite::mentions(text, &table.name);
@@ -159,7 +163,7 @@ fn replace(text: &mut String, from: &str, to: &str) {
     }
 }
 
-fn rename_in_table(table: &mut Table, key: &str, from: &str, to: &str) {
+fn rename_in_table(table: &mut Table, from: &str, to: &str) {
     let replace = |text: &mut String| replace(text, from, to);
     for column in &mut table.columns {
         column.generated.iter_mut().for_each(replace);
@@ -167,7 +171,7 @@ fn rename_in_table(table: &mut Table, key: &str, from: &str, to: &str) {
             to.clone_into(&mut column.name);
         }
     }
-    let of_columns = |name: &String| name.starts_with("policy ") || name == "partition by";
+    let of_columns = |name: &String| name.starts_with("policy ") || name == PARTITION_BY;
     table.options.iter_mut().filter(|(name, _)| of_columns(name)).for_each(|(_, text)| replace(text));
     for constraint in table.constraints.values_mut() {
         for column in constraint.columns.iter_mut().filter(|column| *column == from) {
@@ -184,11 +188,10 @@ fn rename_in_table(table: &mut Table, key: &str, from: &str, to: &str) {
         }
     }
     for index in table.indexes.values_mut() {
-        let separator = format!(" ON {key} USING ");
-        if let Some((head, body)) = index.definition.split_once(&separator) {
-            let (head, mut body) = (head.to_owned(), body.to_owned());
-            replace(&mut body);
-            index.definition = format!("{head}{separator}{body}");
-        }
+        *index = IndexDefinition::edited(index, |index| {
+            if !index.is_only {
+                replace(&mut index.body);
+            }
+        });
     }
 }

@@ -1,18 +1,17 @@
 //! `serial` becomes an identity: DROP DEFAULT, DROP SEQUENCE and ADD GENERATED of one column, in one transaction. In between, an INSERT that leaves
 //! the column out would fail, and a new sequence would give numbers that are taken.
 
+use crate::catalog::column::Generation;
 use crate::draft::Drafts;
 use crate::name::{self, quote as q};
-use crate::rules::postgres::column::{self, Identity, New, identity_change, numbering};
+use crate::rules::postgres::column::{self, Identity, New, identity_change};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{notes, object, sync};
+use crate::rules::postgres::{notes, sync};
 use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
 use lockstep_core::step::Phase;
-use sqlparser::ast::{
-    AlterColumnOperation, AlterTableOperation, GeneratedAs, ObjectName, ObjectType, Statement as Ast,
-};
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, ObjectName, ObjectType, Statement as Ast};
 
 /// What the statements say, in whatever order.
 #[derive(Default)]
@@ -51,9 +50,7 @@ impl<'a> Said<'a> {
         match op {
             AlterColumnOperation::DropDefault => self.drops_default = true,
             AlterColumnOperation::AddGenerated { generated_as, sequence_options } if self.drops_default => {
-                let options = sequence_options.iter().flatten().map(ToString::to_string).collect::<String>();
-                let always = *generated_as != Some(GeneratedAs::ByDefault);
-                self.identity = Some(Identity { always, options: options.trim().to_owned() });
+                self.identity = Some(Identity::read(generated_as.as_ref(), sequence_options.as_deref()));
             }
             _ => return false,
         }
@@ -73,7 +70,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Pl
     let known = found.column(&column).ok()?.clone();
     let sequence = Name::of(said.drops?).ok()?;
     let default = format!("nextval('{sequence}'::regclass)");
-    let options = numbering::options(&rule.object("sequence", &sequence.key())?)?;
+    let options = rule.catalog.sequence(&sequence.key())?.options();
     (known.default == Some(default))
         .then(|| (length, Ok(changed(rule, &found, &known, (&sequence, &options), &identity))))
 }
@@ -105,7 +102,7 @@ fn changed(
     let (mut forward, restore) = notes::keeping(rule, &drop).unzip();
     let forward = forward.get_or_insert_default();
     // Clients that write the column go on doing so until they know.
-    let at_first = Identity { always: false, options: identity.options.clone() };
+    let at_first = Identity { generation: Generation::ByDefault, options: identity.options.clone() };
     forward
         .extend([alter("DROP DEFAULT"), moved(&old, &theirs, &[drop, alter(&format!("ADD {}", at_first.sql()))])]);
     let new = New { name: known.name.clone(), data_type: known.data_type.clone(), ..New::default() };
@@ -123,13 +120,11 @@ fn changed(
         .ddl(format!("identity of {shown}"), Phase::Expand, std::mem::take(forward), revert)
         .why("The identity goes on where the sequence stopped: the server changes its catalog only.");
     let mut steps = vec![step];
-    if identity.always {
-        steps.extend(identity_change::kind(found, &known.name, "ALWAYS"));
+    if identity.generation == Generation::Always {
+        steps.extend(identity_change::kind(found, &known.name, Generation::Always));
     }
     rule.edit_column(found, &known.name, |mine| mine.default = None);
-    identity_change::note(rule, found, &known.name, Some(if identity.always { "always" } else { "by default" }));
     rule.catalog.drop_object("sequence", &sequence.key());
-    let own = column::sequence_of(&found.name, &known.name);
-    object::put(rule, "sequence", &own.key(), column::sequence_definition(&known.data_type));
+    identity_change::note(rule, found, known, identity.generation);
     on(&found, steps)
 }

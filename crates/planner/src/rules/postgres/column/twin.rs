@@ -1,5 +1,8 @@
 //! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
 use crate::draft::{Draft, step};
 use crate::name::quote as q;
 use crate::plan::{Refusal, Target};
@@ -14,7 +17,7 @@ use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{attached, rewrite};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
@@ -66,17 +69,13 @@ pub(crate) fn carried(
         Refusal::new(format!("the definition of {what} cannot be read"), "drop it before, and make it again after")
     };
     for (name, known) in &found.table.indexes {
-        let unique = if known.unique { "UNIQUE " } else { "" };
-        let head = format!("CREATE {unique}INDEX {} ON ", as_printed(name));
-        let on = format!("{found} USING ");
-        // That of a partitioned table is printed as one of the table only.
-        let rest = known.definition.strip_prefix(&head).map(|rest| rest.strip_prefix("ONLY ").unwrap_or(rest));
-        let body = rest.and_then(|rest| rest.strip_prefix(&on)).ok_or_else(|| unreadable(name))?;
-        if rewrite::mentions(body, column) {
-            let body = rewrite::with_column(body, column, other).ok_or_else(|| unreadable(name))?;
-            let own = naming(name);
-            let build = format!("CREATE {unique}INDEX CONCURRENTLY {} ON {} USING {body}", q(&own), found.sql());
-            carried.indexes.push((own, build));
+        let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
+        let index = index.ok_or_else(|| unreadable(name))?;
+        if rewrite::mentions(&index.body, column) {
+            let body = rewrite::with_column(&index.body, column, other).ok_or_else(|| unreadable(name))?;
+            let index =
+                IndexDefinition { name: q(&naming(name)), is_only: false, table: found.sql(), body, ..index };
+            carried.indexes.push((naming(name), build::concurrently(&index.to_string())));
         }
     }
     for (name, known) in &found.table.constraints {
@@ -165,7 +164,6 @@ pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Resul
 /// What belongs to a whole of several tables cannot be built beside writes, and a trigger of one does not work for the others.
 pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refusal> {
     let shown = found.shown(column);
-    let option = |name: &str| found.table.options.get(name);
     if let Some(whole) = found.table.parents().next() {
         return Err(Refusal::new(
             format!("{shown} comes from {whole}, and has its name and type from there"),
@@ -182,7 +180,7 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
             || !pointing::at(rule.catalog, &found.name, column).is_empty()
             || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check)
     };
-    let by = option("partition by");
+    let by = Options::of(&found.table).partitioning.map(|by| by.text);
     if by.is_some_and(|by| is_indexed || rewrite::mentions(by, column)) {
         return Err(Refusal::new(
             format!("{shown} has keys or indexes over all partitions, which cannot be built beside writes"),
@@ -209,7 +207,7 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
     let mentions = |text: &str| rewrite::mentions(text, column);
     let computed = found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions));
     let trigger = attached::trigger_using(&found.table, column);
-    let uses = |(name, text): &(&String, &String)| *name != attached::IDENTITY && mentions(text);
+    let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && mentions(text);
     let option = found.table.options.iter().find(uses);
     computed
         .map(|known| found.shown(&known.name))
@@ -246,8 +244,7 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
     }
     let table = &found.name;
     let shown = &twin.shown;
-    let collation = new.options.iter().find_map(|option| option.strip_prefix("collate "));
-    let collation = collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
+    let collation = Attributes::of(new).collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
     let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
     if let Some(default) = &new.default {
         make.push(table.set_default(&new.name, &default));
@@ -319,8 +316,8 @@ fn pairs<'a>(come: &'a Carried, kept: &'a Carried) -> Vec<(&'a str, &'a str, boo
 
 /// In the transaction that exchanges the columns, what is on the new one takes over the replica identity and the comments; and back.
 pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
-    let (pairs, identity) = (pairs(come, kept), attached::identity_index(&found.table));
-    if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| Some(*old) == identity) {
+    let (pairs, identity) = (pairs(come, kept), Options::of(&found.table).replica_identity);
+    if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| identity == Identity::Index(old)) {
         let set = |index| found.name.alter_part("REPLICA IDENTITY USING INDEX", index);
         exchange.append(set(new), set(old));
     }

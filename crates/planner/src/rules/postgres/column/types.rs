@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::name;
-use crate::rules::postgres::dialect::{Rule, literal};
+use crate::rules::postgres::dialect::literal;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use sqlparser::ast::{
     ArrayElemTypeDef, CharacterLength, DataType, ExactNumberInfo, Expr, ObjectName, TimezoneInfo, UnaryOperator,
@@ -139,12 +139,4 @@ fn without_modifiers(data_type: &str) -> String {
 
 fn without_length(data_type: &str) -> &str {
     if data_type.starts_with("character") { data_type.split('(').next().unwrap_or(data_type) } else { data_type }
-}
-
-/// True for a domain that does not take every value of the type below it.
-pub(crate) fn is_checked_domain(rule: &Rule<'_>, data_type: &str) -> bool {
-    let known = rule.object("type", data_type).filter(|known| known.starts_with("domain "));
-    known.is_some_and(|known| {
-        known.contains(" CHECK ") || known.contains(" not null") || known.contains(" NOT NULL")
-    })
 }

@@ -1,6 +1,7 @@
 //! ADD CONSTRAINT: checks and foreign keys first for new rows only, then validated online; keys by an index that
 //! was built concurrently.
 
+use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Drafts, Mode, Role, assertion, step};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -160,12 +161,12 @@ fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
 pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -> Planned {
     let name = name::meant(constraint);
     let known = found.constraint(&name)?;
-    let Some(definition) = known.definition.strip_suffix(" NOT VALID").map(str::to_owned) else {
+    let Checking { is_valid: false, validated, .. } = Checking::of(&known.definition) else {
         return Ok(nothing(&found, format!("{name} is valid already: nothing is done")));
     };
-    let step = validation(found, &name, &definition);
+    let step = validation(found, &name, validated);
     if let Some(mine) = rule.table_mut(&found).constraints.get_mut(&name) {
-        mine.definition = definition;
+        validated.clone_into(&mut mine.definition);
     }
     Ok(on(&found, vec![step]))
 }

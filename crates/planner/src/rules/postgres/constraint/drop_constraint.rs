@@ -1,5 +1,6 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
+use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
 use crate::plan::Refusal;
@@ -78,7 +79,7 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
 /// The statements that bring a constraint back without a lock across a scan.
 pub(crate) fn back(found: &Found, name: &str, known: &Constraint) -> Vec<String> {
     match known.kind {
-        ConstraintKind::Check | ConstraintKind::ForeignKey if !known.definition.ends_with(" NOT VALID") => vec![
+        ConstraintKind::Check | ConstraintKind::ForeignKey if Checking::of(&known.definition).is_valid => vec![
             found.name.add_constraint(name, format!("{} NOT VALID", known.definition)),
             found.name.alter_part("VALIDATE CONSTRAINT", name),
         ],

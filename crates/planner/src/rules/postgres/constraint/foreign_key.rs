@@ -1,6 +1,7 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
 use crate::catalog::Catalog;
+use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
@@ -67,12 +68,6 @@ pub(crate) fn pointing_at(
 /// The table that a foreign key points at.
 pub(crate) fn target_of(constraint: &Constraint) -> Option<Name> {
     Name::from_key(ForeignKey::of(constraint)?.target)
-}
-
-/// Where a text begins that is no part of a quoted name.
-fn outside_quotes(text: &str, wanted: &str) -> Option<usize> {
-    let is_outside = |at: &usize| text[..*at].matches('"').count().is_multiple_of(2);
-    text.match_indices(wanted).map(|(at, _)| at).find(is_outside)
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ pub(crate) mod add_constraint;
 pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
 
+use crate::catalog::postgres::Checking;
 use crate::catalog::{Catalog, Known};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -202,7 +203,7 @@ fn mentioned(expression: &Expr, table: &Table) -> Vec<String> {
 pub(crate) fn key_statements(found: &Found, name: &str, definition: &str, kind: ConstraintKind) -> [String; 2] {
     let (head, rest) = definition.split_once('(').unwrap_or((definition, ""));
     let (columns, rest) = rest.split_once(')').unwrap_or((rest, ""));
-    let deferring = rest.find(" DEFERRABLE").map_or("", |at| &rest[at..]);
+    let deferring = Checking::of(rest).deferral.unwrap_or_default();
     let including = rest.strip_suffix(deferring).unwrap_or(rest);
     let nulls = if head.contains("NULLS NOT DISTINCT") { " NULLS NOT DISTINCT" } else { "" };
     let what = if kind == ConstraintKind::PrimaryKey { "PRIMARY KEY" } else { "UNIQUE" };

@@ -1,5 +1,6 @@
 //! Names and settings of indexes, and those of partitions.
 
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::EVERYTHING;
 use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::Rule;
@@ -29,10 +30,10 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
         if let Some(key) = table.constraints.remove(&from.name) {
             table.constraints.insert(to.clone(), key);
         }
-        if let Some(mut index) = table.indexes.remove(&from.name) {
-            let head = format!("INDEX {} ON ", as_printed(&from.name));
-            index.definition = index.definition.replacen(&head, &format!("INDEX {} ON ", as_printed(&to)), 1);
-            table.indexes.insert(to.clone(), index);
+        if let Some(index) = table.indexes.remove(&from.name) {
+            table
+                .indexes
+                .insert(to.clone(), IndexDefinition::edited(&index, |index| index.name = as_printed(&to)));
         }
     }
     let rename = |from: &Name, to: &str| format!("ALTER INDEX {} RENAME TO {}", from.sql(), q(to));

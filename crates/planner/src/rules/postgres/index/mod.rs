@@ -6,6 +6,7 @@ pub(crate) mod partition_index;
 pub(crate) mod reindex;
 
 use crate::catalog::Known;
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, step};
 use crate::name;
 use crate::plan::Refusal;
@@ -53,11 +54,9 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     let is_whole = found.table.is_partitioned();
     let is_only = is_whole && reworded::is_on_only(&rule.statement.sql);
     let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
-    let mut definition = definition(&found.name, &index, create);
-    if is_whole {
-        definition = definition.replacen(&format!(" ON {found}"), &format!(" ON ONLY {found}"), 1);
-    }
-    let made = Index { unique: create.unique, valid: true, definition };
+    let (name, table, unique) = (as_printed(&index.name), found.name.key(), create.unique);
+    let definition = IndexDefinition { unique, name, is_only: is_whole, table, body: body(create) };
+    let made = Index { unique, valid: true, definition: definition.to_string() };
     let drafts = if is_only {
         partition_index::create_only(found, &index, &written)
     } else {
@@ -235,9 +234,8 @@ fn columns_in_name(create: &CreateIndex) -> String {
     parts.join("_")
 }
 
-/// As the server prints it, as far as that is plain.
-fn definition(table: &Name, index: &Name, create: &CreateIndex) -> String {
-    let unique = if create.unique { "UNIQUE " } else { "" };
+/// What follows USING as the server prints it, as far as that is plain.
+fn body(create: &CreateIndex) -> String {
     let method = create.using.as_ref().map_or("btree".to_owned(), |using| using.to_string().to_lowercase());
     let column = |column: &sqlparser::ast::IndexColumn| {
         let mut text = match &column.column.expr {
@@ -266,8 +264,5 @@ fn definition(table: &Name, index: &Name, create: &CreateIndex) -> String {
     let including = if including.is_empty() { including } else { format!(" INCLUDE ({including})") };
     let nulls = if create.nulls_distinct == Some(false) { " NULLS NOT DISTINCT" } else { "" };
     let condition = create.predicate.as_ref().map(|predicate| format!(" WHERE ({predicate})")).unwrap_or_default();
-    format!(
-        "CREATE {unique}INDEX {} ON {table} USING {method} ({columns}){including}{nulls}{condition}",
-        as_printed(&index.name)
-    )
+    format!("{method} ({columns}){including}{nulls}{condition}")
 }

@@ -3,6 +3,7 @@
 //! drops the whole, which takes a moment.
 
 use crate::catalog::Catalog;
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Lock, Mode, Role, one_by_one, step, together};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -134,14 +135,13 @@ pub(crate) fn create(
     let mut parts = Vec::new();
     // Another index of the whole has taken in what the partitions have.
     let others = whole.table.indexes.iter().filter(|(name, _)| **name != index.name);
-    let is_taken = others.into_iter().any(|(_, other)| are_alike(other, made));
+    let is_taken = others.into_iter().any(|(_, other)| IndexDefinition::are_alike(other, made));
     for partition in partitions {
         if let Some((own, there)) = part_of(partition, made).filter(|_| !is_taken) {
             let own = partition.name.beside(&own);
             let again = partition.name.beside(&name::own("again", &[&own.schema, &own.name]));
-            let (head, to) =
-                (format!("INDEX {} ON ", as_printed(&own.name)), format!("INDEX {} ON ", q(&again.name)));
-            let build = build::concurrently(&there.definition.replacen(&head, &to, 1));
+            let renamed = IndexDefinition::edited(&there, |index| index.name = q(&again.name));
+            let build = build::concurrently(&renamed.definition);
             parts.push(Part { kept: Some((again, build)), ..Part::of(partition, own, Vec::new()) });
             continue;
         }
@@ -204,11 +204,10 @@ fn own_name(partition: &Found, columns: &str, label: &str) -> String {
 pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, columns_in_name: &str) {
     for partition in partitions.iter().filter(|partition| part_of(partition, made).is_none()) {
         let own = own_name(partition, columns_in_name, "idx");
-        let Some((_, body)) = made.definition.split_once(" USING ") else { continue };
-        let unique = if made.unique { "UNIQUE " } else { "" };
-        let head = format!("CREATE {unique}INDEX {} ON {partition}", as_printed(&own));
-        let definition = format!("{head} USING {body}");
-        rule.table_mut(&partition.name).indexes.insert(own, Index { definition, ..made.clone() });
+        let (name, table) = (as_printed(&own), partition.name.key());
+        let index =
+            IndexDefinition::edited(made, |index| (index.name, index.table, index.is_only) = (name, table, false));
+        rule.table_mut(partition).indexes.insert(own, index);
     }
 }
 
@@ -238,13 +237,9 @@ pub(crate) fn key(
 
 /// The index of a partition that belongs to an index of the whole: what follows the table's name is the same.
 fn part_of(partition: &Found, whole: &Index) -> Option<(String, Index)> {
-    let (name, index) = partition.table.indexes.iter().find(|(_, index)| are_alike(index, whole))?;
+    let (name, index) =
+        partition.table.indexes.iter().find(|(_, index)| IndexDefinition::are_alike(index, whole))?;
     Some((name.clone(), index.clone()))
-}
-
-fn are_alike(one: &Index, other: &Index) -> bool {
-    let body = |index: &Index| index.definition.split_once(" USING ").map(|(_, body)| body.to_owned());
-    one.unique == other.unique && body(one) == body(other)
 }
 
 /// DROP INDEX over all partitions: the server cannot do it online, and it reads no row.

@@ -3,7 +3,6 @@
 use crate::draft::{Drafts, step};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::column::numbering;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{self, alter_user_type, expand};
@@ -173,13 +172,10 @@ fn sequence(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let is_restart = upper.contains(" RESTART ");
     // Where it stands and to whom it belongs is not known.
     let is_by_definition = [" RESTART ", " OWNED ", " SET "].iter().all(|word| !upper.contains(word));
-    let known = rule.object("sequence", &key).filter(|_| is_by_definition);
-    let back = known.as_deref().and_then(|definition| {
-        let data_type = definition.split(' ').next()?;
-        let options = numbering::options(definition)?;
-        Some(vec![format!("ALTER SEQUENCE {} AS {data_type} {options}", name.sql())])
-    });
-    if let Some(after) = known.as_deref().and_then(|definition| numbering::altered(definition, &upper)) {
+    let known = rule.catalog.sequence(&key).filter(|_| is_by_definition);
+    let back =
+        known.map(|was| vec![format!("ALTER SEQUENCE {} AS {} {}", name.sql(), was.data_type, was.options())]);
+    if let Some(after) = known.and_then(|was| was.altered(change)) {
         object::put(rule, "sequence", &key, after);
     }
     let revert = rule.statement.directed_revert().or(back);

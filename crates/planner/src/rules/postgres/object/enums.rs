@@ -51,11 +51,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
         AlterTypeOperation::AddValue(add) => {
             let old = rule.object("type", &key);
             let value = literal(&add.value.value);
-            let labels = old
-                .as_deref()
-                .and_then(|old| old.strip_prefix("enum "))
-                .map(|labels| labels.split(", ").any(|known| known == value));
-            if labels == Some(true) && add.if_not_exists {
+            if rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&&*value)) && add.if_not_exists {
                 return Ok(nothing_at_all(format!("type {key} has {value} already: nothing is done")));
             }
             // The server cannot take a value out of an enum again.
@@ -144,8 +140,8 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
 pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool, word: &str) -> Planned {
     let name = Name::of(written)?;
     let (key, sql) = (name.key(), name.sql());
-    object::drop_if_there(rule, ("type", &key), if_exists, |rule, old| {
-        let labels = old.as_deref().and_then(|old| old.strip_prefix("enum "));
+    object::drop_if_there(rule, ("type", &key), if_exists, |rule, _| {
+        let labels = rule.catalog.labels(&key).map(|labels| labels.join(", "));
         let back = labels.map(|labels| vec![format!("CREATE TYPE {sql} AS ENUM ({labels})")]);
         Ok(object::dropping_known(
             rule,

@@ -1,9 +1,10 @@
 //! Sequences, schemas, extensions, comments, policies.
 
+use crate::catalog::postgres::Sequence;
 use crate::draft::step;
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
-use crate::rules::postgres::column::{self, numbering, types};
+use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::table_name::{Name, as_printed};
@@ -33,9 +34,8 @@ pub(crate) fn create_sequence(
     let mut options = Words::new(&tokens);
     options.words(&["CREATE", "SEQUENCE"]);
     options.name()?;
-    let plain = column::sequence_definition(&data_type);
     // What is not understood is not known.
-    let definition = numbering::altered(&plain, &options.text().to_uppercase()).unwrap_or_default();
+    let definition = Sequence::plain(&data_type).altered(&options.text()).unwrap_or_default();
     object::put(rule, "sequence", &key, definition);
     Ok(object::creating("sequence", &key, &name.sql(), sql))
 }
@@ -52,11 +52,8 @@ pub(crate) fn drop_sequence(rule: &mut Rule<'_>, written: &ObjectName, if_exists
 /// A sequence that the same change made, once more: of others it is not known where they stand.
 fn made_again(rule: &Rule<'_>, name: &Name) -> Option<Vec<String>> {
     let key = name.key();
-    let definition = rule.object("sequence", &key)?;
-    let data_type = definition.split(' ').next()?;
-    let options = numbering::options(&definition)?;
-    let is_own = rule.catalog.is_object_created_here("sequence", &key);
-    is_own.then(|| vec![format!("CREATE SEQUENCE {} AS {data_type} {options}", name.sql())])
+    let was = rule.catalog.sequence(&key).filter(|_| rule.catalog.is_object_created_here("sequence", &key))?;
+    Some(vec![format!("CREATE SEQUENCE {} AS {} {}", name.sql(), was.data_type, was.options())])
 }
 
 pub(crate) fn create_schema(rule: &mut Rule<'_>, written: &SchemaName, if_not_exists: bool) -> Planned {

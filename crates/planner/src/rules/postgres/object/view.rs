@@ -1,6 +1,7 @@
 //! Views and materialised views.
 
 use crate::catalog::Known;
+use crate::catalog::table::{DEFINITION, Options};
 use crate::draft::{Draft, Drafts};
 use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
@@ -76,7 +77,7 @@ fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: Stri
         ));
     }
     let mut table = Table::default();
-    table.options.insert("definition".to_owned(), create.query.to_string());
+    table.options.insert(DEFINITION.to_owned(), create.query.to_string());
     rule.catalog.create_table(&key, table);
     let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
@@ -130,17 +131,16 @@ pub(crate) fn drop(
 }
 
 fn is_materialized(rule: &Rule<'_>, key: &str) -> bool {
-    matches!(rule.catalog.table(key), Known::Table(table) if table.options.contains_key("definition"))
+    matches!(rule.catalog.table(key), Known::Table(table) if Options::of(table).query.is_some())
 }
 
 /// All views, plain and materialised: what kind each is, its name and its query.
 pub(crate) fn all(schema: &Schema) -> impl Iterator<Item = (&'static str, &str, &str)> {
     let views = schema.objects.get("view").into_iter().flatten();
-    let materialized =
-        schema.tables.iter().filter_map(|(key, table)| Some((key, table.options.get("definition")?)));
+    let materialized = schema.tables.iter().filter_map(|(key, table)| Some((key, Options::of(table).query?)));
     views
         .map(|(key, text)| ("view", key.as_str(), text.as_str()))
-        .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text.as_str())))
+        .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text)))
 }
 
 /// Views that read a view, and those that read these: each after those that it reads.
@@ -169,7 +169,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
     let (kind, of_catalog) = if is_materialized { ("MATERIALIZED VIEW", "table") } else { ("VIEW", "view") };
     let back = if is_materialized {
         match rule.catalog.table(&key) {
-            Known::Table(table) => table.options.get("definition").map(|text| {
+            Known::Table(table) => Options::of(table).query.map(|text| {
                 let query = text.trim_end().trim_end_matches(';');
                 let made = format!("CREATE MATERIALIZED VIEW {} AS {query}", name.sql());
                 [made].into_iter().chain(table.indexes.values().map(|index| index.definition.clone())).collect()

@@ -1,5 +1,7 @@
 //! Forms of ALTER TABLE that the parser does not know. Several in one statement are planned one after the other.
 
+use crate::catalog::column::{Attributes, Generation, set_collation};
+use crate::catalog::postgres::Checking;
 use crate::draft::{Drafts, Mode, step, switch};
 use crate::name::quote as q;
 use crate::plan::Refusal;
@@ -111,10 +113,7 @@ fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
         (false, false) => plain,
     };
     let say = |definition: &str| {
-        let how = match definition.find(" DEFERRABLE") {
-            Some(at) => definition[at..].to_owned(),
-            None => " NOT DEFERRABLE".to_owned(),
-        };
+        let how = Checking::of(definition).deferral.unwrap_or(" NOT DEFERRABLE");
         found.name.alter(format!("ALTER CONSTRAINT {}{how}", q(&constraint)))
     };
     let step = found
@@ -165,12 +164,10 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
         let if_exists = words.words(&["IF", "EXISTS"]);
         return identity_change::drop(rule, found, column, if_exists);
     }
-    if words.words(&["SET", "GENERATED"]) {
-        match words.text().to_uppercase().as_str() {
-            "ALWAYS" => return identity_change::set(rule, found, column, "ALWAYS"),
-            "BY DEFAULT" => return identity_change::set(rule, found, column, "BY DEFAULT"),
-            _ => {}
-        }
+    if words.words(&["SET", "GENERATED"])
+        && let Some(generation) = Generation::read(&words.text())
+    {
+        return identity_change::set(rule, found, column, generation);
     }
     Err(words::not_understood(reason))
 }
@@ -189,7 +186,7 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> P
     };
     let printed = create.columns.first().map(|written| types::printed(rule.catalog, &written.data_type));
     let alter = |change: &str| found.name.alter_column(column, change);
-    let before = known.options.iter().find_map(|option| option.strip_prefix("collate "));
+    let before = Attributes::of(&known).collation;
     let back = alter(&format!("TYPE {} COLLATE {}", known.data_type, before.unwrap_or("pg_catalog.\"default\"")));
     let step = found.ddl(format!("type of {}", found.shown(column)), Phase::Expand, alter(change), back).why(
         "Indexes are recreated, and it is done only where the table is empty: then there is nothing to make.",
@@ -197,8 +194,7 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> P
     let step = if found.is_new { step } else { step.with_precondition(found.without_rows()) };
     rule.edit_column(found, column, |mine| {
         mine.data_type = printed.unwrap_or_default();
-        mine.options.retain(|option| !option.starts_with("collate "));
-        mine.options.push(format!("collate pg_catalog.{collation}"));
+        set_collation(mine, Some(&format!("pg_catalog.{collation}")));
     });
     Ok(on(&found, vec![step]))
 }

@@ -1,6 +1,7 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
 use crate::catalog::Known;
+use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
 use crate::draft::{Draft, Drafts, Sql, step};
 use crate::plan::Refusal;
 use crate::rules::EVERYTHING;
@@ -116,14 +117,14 @@ fn in_catalog(
         table.options.insert("persistence".to_owned(), "unlogged".to_owned());
     }
     if let Some(by) = &create.partition_by {
-        table.options.insert("partition by".to_owned(), by.to_string());
+        table.options.insert(PARTITION_BY.to_owned(), by.to_string());
     }
     if let Some(bound) = &create.for_values {
-        table.options.insert("partition for".to_owned(), bound.to_string());
+        table.options.insert(PARTITION_FOR.to_owned(), bound.to_string());
     }
     if !parents.is_empty() {
         let keys: Vec<String> = parents.iter().map(|parent| parent.name.key()).collect();
-        table.options.insert("inherits".to_owned(), keys.join(", "));
+        table.options.insert(INHERITS.to_owned(), keys.join(", "));
     }
     Ok(table)
 }

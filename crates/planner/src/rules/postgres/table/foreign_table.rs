@@ -1,5 +1,6 @@
-//! Tables of other servers: made and dropped, no more.
+//! Tables of other servers: made and dropped, no more. Servers and mappings of users are made by hand on each node.
 
+use crate::catalog::table::{DEFINITION, FOREIGN};
 use crate::draft::{Drafts, step};
 use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
@@ -22,7 +23,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         return Err(Refusal::exists(&key, format!("table {key} already exists"), "choose another name"));
     }
     let mut table = Table::default();
-    table.options.insert("definition".to_owned(), "foreign".to_owned());
+    table.options.insert(DEFINITION.to_owned(), FOREIGN.to_owned());
     rule.catalog.create_table(&key, table);
     let forward = vec![format!("CREATE FOREIGN TABLE {} {}", name.sql(), words.text())];
     let revert = Some(vec![format!("DROP FOREIGN TABLE {}", name.sql())]);

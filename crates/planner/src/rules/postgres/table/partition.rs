@@ -1,5 +1,7 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
 use crate::plan::Refusal;
@@ -10,6 +12,7 @@ use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
+use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 
 /// ATTACH PARTITION. `words` are those behind it.
@@ -41,8 +44,8 @@ pub(crate) fn attach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
         step.holds(&found, SHARE_UPDATE_EXCLUSIVE).holds(&child.name, ACCESS_EXCLUSIVE),
     );
     let table = rule.table_mut(&child.name);
-    table.options.insert("partition for".to_owned(), bound);
-    table.options.insert("inherits".to_owned(), found.name.key());
+    table.options.insert(PARTITION_FOR.to_owned(), bound);
+    table.options.insert(INHERITS.to_owned(), found.name.key());
     let mut drafts = on(&found, vec![step]);
     drafts.touches.push(child.name.key());
     Ok(drafts)
@@ -91,26 +94,14 @@ fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
     let key = parent.name.key();
     let mut parts =
         rule.catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|whole| whole == key));
-    Name::from_key(
-        parts.find(|(_, table)| table.options.get("partition for").is_some_and(|bound| bound == "DEFAULT"))?.0,
-    )
+    Name::from_key(parts.find(|(_, table)| Options::of(table).is_default_partition)?.0)
 }
 
 /// An index that the partition lacks would be built while it is locked.
 fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refusal> {
-    let body = |definition: &str, table: &Name| {
-        let rest = definition.split_once(" ON ").map_or("", |(_, rest)| rest);
-        let rest = rest.strip_prefix("ONLY ").unwrap_or(rest);
-        rest.strip_prefix(&table.key()).unwrap_or(rest).to_owned()
-    };
-    let theirs: Vec<(bool, String)> =
-        child.table.indexes.values().map(|index| (index.unique, body(&index.definition, &child.name))).collect();
-    let lacks_index = parent
-        .table
-        .indexes
-        .iter()
-        .find(|(_, index)| !theirs.contains(&(index.unique, body(&index.definition, &parent.name))));
-    let keys = parent.table.constraints.iter().filter(|(_, key)| !key.definition.starts_with("CHECK"));
+    let has = |index| child.table.indexes.values().any(|other| IndexDefinition::are_alike(index, other));
+    let lacks_index = parent.table.indexes.iter().find(|(_, index)| !has(index));
+    let keys = parent.table.constraints.iter().filter(|(_, key)| key.kind != ConstraintKind::Check);
     let lacks_key = keys.into_iter().find(|(_, key)| {
         !child.table.constraints.values().any(|other| other.kind == key.kind && other.columns == key.columns)
     });
@@ -133,9 +124,8 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refusal> {
             "attach the partition while it is empty, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
         )
     };
-    let by = parent.table.options.get("partition by").ok_or_else(unknown)?;
-    let (method, column) = by.split_once('(').ok_or_else(unknown)?;
-    let column = column.trim().strip_suffix(')').ok_or_else(unknown)?;
+    let by = Options::of(&parent.table).partitioning.ok_or_else(unknown)?;
+    let column = by.key.ok_or_else(unknown)?;
     let known =
         parent.table.columns.iter().find(|known| as_printed(&known.name) == column || known.name == column);
     let column = q(&known.ok_or_else(unknown)?.name);
@@ -143,19 +133,19 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refusal> {
         |text: &str| text.trim().strip_prefix('(')?.split_once(')').map(|(inside, _)| inside.trim().to_owned());
     let upper = bound.to_uppercase();
     let after = |word: &str| upper.find(word).and_then(|at| inside(&bound[at + word.len()..]));
-    match method.trim().to_uppercase().as_str() {
-        "LIST" => {
+    match by.method {
+        Method::List => {
             let values = after("FOR VALUES IN").ok_or_else(unknown)?;
             Ok(format!("{column} IS NOT NULL AND {column} IN ({values})"))
         }
-        "RANGE" => {
+        Method::Range => {
             let (from, to) = (after(" FROM").ok_or_else(unknown)?, after(" TO").ok_or_else(unknown)?);
             let lower = (!from.eq_ignore_ascii_case("minvalue")).then(|| format!("{column} >= {from}"));
             let higher = (!to.eq_ignore_ascii_case("maxvalue")).then(|| format!("{column} < {to}"));
             let parts = [Some(format!("{column} IS NOT NULL")), lower, higher];
             Ok(parts.into_iter().flatten().collect::<Vec<_>>().join(" AND "))
         }
-        _ => Err(unknown()),
+        Method::Hash => Err(unknown()),
     }
 }
 
@@ -163,7 +153,7 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refusal> {
 pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Planned {
     let found = rule.found_named(parent.clone())?;
     let child = rule.found_named(words.name()?)?;
-    let Some(bound) = child.table.options.get("partition for").cloned() else {
+    let Some(bound) = Options::of(&child.table).bound else {
         return Err(Refusal::new(format!("{child} is no partition"), "correct the name"));
     };
     let back = match condition(&found, &bound) {
@@ -173,8 +163,8 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     // Concurrently from PostgreSQL 14 on, unless there is a default partition; it leaves a check of the bounds behind.
     let is_concurrent = rule.target.version >= 14 && default_of(rule, &found).is_none();
     let forward = if is_concurrent {
-        let by = found.table.options.get("partition by").and_then(|by| by.split_once('('));
-        let column = by.map_or("", |(_, column)| column.trim_end_matches(')').trim_matches('"'));
+        let key = Options::of(&found.table).partitioning.and_then(|by| by.key);
+        let column = key.map_or("", |column| column.trim_end_matches(')').trim_matches('"'));
         let left =
             naming::choose(&child.name.name, column, "check", |name| child.table.constraints.contains_key(name));
         vec![
@@ -190,8 +180,8 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
         .holds(&child.name, ACCESS_EXCLUSIVE)
         .why("No client is left that looks for its rows in the whole. A rollback proves its bounds before it takes it in again.");
     let table = rule.table_mut(&child.name);
-    table.options.remove("partition for");
-    table.options.remove("inherits");
+    table.options.remove(PARTITION_FOR);
+    table.options.remove(INHERITS);
     let told = removal::do_without(format!("{child} in {found}"));
     let mut drafts = on(&found, vec![told, step]);
     drafts.touches.push(child.name.key());

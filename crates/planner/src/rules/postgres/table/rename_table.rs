@@ -1,6 +1,7 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Drafts, step, switch};
 use crate::plan::Refusal;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
@@ -111,7 +112,11 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
     let (old, new) = (from.key(), to.key());
     let Some(table) = rule.catalog.rename_table(&old, &new) else { return };
     for index in table.indexes.values_mut() {
-        index.definition = index.definition.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
+        *index = IndexDefinition::edited(index, |index| {
+            if !index.is_only {
+                index.table.clone_from(&new);
+            }
+        });
     }
     for trigger in table.triggers.values_mut() {
         *trigger = trigger.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);

@@ -1,10 +1,12 @@
 //! Forms of ALTER TABLE that concern the table as a whole, or something of it that is no column.
 
+use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY, ROW_SECURITY};
+use crate::catalog::trigger::{Firing, State};
 use crate::draft::{Drafts, step, switch};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::{attached, notes, refused};
+use crate::rules::postgres::{notes, refused};
 use crate::rules::rule::{Planned, on};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterTableOperation, ReplicaIdentity};
@@ -47,11 +49,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         AlterTableOperation::EnableAlwaysTrigger { name } | AlterTableOperation::EnableReplicaTrigger { name } => {
             let always = matches!(operation, AlterTableOperation::EnableAlwaysTrigger { .. });
             let known = found.table.triggers.get(&name::meant(name)).map(String::as_str).unwrap_or_default();
-            let before = match known {
-                known if known.ends_with(" (disabled)") => "DISABLE",
-                known if known.ends_with(" (A)") => "ENABLE ALWAYS",
-                known if known.ends_with(" (R)") => "ENABLE REPLICA",
-                _ => "ENABLE",
+            let before = match Firing::of(known).state {
+                State::Disabled => "DISABLE",
+                State::Always => "ENABLE ALWAYS",
+                State::Replica => "ENABLE REPLICA",
+                State::Enabled => "ENABLE",
             };
             let say = |how: &str| format!("ALTER TABLE {table} {how} TRIGGER {name}");
             let after = if always { "ENABLE ALWAYS" } else { "ENABLE REPLICA" };
@@ -80,12 +82,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 ReplicaIdentity::Index(index) => Some(format!("index {}", name::meant(index))),
             };
             let options = &mut rule.table_mut(&found).options;
-            options.remove(attached::IDENTITY);
-            options.extend(known.map(|known| (attached::IDENTITY.to_owned(), known)));
-            let before = match found.table.options.get(attached::IDENTITY).map(|known| known.split_once(' ')) {
-                None => "DEFAULT".to_owned(),
-                Some(Some((_, index))) => format!("USING INDEX {}", q(index)),
-                Some(None) => found.table.options[attached::IDENTITY].to_uppercase(),
+            options.remove(REPLICA_IDENTITY);
+            options.extend(known.map(|known| (REPLICA_IDENTITY.to_owned(), known)));
+            let before = match Options::of(&found.table).replica_identity {
+                Identity::Default => "DEFAULT".to_owned(),
+                Identity::Full => "FULL".to_owned(),
+                Identity::Nothing => "NOTHING".to_owned(),
+                Identity::Index(index) => format!("USING INDEX {}", q(index)),
             };
             let before = vec![format!("ALTER TABLE {table} REPLICA IDENTITY {before}")];
             let revert = Some(rule.statement.directed_revert().unwrap_or(before));
@@ -110,8 +113,8 @@ pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &Alter
     };
     let options = &mut rule.table_mut(&found).options;
     match option {
-        Some(option) => options.insert("row security".to_owned(), option.to_owned()),
-        None => options.remove("row security"),
+        Some(option) => options.insert(ROW_SECURITY.to_owned(), option.to_owned()),
+        None => options.remove(ROW_SECURITY),
     };
     let say = |word: &str| found.name.alter(format!("{word} ROW LEVEL SECURITY"));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };

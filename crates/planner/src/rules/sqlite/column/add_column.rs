@@ -1,5 +1,6 @@
 //! ALTER TABLE ADD COLUMN.
 
+use crate::catalog::column::Attributes;
 use crate::draft::Draft;
 use crate::name::quote;
 use crate::plan::Refusal;
@@ -96,8 +97,7 @@ fn check(found: &Found, read: &ColumnRead, statement: &Statement) -> Result<(), 
     if found.is_new {
         return Ok(());
     }
-    let is_stored = column.generated.as_ref().is_some_and(|text| text.ends_with(" stored"));
-    if is_stored {
+    if let Some((_, true)) = Attributes::of(column).generated {
         return Err(Refusal::new(
             "SQLite cannot add a STORED generated column to a table with rows",
             "make it VIRTUAL (an index on it keeps its values), or rebuild the table",

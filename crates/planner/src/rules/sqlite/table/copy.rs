@@ -3,6 +3,7 @@
 //! A batch is an UPDATE of a view on the first table whose trigger inserts into the second: neither the rows of the first nor its
 //! own triggers notice.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, assertion, step};
 use crate::name::{joined, own, quote};
 use crate::plan::Refusal;
@@ -366,8 +367,7 @@ pub(crate) fn rename_silently(renames: &[(&str, &str)]) -> Vec<String> {
 /// Gives a copy the same next row id, also after rows that are deleted.
 pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> {
     let text = |name: &str| lockstep_sql::literal(Engine::Sqlite, name);
-    let is_counted = |option: &String| option == "autoincrement";
-    if !table.columns.iter().any(|column| column.options.iter().any(is_counted)) {
+    if !table.columns.iter().any(|column| Attributes::of(column).auto_increment) {
         return Vec::new();
     }
     vec![

@@ -1,5 +1,6 @@
 //! A table's definition, read from its text, and written again.
 
+use crate::catalog::table::Options;
 use crate::name::quote;
 use crate::plan::Refusal;
 use crate::rules::reader::{Lexeme, find_word, items};
@@ -251,7 +252,7 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refusal> 
             parts.push(write_constraint(constraint)?);
         }
     }
-    if table.options.contains_key("clauses") || table.options.contains_key("virtual") {
+    if table.options.contains_key("clauses") || Options::of(table).is_virtual {
         return Err(unwritable(name, "clauses of its constraints"));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();

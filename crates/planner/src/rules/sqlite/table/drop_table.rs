@@ -1,6 +1,7 @@
 //! DROP TABLE: clients leave it, it is hidden, and only then it goes.
 
 use crate::catalog::Catalog;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, step};
 use crate::name::{own, quote};
 use crate::plan::Refusal;
@@ -29,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned 
             step(format!("drop {name}"), Phase::Expand, forward, revert)
                 .why("The same change made it: nobody uses it."),
         ]
-    } else if found.table.options.contains_key("virtual") {
+    } else if Options::of(&found.table).is_virtual {
         vec![leave(&name), gone(&name, &name)]
     } else {
         let hidden = own("hidden", &[&name]);

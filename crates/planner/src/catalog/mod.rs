@@ -2,6 +2,13 @@
 //!
 //! A plan is made without touching a database. The catalog starts as what was introspected (or as nothing, offline) and is then
 //! moved on, statement by statement, by the file itself.
+//!
+//! A schema keeps definitions as text, because fingerprints are taken of it. The modules below read that text into types.
+
+pub(crate) mod column;
+pub(crate) mod postgres;
+pub(crate) mod table;
+pub(crate) mod trigger;
 
 use crate::name::is_helper;
 use lockstep_core::Schema;
