@@ -4,6 +4,7 @@ use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::plan::Target;
 use crate::script::Statement;
+use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
 use std::collections::BTreeSet;
@@ -64,14 +65,11 @@ impl Copies {
             self.read.iter().find_map(|(line, read)| gone.intersection(read).next().map(|name| (line, name)));
         let Some((line, (table, column))) = lost else { return };
         let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
-        let hazard = format!(
-            "what clients write to {what} after line {line} has copied it is lost: copy by a trigger, too, or drop it in a change of its own once \
-             they write elsewhere"
-        );
+        let hazard = hazard!(WritesAfterCopyLost(what, line));
         for step in drafts.steps.iter_mut().map(|draft| &mut draft.step).filter(|step| step.needs_approval) {
-            step.approval_reason.clone_from(&hazard);
+            step.approval_reason = hazard.to_string();
         }
-        drafts.hazards.push(hazard);
+        drafts.warn(hazard);
     }
 }
 

@@ -1,5 +1,6 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as it stands.
 
+use crate::wording::Hazard;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -120,14 +121,6 @@ pub(crate) fn assertion(name: impl Display, violations_query: String) -> Asserti
 /// A condition on the server's catalog: each row of the query is a problem and its remedy.
 pub(crate) fn catalog_assertion(name: impl Display, remedies_query: String) -> Assertion {
     Assertion { names_remedies: true, ..assertion(name, remedies_query) }
-}
-
-/// What follows where the second form stands between others.
-pub(crate) const INSERT_FAILS: &str = ", and an INSERT without a list of columns fails";
-
-/// The hazard of a column that is there in two forms for a while, each under a name of its own; `and` says what follows.
-pub(crate) fn two_forms(column: &str, and: &str) -> String {
-    format!("for a while `SELECT *` shows {column} in two forms{and}: name the columns")
 }
 
 /// What running something costs others.
@@ -469,17 +462,17 @@ impl Drafts {
     }
 
     /// Adds a hazard.
-    pub(crate) fn warn(&mut self, hazard: String) {
-        self.hazards.push(hazard);
+    pub(crate) fn warn(&mut self, hazard: Hazard) {
+        self.hazards.push(hazard.to_string());
     }
 
     /// As [`Self::warn`].
-    pub(crate) fn with_hazard(self, hazard: String) -> Self {
+    pub(crate) fn with_hazard(self, hazard: Hazard) -> Self {
         self.with_hazards([hazard])
     }
 
     /// The same for any number of them.
-    pub(crate) fn with_hazards(mut self, hazards: impl IntoIterator<Item = String>) -> Self {
+    pub(crate) fn with_hazards(mut self, hazards: impl IntoIterator<Item = Hazard>) -> Self {
         hazards.into_iter().for_each(|hazard| self.warn(hazard));
         self
     }

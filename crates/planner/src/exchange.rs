@@ -5,6 +5,7 @@ use crate::draft::{Draft, Drafts, Effect, Object};
 use crate::name;
 use crate::plan::merge;
 use crate::script::Statement;
+use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use std::mem::take;
@@ -27,10 +28,7 @@ pub(crate) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
         } else if let Some(object) = gone(&steps[at].1)
             && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| come(draft) == Some(object))
         {
-            let hazard = format!(
-                "there is no {object} until line {} has run: requests that need it fail, and what it does is not done",
-                drafted[*maker].0.line
-            );
+            let hazard = hazard!(AbsentMeanwhile(object, drafted[*maker].0.line)).to_string();
             let step = &mut steps[at].1.step;
             if step.forward != Action::Nothing {
                 step.needs_approval = true;

@@ -17,6 +17,7 @@ mod replay;
 mod rules;
 pub mod script;
 pub mod source;
+mod wording;
 
 pub use catalog::Catalog;
 pub use change::plan_change;

@@ -4,6 +4,7 @@ use crate::catalog::Catalog;
 use crate::copies::Copies;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact};
 use crate::script::{self, Directive, LeftOut, Script, Statement};
+use crate::wording::{Hazard, hazard};
 use crate::{again, exchange, footprint, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
@@ -11,10 +12,6 @@ use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase, Step};
 use serde::Serialize;
 use std::collections::BTreeSet;
-
-/// What a step without a way back does, unless the file accepts it.
-const WAITS: &str = ": it waits for approval; `-- lockstep: revert STATEMENT` above the statement gives it a way back, \
-                     `-- lockstep: irreversible` accepts that there is none";
 
 /// What a plan is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -251,10 +248,7 @@ fn name_what_comes_late(steps: &[Placed], named: &BTreeSet<usize>, explained: &m
     let Some(told) = steps.iter().position(tells) else { return };
     for one in explained.iter_mut().filter(|one| named.contains(&one.line)) {
         if steps.iter().position(|placed| placed.lines.contains(&one.line)).is_some_and(|first| first > told) {
-            one.hazards.push(
-                "applications that follow the change's phases are told to use this before it exists: write it into a file of its own"
-                    .to_owned(),
-            );
+            one.hazards.push(Hazard::AnnouncedTooEarly.to_string());
         }
     }
 }
@@ -268,7 +262,9 @@ fn ask_before_what_nothing_undoes(statement: &Statement, drafts: &mut Drafts) {
     let accepted = statement.says(&Directive::Irreversible);
     for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
         draft.step.needs_approval |= !accepted;
-        drafts.hazards.push(format!("nothing undoes `{}`{}", draft.step.name, if accepted { "" } else { WAITS }));
+        let name = &draft.step.name;
+        let hazard = if accepted { hazard!(IrreversibleAccepted(name)) } else { hazard!(Irreversible(name)) };
+        drafts.hazards.push(hazard.to_string());
     }
 }
 

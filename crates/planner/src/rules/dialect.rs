@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, Mode, Revert, Sql};
 use crate::name;
-use crate::plan::Refusal;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use std::fmt::Display;
@@ -51,14 +51,10 @@ pub(crate) trait Dialect: Clone {
     fn words(sql: &str) -> Vec<String>;
 
     /// The refusal for a column that does not exist.
-    fn no_column(table: &Self::Name, column: &str) -> Refusal {
-        Refusal::missing(
-            column,
-            format!("table {table} has no column `{column}`"),
-            "correct the name, or plan against a database whose schema is up to date",
-        )
+    fn no_column(table: &Self::Name, column: &str) -> Refused {
+        refusal!(NoColumn(table, column))
     }
 
     /// The refusal for a table without a [`Self::batch_key`].
-    fn no_batch_key(table: &Self::Name) -> Refusal;
+    fn no_batch_key(table: &Self::Name) -> Refused;
 }

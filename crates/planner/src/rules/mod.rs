@@ -12,24 +12,31 @@ mod strategy;
 mod triggers;
 
 use crate::catalog::Catalog;
-use crate::draft::EVERYTHING;
+use crate::draft::{Drafts, EVERYTHING};
 use crate::name;
 use crate::plan::{Refusal, Target};
 use crate::rules::rule::Planned;
 use crate::script::Statement;
+use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<Drafts, Refusal>) {
+    let (taken, planned) = by_engine(target, rest, catalog);
+    let in_words = |refused: Refused| {
+        let [reason, remedy] = refused.sentences();
+        // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
+        Refusal { reason, remedy, finding: refused.finding().filter(|_| target.engine == Engine::Postgres) }
+    };
+    (taken, planned.map_err(in_words))
+}
+
+fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let first = rest[0].sql.split_whitespace().next().unwrap_or_default().to_lowercase();
     let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
     if writes_rows && let Some(function) = asks_its_session(&rest[0].sql) {
-        let reason = format!(
-            "`{function}()` tells of a statement before this one, and each statement has a session of its own"
-        );
-        let remedy = "say by its values which row is meant, e.g. (SELECT id FROM users WHERE name = 'admin')";
-        return (1, Err(Refusal::new(reason, remedy)));
+        return (1, Err(refusal!(SessionFunction(function))));
     }
     let (taken, mut planned) = match target.engine {
         Engine::Postgres => postgres::plan(target, rest, catalog),
@@ -47,9 +54,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
             triggers::ask_before(target, catalog, drafts);
         }
     }
-    // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
-    let has_findings = target.engine == Engine::Postgres;
-    (taken, planned.map_err(|refusal| Refusal { finding: refusal.finding.filter(|_| has_findings), ..refusal }))
+    (taken, planned)
 }
 
 /// True when a written INSERT, UPDATE or DELETE may look at rows of other tables: by a query, a join or a function of the application.

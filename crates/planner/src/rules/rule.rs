@@ -2,15 +2,16 @@
 
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, EVERYTHING, Revert, Role, Sql, assertion};
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::script::Statement;
+use crate::wording::{Hazard, Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
 use std::fmt::{self, Display};
 
 /// What a rule returns.
-pub(crate) type Planned = Result<Drafts, Refusal>;
+pub(crate) type Planned = Result<Drafts, Refused>;
 
 /// The context of a rule.
 pub(crate) struct Rule<'a, D> {
@@ -38,19 +39,12 @@ impl<D: Dialect> Rule<'_, D> {
     }
 
     /// A table of which facts are needed.
-    pub(crate) fn known(&self, name: D::Name) -> Result<Found<D>, Refusal> {
+    pub(crate) fn known(&self, name: D::Name) -> Result<Found<D>, Refused> {
         let table = name.to_string();
         match self.catalog.table(&table) {
             Known::Table(_) => Ok(self.assumed(name)),
-            Known::Absent => Err(Refusal::missing(
-                &table,
-                format!("there is no table {table}"),
-                "correct the name, or plan against a database whose schema is up to date",
-            )),
-            Known::Unknown => Err(Refusal::new(
-                format!("nothing is known of table {table}, and a safe plan depends on what it is like"),
-                "plan against a cluster, or put the CREATE TABLE into a file of the schema that is read before",
-            )),
+            Known::Absent => Err(refusal!(NoTable(table))),
+            Known::Unknown => Err(refusal!(UnknownTable(table))),
         }
     }
 
@@ -108,7 +102,7 @@ impl<D: Dialect> Found<D> {
         Self { name, table: Table::default(), is_known: false, is_new: false, rows: None }
     }
 
-    pub(crate) fn column(&self, column: &str) -> Result<&Column, Refusal> {
+    pub(crate) fn column(&self, column: &str) -> Result<&Column, Refused> {
         let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
         known.ok_or_else(|| D::no_column(&self.name, column))
     }
@@ -119,7 +113,7 @@ impl<D: Dialect> Found<D> {
     }
 
     /// See [`Dialect::batch_key`].
-    pub(crate) fn batch_key(&self) -> Result<Vec<String>, Refusal> {
+    pub(crate) fn batch_key(&self) -> Result<Vec<String>, Refused> {
         D::batch_key(&self.table).ok_or_else(|| D::no_batch_key(&self.name))
     }
 
@@ -171,11 +165,11 @@ pub(crate) fn anywhere(steps: Vec<Draft>) -> Drafts {
 }
 
 /// Drafts that do nothing to a table, and say why.
-pub(crate) fn nothing(table: impl Display, hazard: String) -> Drafts {
+pub(crate) fn nothing(table: impl Display, hazard: Hazard) -> Drafts {
     nothing_at_all(hazard).touching([table])
 }
 
 /// The same, for what belongs to no table.
-pub(crate) fn nothing_at_all(hazard: String) -> Drafts {
+pub(crate) fn nothing_at_all(hazard: Hazard) -> Drafts {
     Drafts::default().with_hazard(hazard)
 }

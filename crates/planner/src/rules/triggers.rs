@@ -5,6 +5,7 @@ use crate::catalog::trigger::{Event, Firing, State};
 use crate::draft::Drafts;
 use crate::name;
 use crate::plan::Target;
+use crate::wording::hazard;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 
 /// What spares the triggers where rows are only copied.
@@ -35,15 +36,13 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             draft.step.approval_reason = format!("{} for every row that is filled{unless}", all(&triggers));
         }
         for trigger in triggers {
-            let hazard = format!(
-                "{trigger} fires for every row that is filled, on a rollback too{unless}: the step waits for approval"
-            );
+            let hazard = hazard!(BackfillFiresTrigger(trigger, unless));
             if !fired.contains(&hazard) {
                 fired.push(hazard);
             }
         }
     }
-    drafts.hazards.extend(fired);
+    fired.into_iter().for_each(|hazard| drafts.warn(hazard));
     if let Some(first) = drafts.steps.first_mut().filter(|_| are_silenced) {
         *first =
             first.clone().only_if_catalog("the agent may set session_replication_role", without_right(target));
@@ -90,7 +89,7 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     tables.dedup();
     for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
         let fired = fired_by(catalog, &tables, event, sql);
-        drafts.hazards.extend(fired.iter().map(|trigger| format!("{trigger} fires for every row that is {done}")));
+        fired.iter().for_each(|trigger| drafts.warn(hazard!(WriteFiresTrigger(trigger, done))));
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::cut::Piece;
 use super::{Directive, Error};
-use crate::plan::Refusal;
+use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
 use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
@@ -92,19 +92,10 @@ impl Statement {
         Some(self.reverts()).filter(|reverts| !reverts.is_empty())
     }
 
-    /// As [`Self::directed_revert`]; an error when it says nothing and that is not accepted.
-    pub(crate) fn revert_by_directive(&self, reason: &str) -> Result<Option<Vec<String>>, Refusal> {
-        if let Some(reverts) = self.directed_revert() {
-            return Ok(Some(reverts));
-        }
-        if self.says(&Directive::Irreversible) {
-            return Ok(None);
-        }
-        Err(Refusal::new(
-            reason,
-            "say what undoes it with `-- lockstep: revert STATEMENT` above it, or accept that nothing does with \
-             `-- lockstep: irreversible`",
-        ))
+    /// As [`Self::directed_revert`]; the refusal when no directive gives a revert or accepts that there is none.
+    pub(crate) fn revert_or(&self, refusal: Refused) -> Result<Option<Vec<String>>, Refused> {
+        let reverts = self.directed_revert();
+        if reverts.is_some() || self.says(&Directive::Irreversible) { Ok(reverts) } else { Err(refusal) }
     }
 
     /// What it has to do with, by directive.

@@ -3,11 +3,12 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Mode};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::text::includes;
 use crate::rules::mysql::{known, lock};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
@@ -76,16 +77,11 @@ pub(crate) fn copies_for_not_null(target: Target, data_type: &str) -> bool {
 }
 
 /// Refuses what would become NOT NULL so.
-pub(crate) fn refuse_copied_not_null(target: Target, shown: &str, data_type: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_copied_not_null(target: Target, shown: &str, data_type: &str) -> Result<(), Refused> {
     if !copies_for_not_null(target, data_type) {
         return Ok(());
     }
-    Err(Refusal::new(
-        format!(
-            "the server makes the timestamp {shown} NOT NULL only by copying the whole table while writes wait"
-        ),
-        "let it be NULL, or make it a datetime; a new column takes NOT NULL with a DEFAULT at once",
-    ))
+    Err(refusal!(TimestampNotNull(shown)))
 }
 
 /// What a new column needs. MySQL before 8.0.29 adds one at the end only, without rewriting the table; versions are known to a tenth.
@@ -100,7 +96,7 @@ pub(crate) fn drop_column(target: Target) -> Algorithm {
 }
 
 /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
-pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refusal> {
+pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refused> {
     let is_virtual = |column: &&Column| matches!(Attributes::of(column).generated, Some((_, false)));
     let mut computed = found.table.columns.iter().filter(is_virtual);
     let index = |column: &Column| {
@@ -111,10 +107,7 @@ pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Resu
     };
     match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {
         None => Ok(()),
-        Some((name, _)) => Err(Refusal::new(
-            format!("index {name} is of a virtual column, and the server would rewrite {found} while writes wait"),
-            format!("drop the index before (`DROP INDEX {} ON {}`), and add it again after", q(name), found.sql()),
-        )),
+        Some((name, _)) => Err(refusal!(IndexOnVirtualColumn(name, found, q(name), found.sql()))),
     }
 }
 
@@ -140,15 +133,9 @@ pub(crate) fn with_room_for_versions(draft: Draft, target: Target, table: &str) 
 }
 
 /// What a person should know where the server cannot be asked.
-pub(crate) fn versions_hazard(target: Target, table: &str) -> Option<String> {
+pub(crate) fn versions_hazard(target: Target, table: &str) -> Option<Hazard> {
     let is_unknown = target.engine == Engine::Mysql && target.version < 801;
-    is_unknown.then(|| {
-        format!(
-            "from MySQL 8.0.29 on, {table} takes {ROW_VERSIONS_MAX} columns that come or go at once; beyond that the server refuses until \
-             `ALTER TABLE {} FORCE` has rewritten it",
-            q(table)
-        )
-    })
+    is_unknown.then(|| hazard!(RowVersions(table, ROW_VERSIONS_MAX, q(table))))
 }
 
 /// What a change of the catalog needs that MySQL does without `INSTANT`.

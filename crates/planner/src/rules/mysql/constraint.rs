@@ -3,14 +3,15 @@
 use crate::catalog::Known;
 use crate::draft::{Draft, assertion};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, step};
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::known;
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::text::{includes, q_list, same};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, Phase};
@@ -121,24 +122,18 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
     let mut drafts = on(&found, vec![added, proven]);
     drafts.touches.push(key.target.clone());
     drafts.as_written = Some(COPY.rewriting(&found, rows));
-    drafts.warn(format!(
-        "the server does not check {name} for rows that are there (foreign_key_checks = 0); the plan does, before and after"
-    ));
+    drafts.warn(hazard!(ForeignKeyUnchecked(name)));
     Ok(drafts)
 }
 
-fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), Refusal> {
+fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), Refused> {
     for column in &key.columns {
         found.column(column)?;
     }
     match rule.catalog.table(&key.target) {
-        Known::Absent => Err(points_at_nothing(&key.target)),
+        Known::Absent => Err(refusal!(NoParentTable(key.target))),
         _ => Ok(()),
     }
-}
-
-pub(crate) fn points_at_nothing(target: &str) -> Refusal {
-    Refusal::new(format!("there is no table {target} for the foreign key to point at"), "create it before")
 }
 
 pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
@@ -161,32 +156,22 @@ pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, i
         .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
     let mut drafts = on(&found, vec![step]);
     drafts.touches.extend(target);
-    drafts.warn(format!("a rollback brings {name} back without a look at rows that break it"));
+    drafts.warn(hazard!(RollbackUnchecked(name)));
     Ok(drafts)
 }
 
 fn absent(found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists {
-        return Ok(nothing(&found, format!("table {found} has no {name}: nothing is done")));
+        return Ok(nothing(&found, hazard!(TableLacks(found, name))));
     }
-    Err(Refusal::new(
-        format!("table {found} has no constraint {name}"),
-        "correct the name, or plan against a database whose schema is up to date",
-    ))
+    Err(refusal!(NoConstraint(found, name)))
 }
 
-pub(crate) fn add_check(target: Target, found: &Found) -> Refusal {
-    let alone = if target.engine == Engine::Mariadb {
-        "write it as the check of a column, `ALTER TABLE ... MODIFY column ... CHECK (...)`, which copies nothing, or "
-    } else {
-        ""
-    };
-    Refusal::new(
-        format!("adding a check to {found} copies the whole table while writes wait"),
-        format!(
-            "{alone}accept that in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`"
-        ),
-    )
+pub(crate) fn add_check(target: Target, found: &Found) -> Refused {
+    match target.engine {
+        Engine::Mariadb => refusal!(TableCheckCopies(found)),
+        _ => refusal!(CheckCopies(found)),
+    }
 }
 
 /// DROP CONSTRAINT and DROP CHECK: what it is, the catalog knows.
@@ -196,7 +181,7 @@ pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exis
     };
     match known.kind {
         ConstraintKind::ForeignKey => drop_foreign_key(rule, found, known_name, if_exists),
-        ConstraintKind::PrimaryKey => Err(dropping_alone(found)),
+        ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         _ => {
             rule.table_mut(&found).constraints.remove(known_name);
             let forward =
@@ -206,9 +191,7 @@ pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exis
                 .ddl(format!("drop {known_name} of {found}"), Phase::Expand, forward, revert)
                 .why("Less is checked from here on: no row is looked at.");
             let mut drafts = on(&found, vec![step]);
-            drafts.warn(format!(
-                "a rollback copies {found} while writes wait, and fails where a row breaks {known_name} by then"
-            ));
+            drafts.warn(hazard!(RollbackCopiesChecked(found, known_name)));
             Ok(drafts)
         }
     }

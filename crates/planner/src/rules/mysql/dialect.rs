@@ -2,13 +2,13 @@
 
 use crate::draft::{Draft, Mode, Revert, Sql};
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::index::key;
 use crate::rules::mysql::known;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::text::{self, Kind, Reader, same};
 use crate::rules::rule;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use std::fmt::Display;
@@ -58,11 +58,8 @@ impl Dialect for Mysql {
         words.map(|token| token.value.to_lowercase()).collect()
     }
 
-    fn no_batch_key(table: &String) -> Refusal {
-        Refusal::new(
-            format!("table {table} has no primary key by which its rows could be filled in batches"),
-            "add a primary key first, or a unique key on columns that are NOT NULL",
-        )
+    fn no_batch_key(table: &String) -> Refused {
+        refusal!(NoUniqueKey(table))
     }
 }
 
@@ -73,7 +70,7 @@ impl Rule<'_> {
     }
 
     /// A table of which facts are needed.
-    pub(crate) fn found(&self, name: &str) -> Result<Found, Refusal> {
+    pub(crate) fn found(&self, name: &str) -> Result<Found, Refused> {
         self.known(name.to_owned())
     }
 }
@@ -84,16 +81,13 @@ pub(crate) fn bare(written: &str) -> &str {
 }
 
 /// A table's name; its database's name before it is an error that says so.
-pub(crate) fn table_name(reader: &mut Reader<'_>) -> Option<Result<String, Refusal>> {
+pub(crate) fn table_name(reader: &mut Reader<'_>) -> Option<Result<String, Refused>> {
     let name = reader.name()?;
     if !reader.symbol(".") {
         return Some(Ok(name));
     }
     let table = reader.name()?;
-    Some(Err(Refusal::new(
-        format!("`{name}.{table}` names a database, and each agent has its own"),
-        format!("write `{table}` alone"),
-    )))
+    Some(Err(refusal!(NamesDatabase(name, table))))
 }
 
 /// A step whose statements run one by one.
@@ -101,21 +95,9 @@ pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: 
     Draft { joins: true, ..Draft::autocommit(name, phase, forward, revert) }
 }
 
-pub(crate) fn dropping_alone(found: &Found) -> Refusal {
-    Refusal::new(
-        format!(
-            "without a primary key {found} is rewritten while writes wait, and its rows cannot be filled in batches"
-        ),
-        "give it another primary key in the same statement: `DROP PRIMARY KEY, ADD PRIMARY KEY (...)`",
-    )
-}
-
-pub(crate) fn refuse_taken(found: &Found, name: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_taken(found: &Found, name: &str) -> Result<(), Refused> {
     match known::column(&found.table, name) {
         None => Ok(()),
-        Some(_) => Err(Refusal::new(
-            format!("{} already exists", found.shown(name)),
-            "leave the clause out, or choose another name",
-        )),
+        Some(_) => Err(refusal!(ColumnTaken(found.shown(name)))),
     }
 }

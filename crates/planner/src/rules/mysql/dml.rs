@@ -2,7 +2,6 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
-use crate::plan::Refusal;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::dialect::{Found, Mysql, Rule, table_name};
 use crate::rules::mysql::known;
@@ -11,6 +10,7 @@ use crate::rules::mysql::text::{self, Kind, Reader};
 use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::row_writes;
+use crate::wording::{Hazard, Refused, hazard};
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
@@ -33,7 +33,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Plan
     let keys = key.zip(rows.as_ref()).and_then(|(key, rows)| row_writes::Keys::of(&found, key, columns, rows));
     let drafts =
         row_writes::insert(rule, &found, rule.statement.sql.clone(), rows.map_or(0, |rows| rows.len()), keys);
-    Some(Ok(drafts.with_hazards(reads_tables.then(|| "one transaction, as long as its query takes".to_owned()))))
+    Some(Ok(drafts.with_hazards(reads_tables.then(|| Hazard::LongTransaction))))
 }
 
 fn columns(reader: &mut Reader<'_>) -> Option<Vec<String>> {
@@ -98,7 +98,7 @@ fn whole(rule: &Rule<'_>, verb: &str, tables: &Reader<'_>, because: &str, revert
         .scans(names.iter().filter_map(|table| rule.rows(table)).max())
         .why(&format!("It runs at once, and its rows stay locked until it is through: {because}."));
     let mut drafts = anywhere(vec![step]);
-    drafts.warn(format!("it runs in one transaction, which holds the locks of all its rows: {because}"));
+    drafts.warn(hazard!(LocksAllRows(because)));
     drafts
 }
 
@@ -115,12 +115,9 @@ fn alone(mut reader: Reader<'_>) -> Option<String> {
     reader.name().filter(|_| reader.is_empty())
 }
 
-fn condition(reader: &mut Reader<'_>) -> Result<Option<String>, Refusal> {
+fn condition(reader: &mut Reader<'_>) -> Result<Option<String>, Refused> {
     if reader.find(&["limit"]).is_some() || (reader.is_word("order") && !reader.is_empty()) {
-        return Err(Refusal::new(
-            "which rows a LIMIT leaves out is not known",
-            "say in WHERE which rows are meant",
-        ));
+        return Err(Refused::Limit);
     }
     let is_given = reader.word("where");
     Ok(is_given.then(|| reader.text().to_owned()))

@@ -23,13 +23,14 @@ mod text;
 mod undo;
 
 use crate::catalog::Catalog;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::dialect::Rule;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::mysql::text::Reader;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, Statement};
+use crate::wording::Refused;
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
@@ -78,10 +79,7 @@ fn of_first_word(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned>
 
 fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     if reader.word("temporary") {
-        return Some(Err(Refusal::new(
-            "a temporary table is gone with the session that made it",
-            "leave the statement out, or make a table of it",
-        )));
+        return Some(Err(Refused::SessionTable));
     }
     if reader.word("table") {
         return create_table::plan(rule, reader);

@@ -5,30 +5,27 @@ use crate::catalog::postgres::{IndexDefinition, UserType};
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafts, catalog_assertion};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::widening::{Kind, kind};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{rewrite, sync};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion};
 use sqlparser::ast::Statement;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
-pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Result<(), Refused> {
     if Options::of(known).replica_identity != Identity::Index(index) {
         return Ok(());
     }
-    Err(Refusal::new(
-        format!("{index} is the replica identity of {table}"),
-        format!("set another one before: `ALTER TABLE {table} REPLICA IDENTITY DEFAULT`"),
-    ))
+    Err(refusal!(ReplicaIdentity(index, table)))
 }
 
 /// Refuses a second form of the type `to`.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refusal> {
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     refuse_domain(rule, found, there, to)?;
     if !there.nullable {
         refuse_composite(rule, found, there)?;
@@ -37,25 +34,17 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) ->
     if kind(&there.data_type) != kind(to)
         && let Some(name) = comparing(&found.table, &there.name)
     {
-        return Err(Refusal::new(
-            format!("{name} compares {shown} as {}, and cannot do so with {to}", there.data_type),
-            "drop it before, and create it again after",
-        ));
+        return Err(refusal!(ComparedAsOldType(name, shown, there.data_type, to)));
     }
     refuse_whole_rows(rule, found)
 }
 
 /// Refuses a second column that would get more than its values from its type.
-pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     let shown = found.shown(&there.name);
     for data_type in [&*there.data_type, to] {
         if let Some(what) = domain_brings(rule, data_type) {
-            return Err(Refusal::new(
-                format!("{shown} is of domain {data_type}, whose {what} a second column would have, too"),
-                format!(
-                    "take it from the domain before (`ALTER DOMAIN {data_type} DROP ...`), and give it to the column"
-                ),
-            ));
+            return Err(refusal!(ShadowOfDomain(shown, data_type, what)));
         }
     }
     Ok(())
@@ -68,20 +57,14 @@ fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
 }
 
 /// NOT NULL of rows within a row cannot be proven beside writes: a check treats a row with a NULL in it as NULL.
-pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
+pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let is_composite = matches!(rule.catalog.user_type(&column.data_type), Some(UserType::Composite))
         || rule.catalog.schema.tables.contains_key(&column.data_type);
     if !is_composite || found.is_empty_here() {
         return Ok(());
     }
     let shown = found.shown(&column.name);
-    Err(Refusal::new(
-        format!(
-            "{shown} is of the composite type {}, and the server would read the whole table under a lock to prove NOT NULL",
-            column.data_type
-        ),
-        format!("use a check instead: `CHECK ({} IS DISTINCT FROM NULL)`", q(&column.name)),
-    ))
+    Err(refusal!(CompositeNotNull(shown, column.data_type, q(&column.name))))
 }
 
 /// An index or check in whose expressions the column stands.
@@ -162,21 +145,6 @@ fn escaped(name: &str) -> String {
     name.chars().map(escape).collect()
 }
 
-/// What another type of a column means for statements that clients have prepared.
-pub(crate) fn prepared_for_type(shown: &str) -> String {
-    format!(
-        "a client that prepared a statement that reads {shown} gets `cached plan must not change result type` until it prepares it again: \
-         turn prepared statements off before (psycopg: `prepare_threshold=None`), or connect again right after"
-    )
-}
-
-/// What one more column means for statements that clients have prepared.
-pub(crate) fn prepared(table: &Name) -> String {
-    format!(
-        "a client that prepared `SELECT * FROM {table}` gets an error until it prepares it again: name the columns"
-    )
-}
-
 /// What stands between the quotes around a function's body.
 fn body(function: &str) -> &str {
     let quoted = |tag: &str| Some(function.split_once(tag)?.1.rsplit_once(tag)?.0);
@@ -184,17 +152,14 @@ fn body(function: &str) -> &str {
 }
 
 /// Refuses another column where a trigger writes whole rows into another table: it would not fit there.
-pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refusal> {
+pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     let writes_rows = |text: &str| {
         let text = body(text).to_lowercase();
         ["new.*", "old.*"].iter().any(|row| text.contains(row))
     };
     match trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text)) {
         None => Ok(()),
-        Some((name, _)) => Err(Refusal::new(
-            format!("a trigger of {found} calls {name}, which writes whole rows: one more column does not fit"),
-            "name the columns in the function, in a change before",
-        )),
+        Some((name, _)) => Err(refusal!(TriggerWritesWholeRows(found, name))),
     }
 }
 
@@ -204,7 +169,7 @@ pub(crate) fn functions_that_say(
     found: &Found,
     column: &str,
     to: Option<&str>,
-) -> Result<Vec<String>, Refusal> {
+) -> Result<Vec<Hazard>, Refused> {
     let shown = found.shown(column);
     let says =
         |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
@@ -214,23 +179,14 @@ pub(crate) fn functions_that_say(
         None => is_of_row(body(text), column) || (says(text, column) && says(text, &found.name.name)),
     };
     if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)) {
-        return Err(Refusal::new(
-            format!("a trigger of {found} calls {name}, which uses {column}: every write would fail without it"),
-            match to {
-                Some(to) => format!(
-                    "let the function take the value under both names, in a change before: \
-                     `coalesce(to_jsonb(NEW) ->> {}, to_jsonb(NEW) ->> {})`",
-                    literal(to),
-                    literal(column)
-                ),
-                None => "replace the function by one that does without it, in a change before".to_owned(),
-            },
-        ));
+        return Err(match to {
+            Some(to) => refusal!(TriggerNeedsName(found, name, column, literal(to), literal(column))),
+            None => refusal!(TriggerNeedsColumn(found, name, column)),
+        });
     }
     let functions = rule.catalog.objects("function");
     let users = functions.filter(|(_, text)| says(text, column) && says(text, &found.name.name));
-    let hazard =
-        |(name, _): (&String, &String)| format!("{name} may use {shown}: replace it before the old column goes");
+    let hazard = |(name, _): (&String, &String)| hazard!(FunctionMayUseColumn(name, shown));
     Ok(users.map(hazard).collect())
 }
 

@@ -7,8 +7,9 @@ use crate::rules::postgres::object::{
 };
 use crate::rules::postgres::refused;
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
-use crate::rules::postgres::words::{Words, not_understood, significant};
+use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::Planned;
+use crate::wording::refusal;
 
 /// Plans what follows the first words; `None` for a form that it does not know.
 type ByWords = fn(&mut Rule<'_>, Words) -> Option<Planned>;
@@ -56,7 +57,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, reason: &str) -> Planned {
             return planned;
         }
     }
-    Err(not_understood(reason))
+    Err(refusal!(NotUnderstood(reason)))
 }
 
 fn drop_index(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {

@@ -4,12 +4,13 @@ use crate::catalog::Known;
 use crate::catalog::table::Options;
 use crate::draft::{Mode, assertion};
 use crate::name::{joined, quote as q};
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words;
 use crate::rules::rule::{self, Planned};
+use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_core::step::Assertion;
@@ -54,23 +55,14 @@ impl Dialect for Postgres {
         words::plain(sql)
     }
 
-    fn no_batch_key(table: &Name) -> Refusal {
-        Refusal::new(
-            format!("table {table} has no primary key by which its rows could be filled in batches"),
-            "add a primary key first, or a unique constraint on columns that are NOT NULL",
-        )
+    fn no_batch_key(table: &Name) -> Refused {
+        refusal!(NoUniqueConstraint(table))
     }
 }
 
 impl Found {
-    pub(crate) fn constraint(&self, name: &str) -> Result<&Constraint, Refusal> {
-        self.table.constraints.get(name).ok_or_else(|| {
-            Refusal::missing(
-                name,
-                format!("table {self} has no constraint {name}"),
-                "correct the name, or plan against a database whose schema is up to date",
-            )
-        })
+    pub(crate) fn constraint(&self, name: &str) -> Result<&Constraint, Refused> {
+        self.table.constraints.get(name).ok_or_else(|| refusal!(NoConstraint(self, name)))
     }
 
     /// Asserts that it has no row.
@@ -79,7 +71,7 @@ impl Found {
     }
 
     /// As [`Self::batch_key`], for rows that show whether they still need it: where they lie is key enough, from PostgreSQL 14 on.
-    pub(crate) fn key_or_place(&self, target: Target) -> Result<Vec<String>, Refusal> {
+    pub(crate) fn key_or_place(&self, target: Target) -> Result<Vec<String>, Refused> {
         match self.batch_key() {
             Err(_) if target.version >= 14 && !self.table.is_partitioned() => Ok(vec!["ctid".to_owned()]),
             key => key,
@@ -89,18 +81,13 @@ impl Found {
 
 impl Rule<'_> {
     /// A table of which facts are needed.
-    pub(crate) fn found(&self, written: &ObjectName) -> Result<Found, Refusal> {
+    pub(crate) fn found(&self, written: &ObjectName) -> Result<Found, Refused> {
         self.found_named(Name::of(written)?)
     }
 
-    pub(crate) fn found_named(&self, name: Name) -> Result<Found, Refusal> {
+    pub(crate) fn found_named(&self, name: Name) -> Result<Found, Refused> {
         match self.catalog.table(&name.key()) {
-            Known::Table(table) if Options::of(table).is_foreign => Err(Refusal::new(
-                format!(
-                    "{name} is a foreign table: its rows are another server's, which no step can fill or prove"
-                ),
-                "drop it and create it again, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-            )),
+            Known::Table(table) if Options::of(table).is_foreign => Err(refusal!(ForeignTable(name))),
             Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
             _ => self.known(name),
         }

@@ -12,6 +12,7 @@ use crate::rules::postgres::words::{significant, tokens};
 use crate::rules::reader::Lexeme;
 use crate::rules::rule::{Planned, nothing_at_all};
 use crate::script::{self, Kind, Statement};
+use crate::wording::hazard;
 use lockstep_core::Engine;
 use sqlparser::ast;
 use sqlparser::tokenizer::Token;
@@ -61,10 +62,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>) -> Option<Planned> {
             Ok(drafts) => all.append(drafts),
             Err(refusal)
                 if before.is_complete
-                    && guard.as_ref().is_some_and(|guard| guard.passes_over(refusal.finding.as_ref())) =>
+                    && guard.as_ref().is_some_and(|guard| guard.passes_over(refusal.finding().as_ref())) =>
             {
                 *rule.catalog = before;
-                all.append(nothing_at_all(format!("{}: nothing is done", refusal.reason)));
+                let [reason, _] = refusal.sentences();
+                all.append(nothing_at_all(hazard!(Skipped(reason))));
             }
             Err(refusal) => return Some(Err(refusal)),
         }

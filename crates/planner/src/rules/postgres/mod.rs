@@ -22,7 +22,7 @@ mod volatility;
 mod words;
 
 use crate::catalog::Catalog;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::postgres::column::{alter_type, serial};
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::dml::{delete, query, update};
@@ -32,6 +32,7 @@ use crate::rules::postgres::table::{alter_table, create_table, drop_table, forml
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, Kind, Statement};
+use crate::wording::refusal;
 use sqlparser::ast::{ObjectType, Statement as Ast};
 
 /// What to do for the first of the statements that are left, and how many it takes together.
@@ -59,12 +60,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
         && !rule.statement.says(&Directive::Opaque)
         && let Some(text) = rewrite::printed_otherwise(&rule.statement.sql)
     {
-        return Err(Refusal::new(
-            format!(
-                "`{text}` has quotation marks side by side or behind a backslash, and would not be carried over as it is"
-            ),
-            "write a text between dollar quotes ($$...$$), and give a name that has no such marks",
-        ));
+        return Err(refusal!(UnprintableQuotes(text)));
     }
     match &rule.statement.kind {
         _ if rule.statement.says(&Directive::Opaque) => opaque::plan(rule),

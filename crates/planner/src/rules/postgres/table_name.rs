@@ -1,7 +1,7 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
+use crate::wording::{Refused, refusal};
 use sqlparser::ast::{Ident, ObjectName, ObjectNamePart};
 use std::fmt::{self, Display};
 
@@ -21,14 +21,11 @@ impl Name {
     }
 
     /// The written name, in schema `public` unless it says another.
-    pub(crate) fn of(written: &ObjectName) -> Result<Self, Refusal> {
+    pub(crate) fn of(written: &ObjectName) -> Result<Self, Refused> {
         match name::parts(written).as_slice() {
             [table] => Ok(Self::new(DEFAULT_SCHEMA, table)),
             [schema, table] => Ok(Self::new(schema, table)),
-            _ => Err(Refusal::new(
-                format!("`{written}` is no name of a schema and a table"),
-                "write it as `schema.table` or `table`",
-            )),
+            _ => Err(refusal!(BadTableName(written))),
         }
     }
 

@@ -1,21 +1,13 @@
 //! The words of a statement that the parser does not know.
 
 use crate::name::joined;
-use crate::plan::Refusal;
 use crate::rules::postgres::table_name::{Name, quoted};
 use crate::rules::reader::{Lexeme, Reader};
+use crate::wording::Refused;
 use sqlparser::ast::{self, ObjectName, ObjectNamePart};
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Token, Tokenizer, Word};
-
-pub(crate) const REMEDY: &str =
-    "accept it as it is with `-- lockstep: opaque` and `-- lockstep: revert ...` above it";
-
-/// It stays opaque.
-pub(crate) fn not_understood(reason: &str) -> Refusal {
-    Refusal::new(format!("the planner does not understand this statement ({reason})"), REMEDY)
-}
 
 /// The one statement that a text is.
 pub(crate) fn parsed(sql: &str) -> Option<ast::Statement> {
@@ -106,15 +98,15 @@ impl Words<'_> {
         self.word(word)
     }
 
-    pub(crate) fn ident(&mut self) -> Result<String, Refusal> {
+    pub(crate) fn ident(&mut self) -> Result<String, Refused> {
         let Some(Token::Word(word)) = self.rest.first() else {
-            return Err(Refusal::new("a name is missing in this statement", REMEDY));
+            return Err(Refused::NameOmitted);
         };
         self.skip();
         Ok(meant(word))
     }
 
-    pub(crate) fn name(&mut self) -> Result<Name, Refusal> {
+    pub(crate) fn name(&mut self) -> Result<Name, Refused> {
         let mut parts = vec![self.ident()?];
         while self.symbol(".") {
             parts.push(self.ident()?);

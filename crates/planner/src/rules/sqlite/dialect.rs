@@ -3,12 +3,12 @@
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, Impact, Mode, Revert, Role, Sql, step};
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
 use crate::rules::sqlite::table::definition::{self, References};
 use crate::rules::sqlite::text::{Token, mentions, tokens};
-use crate::script::{Directive, Statement};
+use crate::script::Statement;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 use std::fmt::{self, Display};
@@ -49,36 +49,25 @@ impl Dialect for Sqlite {
         tokens(sql).into_iter().filter_map(word).collect()
     }
 
-    fn no_column(table: &String, column: &str) -> Refusal {
-        Refusal::new(format!("table `{table}` has no column `{column}`"), "write the name of one of its columns")
+    fn no_column(table: &String, column: &str) -> Refused {
+        refusal!(NotAColumn(table, column))
     }
 
-    fn no_batch_key(table: &String) -> Refusal {
-        Refusal::new(
-            format!("table `{table}` has no primary key, by which batches could go through it"),
-            "rebuild the table with a primary key first, or accept the statement with `-- lockstep: opaque`",
-        )
+    fn no_batch_key(table: &String) -> Refused {
+        refusal!(NoPrimaryKey(table))
     }
 }
 
 impl Found {
     /// Refuses a table of which nothing is known.
-    pub(crate) fn must_be_known(&self, why: &str) -> Result<(), Refusal> {
-        if self.is_known { Ok(()) } else { Err(unknown(&format!("table `{self}`"), why)) }
+    pub(crate) fn must_be_known(&self, why: &str) -> Result<(), Refused> {
+        if self.is_known { Ok(()) } else { Err(refusal!(NotInCatalog(format!("table `{self}`"), why))) }
     }
 
     /// Statements in one transaction; no lock counts on a table that nobody uses yet.
     pub(crate) fn step(&self, name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
         step(name, phase, forward, revert).holds_all((!self.is_new).then_some(self), LOCK)
     }
-}
-
-/// What a plan without a cluster cannot know.
-pub(crate) fn unknown(what: &str, why: &str) -> Refusal {
-    Refusal::new(
-        format!("nothing is known of {what}, and {why}"),
-        "plan against the cluster, or give the schema with the files that made it",
-    )
 }
 
 /// The name as the catalog has it: SQLite compares names without regard to the case of ASCII letters.
@@ -103,11 +92,11 @@ pub(crate) fn is_table(catalog: &Catalog, name: &str) -> bool {
 }
 
 /// The table of this name; refused when there is none.
-pub(crate) fn table(rule: &Rule<'_>, name: &str) -> Result<Found, Refusal> {
+pub(crate) fn table(rule: &Rule<'_>, name: &str) -> Result<Found, Refused> {
     find(rule, name).ok_or_else(|| {
         let is_view = object(rule.catalog, "view", name).is_some();
         let what = if is_view { "is a view, not a table" } else { "is not there" };
-        Refusal::new(format!("table `{name}` {what}"), "write the name of a table, or make it first")
+        refusal!(NotATable(name, what))
     })
 }
 
@@ -146,14 +135,6 @@ pub(crate) fn users_of<'a>(catalog: &'a Catalog, names: &[&str], except: Option<
     all.filter(|(_, text)| names.iter().all(|name| mentions(text, name))).map(|(user, _)| user).collect()
 }
 
-/// How a file gives a table another form by hand.
-pub(crate) fn another_form(name: &str) -> String {
-    format!(
-        "to give `{name}` another form write all of it in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER \
-         TABLE new RENAME TO {name}"
-    )
-}
-
 /// Tables with a foreign key that points at this one, itself aside.
 pub(crate) fn children(catalog: &Catalog, parent: &str) -> Vec<String> {
     let points_here = |table: &Table| References::all(table).any(|key| key.is_at(parent));
@@ -183,21 +164,6 @@ pub(crate) fn offer(phase: Phase, name: String, why: &str) -> Draft {
 /// Drafts of one statement.
 pub(crate) fn drafts(steps: Vec<Draft>, touches: Vec<String>) -> Drafts {
     Drafts { steps, touches, ..Drafts::default() }
-}
-
-/// What a directive says undoes the statement: `Some(None)` that nothing does; `None` when there is no directive.
-pub(crate) fn directed_revert(statement: &Statement) -> Option<Option<Vec<String>>> {
-    statement.directed_revert().map(Some).or(statement.says(&Directive::Irreversible).then_some(None))
-}
-
-/// As [`directed_revert`]; refused without one.
-pub(crate) fn must_be_directed(statement: &Statement, what: &str) -> Result<Option<Vec<String>>, Refusal> {
-    directed_revert(statement).ok_or_else(|| {
-        Refusal::new(
-            format!("nothing is known that undoes {what}"),
-            "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted",
-        )
-    })
 }
 
 /// What existing rows of a column are to get, by directive.

@@ -5,11 +5,12 @@ use crate::name::{joined, quote};
 use crate::rules::reader::{Lexeme, find_word, items};
 use crate::rules::row_by_row;
 use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{Found, Rule, cost, directed_revert, drafts, table, touched};
+use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table, touched};
 use crate::rules::sqlite::table::copy::with_whole_key;
 use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, render};
 use crate::rules::strategy::row_writes;
 use crate::script::Directive;
+use crate::wording::Hazard;
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// An UPDATE, taken apart.
@@ -69,9 +70,7 @@ fn updated(rule: &Rule<'_>, update: &Update<'_>, tokens: &[Token]) -> Planned {
     let is_traceless = columns.iter().all(is_new) && !rule.statement.says(&Directive::Irreversible);
     let write = RowWrite::Set(render(update.set));
     let drafts = in_batches(&found, write, update.condition, row_writes::revert(rule, is_traceless))?;
-    Ok(drafts.touching(touched(rule.catalog, tokens)).with_hazard(
-        "rows that clients write while the batches run may be missed or met in their new form".to_owned(),
-    ))
+    Ok(drafts.touching(touched(rule.catalog, tokens)).with_hazard(Hazard::BatchesMissWrites))
 }
 
 fn in_batches(found: &Found, write: RowWrite, condition: Option<&[Token]>, revert: Option<Action>) -> Planned {
@@ -137,7 +136,8 @@ pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
     };
     let columns = reader.bracketed().map(names_of);
     let rows = if reader.word("values") { literal_rows(reader) } else { None };
-    let needs_undo = is_plain && !found.is_new && directed_revert(rule.statement).is_none();
+    let is_directed = rule.statement.directed_revert().is_some() || rule.statement.says(&Directive::Irreversible);
+    let needs_undo = is_plain && !found.is_new && !is_directed;
     let drafts =
         match columns.zip(rows).filter(|_| needs_undo).and_then(|(columns, rows)| undo(&found, columns, &rows)) {
             None => whole(rule, &found, "insert into", tokens),
@@ -149,9 +149,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
             }
         };
     let reads = tokens.iter().any(|token| token.is_word("select"));
-    Some(Ok(drafts.with_hazards(
-        reads.then(|| "what clients write into the tables that it reads afterwards is not in it".to_owned()),
-    )))
+    Some(Ok(drafts.with_hazards(reads.then(|| Hazard::InsertMissesWrites))))
 }
 
 /// The rows after VALUES, if that is all there is.

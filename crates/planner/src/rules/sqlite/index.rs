@@ -3,12 +3,12 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, assertion, step, switch};
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::reader::{Lexeme, items};
 use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{Found, Rule, cost, directed_revert, drafts, table, unknown};
+use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table};
 use crate::rules::sqlite::table::create_table::surely;
 use crate::rules::sqlite::text::{Reader, Token, definition_of, render};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
 
@@ -30,9 +30,9 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
     if let Some((owner, _, _)) = find_index(rule.catalog, &name) {
         let is_same = if_not_exists && owner.eq_ignore_ascii_case(&found.name);
         return Some(if is_same {
-            Ok(nothing_at_all(format!("index `{name}` is there already: nothing is done, whatever its columns")))
+            Ok(nothing_at_all(hazard!(IndexKept(name))))
         } else {
-            Err(Refusal::new(format!("the name `{name}` is taken"), "choose another name"))
+            Err(refusal!(NameTaken(name)))
         });
     }
     let sql = surely(&rule.statement.sql, if_not_exists);
@@ -42,8 +42,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
     let (mut draft, restricts) = (build(&found, &name, sql), unique && !found.is_new);
     let distinct = format!("no two rows of {found} are equal in {}", render(terms).trim());
     draft.require(restricts.then(|| assertion(distinct, duplicates(&found.name, terms, condition))));
-    Some(Ok(drafts(vec![draft], touches(&found, &name))
-        .with_hazards(restricts.then(|| "a client that writes a duplicate fails from this step on".to_owned()))))
+    Some(Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then(|| Hazard::DuplicateFails))))
 }
 
 /// Its table; and its name, which an index of another table may take next.
@@ -112,21 +111,21 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pl
         steps.push(switch(Phase::SwitchWrites, format!("do without index {name}")).why(why));
     }
     steps.push(draft);
-    let hazards =
-        if found.is_new { Vec::new() } else { vec!["queries that used the index read the table".to_owned()] };
+    let hazards = if found.is_new { Vec::new() } else { vec![Hazard::QueriesScan] };
     let as_written = if phase == Phase::Contract { cost(&found, false, false) } else { None };
     Ok(drafts(steps, touches(&found, name)).instead_of(as_written).with_hazards(hazards))
 }
 
 fn not_found(rule: &Rule<'_>, name: &str, if_exists: bool) -> Planned {
     if rule.catalog.is_complete && if_exists {
-        return Ok(nothing_at_all(format!("there is no index `{name}`")));
+        return Ok(nothing_at_all(hazard!(NoObject("index", name))));
     }
     if rule.catalog.is_complete {
-        return Err(Refusal::new(format!("there is no index `{name}`"), "write the name of an index"));
+        return Err(refusal!(NotAnIndex(name)));
     }
-    let revert = directed_revert(rule.statement)
-        .ok_or_else(|| unknown(&format!("index `{name}`"), "what undoes this is its definition"))?;
+    let revert = rule
+        .statement
+        .revert_or(refusal!(NotInCatalog(format!("index `{name}`"), "what undoes this is its definition")))?;
     let sql = format!("DROP INDEX {}", quote(name));
     let draft = step(format!("drop index {name}"), Phase::Expand, sql, revert)
         .why("Only the list of definitions is written.");

@@ -13,7 +13,7 @@ mod table;
 mod text;
 
 use crate::catalog::Catalog;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::dialect::Rule;
@@ -21,6 +21,7 @@ use crate::rules::sqlite::object::view_trigger;
 use crate::rules::sqlite::table::{create_table, drop_table, rename_table, sequence};
 use crate::rules::sqlite::text::Reader;
 use crate::script::{Directive, Statement};
+use crate::wording::{Refused, refusal};
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
@@ -70,7 +71,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let kinds = ["temp", "temporary", "table", "virtual", "index", "unique", "view", "trigger"];
     match kinds.into_iter().find(|kind| reader.word(kind))? {
-        "temp" | "temporary" => Some(Err(refused::temporary())),
+        "temp" | "temporary" => Some(Err(Refused::TemporaryObject)),
         "table" => create_table::plan(rule, reader),
         "virtual" if reader.word("table") => create_table::plan_virtual(rule, reader),
         "index" => index::create(rule, reader, false),
@@ -115,10 +116,7 @@ fn alter_table(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     Some(rename_column::plan(rule, table, &[pair]))
 }
 
-fn not_understood(statement: &Statement) -> Refusal {
+fn not_understood(statement: &Statement) -> Refused {
     let beginning: String = statement.sql.split_whitespace().take(4).collect::<Vec<_>>().join(" ");
-    Refusal::new(
-        format!("the planner does not understand `{beginning} ...`"),
-        "correct it, or accept it as it is with `-- lockstep: opaque` and `-- lockstep: revert STATEMENT` above it",
-    )
+    refusal!(UnknownSyntax(beginning))
 }

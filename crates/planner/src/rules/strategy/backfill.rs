@@ -1,9 +1,9 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
 use crate::draft::{Draft, Mode, switch, together};
-use crate::plan::Refusal;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule};
+use crate::wording::Refused;
 use lockstep_core::step::{Action, Phase};
 
 /// The step that runs the batches. `shown` is the column.
@@ -20,9 +20,8 @@ pub(crate) fn forbid_null(shown: &str) -> Draft {
 }
 
 /// What takes the values out of an existing column again. Only a directive can say.
-pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refusal> {
-    let reverts =
-        rule.statement.revert_by_directive("nothing tells the filled rows from those that had a value")?;
+pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refused> {
+    let reverts = rule.statement.revert_or(Refused::UnknownFilledRows)?;
     Ok(reverts.map(together))
 }
 

@@ -2,14 +2,14 @@
 
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Planned, Rule, anywhere};
+use crate::wording::{Hazard, Refused};
 use lockstep_core::step::Phase;
 
 /// One step that runs it. No other statement overtakes it.
 pub(crate) fn plan<D: Dialect>(rule: &Rule<'_, D>) -> Planned {
-    let reverts = rule.statement.revert_by_directive("nothing is known of what undoes this statement")?;
+    let reverts = rule.statement.revert_or(Refused::UnknownRevert)?;
     let step = D::ddl("run a statement as written", Phase::Expand, rule.statement.sql.clone(), reverts)
         .unmerged()
         .why("A directive accepts the statement as written: its locks and its effect are not known.");
-    Ok(anywhere(vec![step])
-        .with_hazard("the planner does not know what this statement locks, reads or writes".to_owned()))
+    Ok(anywhere(vec![step]).with_hazard(Hazard::Opaque))
 }

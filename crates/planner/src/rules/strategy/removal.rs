@@ -4,6 +4,7 @@
 use crate::draft::{Draft, Drafts, Sql, switch};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule, on};
+use crate::wording::{Hazard, hazard};
 use lockstep_core::step::{Assertion, Phase};
 use std::fmt::Display;
 
@@ -14,9 +15,7 @@ pub(crate) fn do_without(what: impl Display) -> Draft {
 
 /// The drafts for a statement that, as written, would take `name` away at once.
 pub(crate) fn of_name<D: Dialect>(found: &Found<D>, name: impl Display, steps: Vec<Draft>) -> Drafts {
-    on(found, steps)
-        .instead_of(D::DDL_LOCK.on(found))
-        .with_hazard(format!("as written every client that says {name} fails from that moment on"))
+    on(found, steps).instead_of(D::DDL_LOCK.on(found)).with_hazard(hazard!(BreaksClients(name)))
 }
 
 /// Renames a table that this change made, or a column of it.
@@ -43,7 +42,7 @@ pub(crate) struct DropTable<D: Dialect> {
     pub(crate) parents: Vec<D::Name>,
     /// Checked before clients are told.
     pub(crate) precondition: Option<Assertion>,
-    pub(crate) hazards: Vec<String>,
+    pub(crate) hazards: Vec<Hazard>,
 }
 
 impl<D: Dialect> DropTable<D> {
@@ -69,7 +68,7 @@ impl<D: Dialect> DropTable<D> {
         let is_lost = drop.step.revert.is_none();
         let drafts =
             of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
-        drafts.with_hazards(is_lost.then(|| "the last step cannot be taken back: the rows are gone".to_owned()))
+        drafts.with_hazards(is_lost.then(|| Hazard::RowsLost))
     }
 }
 
@@ -108,7 +107,5 @@ pub(crate) fn of_column<D: Dialect>(
     let is_own = rule.catalog.is_column_created_here(&found.to_string(), column);
     drafts.steps.iter_mut().for_each(|draft| draft.is_of_own = is_own);
     let is_lost = drafts.steps.iter().any(|draft| draft.step.revert.is_none());
-    drafts
-        .with_hazards(is_lost.then(|| "the last step cannot be taken back: the values are gone".to_owned()))
-        .of_columns(&[column])
+    drafts.with_hazards(is_lost.then(|| Hazard::ValuesLost)).of_columns(&[column])
 }

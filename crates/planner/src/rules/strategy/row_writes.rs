@@ -4,6 +4,7 @@ use crate::draft::{Drafts, together};
 use crate::name::joined;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Planned, Rule, on};
+use crate::wording::{Hazard, hazard};
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// Rows that a literal INSERT may have without a hazard.
@@ -32,7 +33,7 @@ pub(crate) fn insert<D: Dialect>(
     };
     let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
     on(found, vec![step.why("New rows stand in nobody's way.")])
-        .with_hazards((rows > LITERAL_ROWS_MAX).then(|| format!("{rows} rows in one statement")))
+        .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows(rows))))
 }
 
 /// The keys of inserted rows, by which a revert deletes them.
@@ -81,7 +82,5 @@ pub(crate) fn in_batches<D: Dialect>(
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, batches).reverted_by(revert);
     let why = format!("Rows {rows} in short transactions, each of a few rows in the order of the key.");
     let drafts = on(found, vec![step.goes_through(found.rows).why(&why)]);
-    Ok(drafts.instead_of(D::ROW_LOCK.scanning(found, found.rows)).with_hazard(
-        "as written it holds the locks of all its rows until it is through with the last one".to_owned(),
-    ))
+    Ok(drafts.instead_of(D::ROW_LOCK.scanning(found, found.rows)).with_hazard(Hazard::HoldsRowLocks))
 }

@@ -2,7 +2,6 @@
 
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm, dropped};
 use crate::rules::mysql::column::{self, New, fill, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
@@ -10,13 +9,14 @@ use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::{apply, constraint, index, known};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
     let shown = found.shown(&new.name);
     if if_not_exists && known::column(&found.table, &new.name).is_some() {
-        return Ok(nothing(&found, format!("{shown} is there already: nothing is done")));
+        return Ok(nothing(&found, hazard!(ColumnExists(shown))));
     }
     refuse_taken(found, &new.name)?;
     refuse_copies(found, new)?;
@@ -41,15 +41,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
                 let now = rule.found(&found.name)?;
                 drafts.append(constraint::add_foreign_key(rule, &now, key)?);
             }
-            _ => {
-                drafts.warn(format!("MySQL reads REFERENCES behind column {} and makes no foreign key", new.name))
-            }
+            _ => drafts.warn(hazard!(ReferencesIgnored(new.name))),
         }
     }
     Ok(drafts)
 }
 
-fn refuse_copies(found: &Found, new: &New) -> Result<(), Refusal> {
+fn refuse_copies(found: &Found, new: &New) -> Result<(), Refused> {
     let shown = found.shown(&new.name);
     let what = if new.auto_increment {
         "a column that counts"
@@ -60,14 +58,10 @@ fn refuse_copies(found: &Found, new: &New) -> Result<(), Refusal> {
     } else {
         return Ok(());
     };
-    let remedy = match &new.generated {
-        Some(_) => "make it VIRTUAL, which is computed as it is read and can be indexed",
-        None => {
-            "make a new table with it and move the rows, or accept it in a window of its own with `-- lockstep: opaque` and \
-                 `-- lockstep: revert ...`"
-        }
-    };
-    Err(Refusal::new(format!("adding {shown} as {what} rewrites the whole table while writes wait"), remedy))
+    Err(match new.generated {
+        Some(_) => refusal!(GeneratedColumnCopies(shown, what)),
+        None => refusal!(NewColumnCopies(shown, what)),
+    })
 }
 
 /// The column, its values and its NOT NULL.
@@ -103,7 +97,7 @@ fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
 fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
     let shown = found.shown(&new.name);
     let Some(value) = types::implicit(rule.target.engine, &new.data_type) else {
-        return Err(needs_values(&shown, new));
+        return Err(refusal!(NeedsBackfill(shown, q(&new.name))));
     };
     let first = New { default: Some(value.clone()), ..new.clone() };
     let [drop, back] = [None, Some(&*value)].map(|default| rule.set_default(found, &new.name, default));
@@ -119,19 +113,9 @@ fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
         strict,
     ];
     let mut drafts = on(&found, steps).instead_of(EXCLUSIVE.on(&found));
-    drafts.warn(format!("as written every client that leaves {shown} out fails from that moment on"));
-    drafts.warn(format!(
-        "rows that are there get {value}, which is what the server puts in; `-- lockstep: backfill {} = ...` gives them another value",
-        q(&new.name)
-    ));
+    drafts.warn(hazard!(BreaksOmittingClients(shown)));
+    drafts.warn(hazard!(ImplicitValue(value, q(&new.name))));
     Ok(drafts)
-}
-
-fn needs_values(shown: &str, new: &New) -> Refusal {
-    Refusal::new(
-        format!("{shown} is NOT NULL and has no default: rows that are there would have no value"),
-        format!("give them one with a line above the statement: `-- lockstep: backfill {} = ...`", q(&new.name)),
-    )
 }
 
 /// First without values; then they come in batches.
@@ -152,9 +136,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
             steps.push(fill::not_null(rule, &with, new)?);
         }
     } else if new.not_null {
-        hazards.push(format!(
-            "an UPDATE by a running release that changes what {shown} is made of does not change {shown}: compare before you drop the former"
-        ));
+        hazards.push(hazard!(FilledValueGoesStale(shown)));
         steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
     } else {
         steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));

@@ -5,7 +5,7 @@ use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::apply::{self, in_place};
 use crate::rules::mysql::clause::Clause;
@@ -18,6 +18,7 @@ use crate::rules::mysql::text::same;
 use crate::rules::mysql::{constraint, index, known, undo};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -31,7 +32,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) ->
     let keys = New { unique: false, primary: false, references: None, ..new.clone() };
     let mut drafts = without_keys(rule, found, &there, &keys)?;
     if new.primary && !known::is_of_key(&found.table, from) {
-        return Err(Refusal::new(format!("{shown} is not of the primary key"), "write ADD PRIMARY KEY"));
+        return Err(refusal!(NotInPrimaryKey(shown)));
     }
     if new.unique {
         let now = rule.found(&found.name)?;
@@ -41,30 +42,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) ->
 }
 
 /// MODIFY and CHANGE say the whole definition: what they leave out is gone, and writes of running releases may rely on it.
-pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refusal> {
+pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refused> {
     let there = found.column(from)?;
     let made = in_place(target, found, there, new);
     let shown = found.shown(from);
     if Attributes::of(there).auto_increment && !Attributes::of(&made).auto_increment {
-        return Err(Refusal::new(
-            format!(
-                "the statement takes AUTO_INCREMENT away from {shown}: rows that are written without it would be refused"
-            ),
-            "write AUTO_INCREMENT as well",
-        ));
+        return Err(refusal!(LosesAutoIncrement(shown)));
     }
     match &there.default {
         Some(default) if made.default.is_none() && !made.nullable && !Attributes::of(&made).auto_increment => {
-            Err(Refusal::new(
-                format!(
-                    "the statement takes the default away from {shown}: rows that are written without it would be refused"
-                ),
-                format!(
-                    "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT`",
-                    found.sql(),
-                    q(from)
-                ),
-            ))
+            Err(refusal!(LosesDefault(shown, default, found.sql(), q(from))))
         }
         _ => Ok(()),
     }
@@ -87,14 +74,14 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
 }
 
 /// What the server needs to give the column its new definition; an error where no way is safe.
-fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refusal> {
+fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refused> {
     let made = in_place(target, found, there, new);
     let shown = found.shown(&there.name);
     if there.generated.is_some() || new.generated.is_some() {
         if made.generated == there.generated && made.data_type == there.data_type {
             return Ok(algorithm::catalog_only(target));
         }
-        return Err(Refusal::new(format!("{shown} is computed"), "drop it, and add it again in its new form"));
+        return Err(refusal!(ComputedColumn(shown)));
     }
     let mut needed = of_type(target, found, there, &made);
     needed = needed.max(of_collation(target, found, there, &made));
@@ -210,18 +197,13 @@ fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algor
         drafts.as_written = Some(COPY.rewriting(&found, rows)).filter(|_| is_set_not_null);
     }
     if is_narrower(found, there, &made) {
-        drafts.warn(format!(
-            "a rollback copies {found} while writes wait, and fails when a value does not fit {} any more",
-            shown_type(found, there, &made)
-        ));
+        drafts.warn(hazard!(RollbackCopiesNarrower(found, shown_type(found, there, &made))));
     }
     if is_copied_back(rule.target, there, &made) {
-        drafts.warn(format!("a rollback copies {found} while writes wait"));
+        drafts.warn(hazard!(RollbackCopies(found)));
     }
     if !there.nullable && made.nullable {
-        drafts.warn(format!(
-            "clients of an older release may not expect NULL in {shown}; rows with NULL stand in the way of a rollback"
-        ));
+        drafts.warn(hazard!(UnexpectedNull(shown)));
     }
     Ok(drafts.of_columns(&[&there.name]))
 }
@@ -290,7 +272,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let there = found.column(name)?.clone();
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(Refusal::new(format!("{shown} is computed, it has no default"), "leave the clause out"));
+        return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
     apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
@@ -309,7 +291,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let steps = vec![switch(Phase::SwitchWrites, format!("write {shown}")), changed];
     let mut drafts = on(&found, steps);
     drafts.as_written = Some(EXCLUSIVE.on(&found));
-    drafts.warn(format!("as written every client that leaves {shown} out fails from that moment on"));
+    drafts.warn(hazard!(BreaksOmittingClients(shown)));
     Ok(drafts.of_columns(&[&there.name]))
 }
 

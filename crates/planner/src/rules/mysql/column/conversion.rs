@@ -4,26 +4,19 @@
 //! the old type can hold, and must give the same in every session.
 
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
 use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::table::copy::collation;
 use crate::rules::mysql::{known, text};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
-pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refusal> {
+pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {
     let shown = found.shown(&there.name);
     let (from, to) = (&there.data_type, &made.data_type);
     if column::is_json(made) && !column::is_json(there) {
-        return Err(Refusal::new(
-            format!("what running releases write into {shown} need not be JSON, and would be refused"),
-            format!(
-                "see that they write JSON only, and then: `ALTER TABLE {} ADD CHECK (json_valid({}))`, which is all that `json` means",
-                found.sql(),
-                q(&there.name)
-            ),
-        ));
+        return Err(refusal!(MayNotBeJson(shown, found.sql(), q(&there.name))));
     }
     let is_moment = |data_type: &str| types::parts(data_type).0 == "timestamp";
     if is_moment(from) != is_moment(to) {
@@ -32,16 +25,7 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
             true => ("'+00:00', @@time_zone", "@@time_zone, '+00:00'"),
             false => ("@@time_zone, '+00:00'", "'+00:00', @@time_zone"),
         };
-        return Err(Refusal::new(
-            format!(
-                "what a value of {shown} becomes as {to} depends on the time zone of the session that writes it"
-            ),
-            format!(
-                "say the time zone, and another name for the new form, with a line above the statement: `-- lockstep: as {0}_new using \
-                 CONVERT_TZ({name}, {one}) back CONVERT_TZ({0}_new, {other})`; the server's time zone must have the same offset all year",
-                there.name
-            ),
-        ));
+        return Err(refusal!(TimestampNeedsZone(shown, to, there.name, name, one, other)));
     }
     let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
     if types::is_text(from)
@@ -49,26 +33,12 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
         && let [Some(one), Some(other)] = charsets
         && !holds_characters(one, other)
     {
-        return Err(Refusal::new(
-            format!(
-                "{other} does not have every character of {one}: values of {shown} that running releases write could be refused"
-            ),
-            "use utf8mb4",
-        ));
+        return Err(refusal!(NarrowerCharset(other, one, shown)));
     }
     if keeps_every_value(from, to, bytes_max(charsets[1].unwrap_or("utf8mb4"))) {
         return Ok(());
     }
-    Err(Refusal::new(
-        format!(
-            "{to} cannot hold every {from}: values of {shown} that running releases write could be changed or refused"
-        ),
-        format!(
-            "keep the type, and limit the values by a check; or say what becomes of every value, and another name for the new form, with a line \
-             above the statement: `-- lockstep: as {0}_new using ... back ...`",
-            there.name
-        ),
-    ))
+    Err(refusal!(NarrowerType(to, from, shown, there.name)))
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {
@@ -79,7 +49,7 @@ fn holds_characters(from: &str, to: &str) -> bool {
 }
 
 /// Labels are converted as the server keeps them, and those with other characters than those of ASCII are not found again.
-pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refusal> {
+pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refused> {
     let is_plain = |column: &Column| {
         column.data_type.is_ascii() || !["enum", "set"].contains(&types::parts(&column.data_type).0)
     };
@@ -87,13 +57,7 @@ pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refusa
         let Some(made) = known::column(becomes, &there.name) else { continue };
         let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
         if charsets[0] != charsets[1] {
-            return Err(Refusal::new(
-                format!(
-                    "the server does not find the values of {} again in another character set",
-                    found.shown(&there.name)
-                ),
-                "make it a varchar before",
-            ));
+            return Err(refusal!(LabelsInOtherCharset(found.shown(&there.name))));
         }
     }
     Ok(())

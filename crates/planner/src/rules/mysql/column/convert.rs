@@ -1,9 +1,8 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
 
 use crate::catalog::column::Attributes;
-use crate::draft::{Draft, INSERT_FAILS, two_forms};
+use crate::draft::Draft;
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
 use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
@@ -14,6 +13,7 @@ use crate::rules::mysql::text::same;
 use crate::rules::mysql::{apply, known, undo};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
@@ -27,20 +27,14 @@ pub(crate) fn called(
 ) -> Planned {
     let (called, using, back) = ways;
     if same(called, &there.name) {
-        return Err(Refusal::new(
-            "both forms of the column would have one name, and clients could not tell them apart",
-            "give the new form a name of its own in the directive",
-        ));
+        return Err(Refused::SameNameForBothForms);
     }
     refuse_taken(found, called)?;
     let named = New { name: called.to_owned(), ..new.clone() };
     let mut drafts =
         rename_column::beside(rule, found, there, &named, &format!("({using})"), &format!("({back})"))?;
     drafts.as_written = Some(COPY.rewriting(&found, found.rows));
-    drafts.warn(format!(
-        "the column is called {} in the end, so that clients tell the two forms apart",
-        found.shown(called)
-    ));
+    drafts.warn(hazard!(KeepsNewName(found.shown(called))));
     Ok(drafts)
 }
 
@@ -54,10 +48,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
     }
     if !Attributes::of(there).auto_increment && new.auto_increment {
-        return Err(Refusal::new(
-            format!("making {} count copies the whole table while writes wait", found.shown(&there.name)),
-            "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        ));
+        return Err(refusal!(AutoIncrementCopies(found.shown(&there.name))));
     }
     let other = name::own("other", &[&found.name, &there.name]);
     // Both directions are the same text, and names stay where they are when the columns change places: the triggers are right before
@@ -122,18 +113,13 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     known::change_column(rule.table_mut(&found), engine, &there.name, new);
     let mut drafts = on(&found, steps);
     drafts.as_written = Some(COPY.rewriting(&found, rows));
-    let until = if holds_more {
-        "only after the swap, and once it has any, nothing can be rolled back"
-    } else {
-        "only once the old form is gone"
-    };
-    drafts.warn(format!("{shown} takes values that do not fit {} {until}", there.data_type));
-    drafts.warn(format!(
-        "clients that understand the change read and write {shown} as {} and as {made}",
-        there.data_type
-    ));
+    drafts.warn(match holds_more {
+        true => hazard!(WiderAfterSwap(shown, there.data_type)),
+        false => hazard!(WiderAfterDrop(shown, there.data_type)),
+    });
+    drafts.warn(hazard!(BothTypes(shown, there.data_type, made)));
     if !is_hidden {
-        drafts.warn(two_forms(&shown, INSERT_FAILS));
+        drafts.warn(hazard!(TwoFormsBreakInsert(shown)));
     }
     Ok(drafts.of_columns(&[&there.name]))
 }
@@ -153,13 +139,10 @@ fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_se
 }
 
 /// A foreign key wants the same type on both sides.
-fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refusal> {
+fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refused> {
     match known::foreign_keys_on(&found.table, &there.name).next() {
         None => Ok(()),
-        Some((name, key)) => Err(Refusal::new(
-            format!("foreign key {name} needs {} to be as {} is", found.shown(&there.name), key.target),
-            "drop the foreign key before, and add it after both sides have their new form",
-        )),
+        Some((name, key)) => Err(refusal!(ForeignKeyNeedsType(name, found.shown(&there.name), key.target))),
     }
 }
 

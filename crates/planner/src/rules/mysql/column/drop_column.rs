@@ -3,7 +3,6 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::{self, twin, types};
 use crate::rules::mysql::dialect::{Found, Rule};
@@ -12,12 +11,13 @@ use crate::rules::mysql::text::same;
 use crate::rules::mysql::{known, undo};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists && known::column(&found.table, name).is_none() {
-        return Ok(nothing(&found, format!("there is no {}: nothing is done", found.shown(name))));
+        return Ok(nothing(&found, hazard!(NoColumn(found.shown(name)))));
     }
     let known = found.column(name)?.clone();
     refuse_dependents(rule, found, &known)?;
@@ -47,31 +47,25 @@ fn needs_value(column: &Column) -> bool {
         && !Attributes::of(column).auto_increment
 }
 
-fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
+fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
     if known::is_of_key(&found.table, &column.name) {
-        return Err(Refusal::new(format!("{shown} is of the primary key"), "make another primary key before"));
+        return Err(refusal!(InPrimaryKey(shown)));
     }
     if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).next() {
-        return Err(Refusal::new(
-            format!("foreign key {name} uses {shown}"),
-            format!("drop it before, by its name: `ALTER TABLE {} DROP FOREIGN KEY {}`", found.sql(), q(&name)),
-        ));
+        return Err(refusal!(InForeignKey(name, shown, found.sql(), q(&name))));
     }
     if let Some((other, name)) = twin::pointing_at(rule, &found.name, Some(&column.name)) {
-        return Err(Refusal::new(
-            format!("foreign key {name} of {other} points at {shown}"),
-            "drop it before, by its name",
-        ));
+        return Err(refusal!(DropReferenced(name, other, shown)));
     }
     if let Some(what) = twin::mentioned_elsewhere(rule, found, &column.name) {
-        return Err(Refusal::new(format!("{what} uses {shown}"), "drop it before, by its name"));
+        return Err(refusal!(DropUsed(what, shown)));
     }
     Ok(())
 }
 
 /// Indexes on the column: those on it alone go with it; those that have other columns too would be rebuilt.
-fn indexes(found: &Found, column: &Column) -> Result<Vec<String>, Refusal> {
+fn indexes(found: &Found, column: &Column) -> Result<Vec<String>, Refused> {
     let mut own = Vec::new();
     for (name, index) in &found.table.indexes {
         let read = key::of_index(&index.definition);
@@ -80,20 +74,13 @@ fn indexes(found: &Found, column: &Column) -> Result<Vec<String>, Refusal> {
         if is_on_it && columns.len() == 1 {
             own.push(name.clone());
         } else if is_on_it {
-            return Err(Refusal::new(
-                format!("index {name} of {found} is on {} and other columns", column.name),
-                format!(
-                    "say before what is to become of it, e.g. `ALTER TABLE {} DROP INDEX {}`",
-                    found.sql(),
-                    q(name)
-                ),
-            ));
+            return Err(refusal!(InCompositeIndex(name, found, column.name, found.sql(), q(name))));
         }
     }
     Ok(own)
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, Refusal> {
+fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, Refused> {
     let hidden = name::own("dropped", &[&found.name, &column.name]);
     let mut with_hidden = found.clone();
     known::rename_column(&mut with_hidden.table, &column.name, &hidden);

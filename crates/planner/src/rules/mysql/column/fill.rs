@@ -4,7 +4,6 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm;
 use crate::rules::mysql::column::{self, New};
 use crate::rules::mysql::dialect::{Found, Rule};
@@ -12,6 +11,7 @@ use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
 use crate::rules::strategy::backfill;
+use crate::wording::Refused;
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the triggers to their end. The column is there, and may be NULL; `new` has it as it is to be. `expression` is over
@@ -22,7 +22,7 @@ pub(crate) fn steps(
     new: &New,
     expression: &str,
     revert: Option<Action>,
-) -> Result<Vec<Draft>, Refusal> {
+) -> Result<Vec<Draft>, Refused> {
     let (column, triggers) = (&new.name, triggers(found, &new.name, expression));
     let triggers =
         backfill::Triggers { found, column, create: sync::create(&triggers), drop: sync::drop(&triggers) };
@@ -39,7 +39,7 @@ fn triggers(found: &Found, name: &str, expression: &str) -> Vec<Trigger> {
 }
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.
-pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draft, Refusal> {
+pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draft, Refused> {
     let there = found.column(&new.name)?;
     algorithm::refuse_copied_not_null(rule.target, &found.shown(&new.name), &there.data_type)?;
     let definitions = [new.definition() + &new.place(), column::definition_of(there)];
@@ -51,7 +51,7 @@ pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draf
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(found: &Found, name: &str, expression: &str) -> Result<Draft, Refusal> {
+pub(crate) fn backfill(found: &Found, name: &str, expression: &str) -> Result<Draft, Refused> {
     let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
     let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", q(name))));
     Ok(backfill::fill(found, &found.shown(name), batches))

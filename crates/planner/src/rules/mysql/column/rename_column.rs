@@ -2,9 +2,9 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, INSERT_FAILS, assertion, two_forms};
+use crate::draft::{Draft, assertion};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::twin::{self, Twin};
 use crate::rules::mysql::column::{self, New, Position, types};
@@ -14,6 +14,7 @@ use crate::rules::mysql::text::{mentions, same, with_columns};
 use crate::rules::mysql::{apply, known};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{removal, shadow_column};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Assertion, Phase};
@@ -113,46 +114,31 @@ pub(crate) fn beside(
     let (engine, position) = (rule.target.engine, None);
     known::change_column(rule.table_mut(&found), engine, &there.name, &New { position, ..new.clone() });
     let mut drafts = removal::of_name(found, found.shown(&there.name), steps);
-    drafts.warn(two_forms(&shown_new, INSERT_FAILS));
+    drafts.warn(hazard!(TwoFormsBreakInsert(shown_new)));
     drafts = drafts.with_hazards(untold(found, there, new, &both));
     Ok(drafts.of_columns(&[&there.name, &new.name]))
 }
 
 /// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
-fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refusal> {
+fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refused> {
     for (name, key) in known::foreign_keys(&found.table) {
         let is_used = |column: &&String| expressions.iter().any(|text| mentions(text, column));
         if let Some(column) = key.columns.iter().find(is_used).filter(|_| key.updates_rows()) {
-            return Err(Refusal::new(
-                format!(
-                    "foreign key {name} writes {} by itself, and triggers do not see that",
-                    found.shown(column)
-                ),
-                "use other columns in the directive, or drop the foreign key before and add it after",
-            ));
+            return Err(refusal!(DirectiveUsesCascade(name, found.shown(column))));
         }
     }
     Ok(())
 }
 
 /// What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
-fn refuse_default_of_moment(found: &Found, there: &Column, new: &New) -> Result<(), Refusal> {
+fn refuse_default_of_moment(found: &Found, there: &Column, new: &New) -> Result<(), Refused> {
     let is_text = |default: &String| types::is_stable(Some(default)) && !types::is_now(default);
     let is_moment = types::parts(&new.data_type).0 == "timestamp";
     if !is_moment || new.not_null || !there.nullable || !new.default.as_ref().is_some_and(is_text) {
         return Ok(());
     }
     let (table, column) = (found.sql(), q(&there.name));
-    Err(Refusal::new(
-        format!(
-            "{} has a moment as its default, which sessions of other time zones read as another one: whether a client gave the column could \
-             not be told",
-            found.shown(&there.name)
-        ),
-        format!(
-            "take the default away in a change before, and set it again in one after: `ALTER TABLE {table} ALTER COLUMN {column} DROP DEFAULT`"
-        ),
-    ))
+    Err(refusal!(TimestampDefault(found.shown(&there.name), table, column)))
 }
 
 /// Two names of one value have one default: whoever writes the default of the one would be taken for somebody who left it out.
@@ -161,7 +147,7 @@ pub(crate) fn refuse_other_default(
     found: &Found,
     there: &Column,
     new: &New,
-) -> Result<(), Refusal> {
+) -> Result<(), Refused> {
     let made = apply::in_place(target, found, there, new);
     let plain = |default: &Option<String>| {
         let text = default.as_deref().unwrap_or_default().to_lowercase();
@@ -172,30 +158,15 @@ pub(crate) fn refuse_other_default(
     }
     let (table, column) = (found.sql(), q(&there.name));
     let default = new.default.as_ref().map_or("DROP DEFAULT".to_owned(), |value| format!("SET DEFAULT {value}"));
-    Err(Refusal::new(
-        format!(
-            "{} gets another name and another default in one statement, and clients of both names share one value",
-            found.shown(&there.name)
-        ),
-        format!(
-            "change the default in a statement before it: `ALTER TABLE {table} ALTER COLUMN {column} {default}`"
-        ),
-    ))
+    Err(refusal!(RenameWithNewDefault(found.shown(&there.name), table, column, default)))
 }
 
 /// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
-fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Result<Option<Assertion>, Refusal> {
+fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Result<Option<Assertion>, Refused> {
     let Some(new) = both.new.default.as_ref().filter(|_| using != q(&there.name)) else { return Ok(None) };
     let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
-        return Err(Refusal::new(
-            format!(
-                "{} is made of {} too, so a client that writes its default would be taken for somebody who left it out",
-                found.shown(&both.new.name),
-                other.name
-            ),
-            "leave the default out here, and set it in a change after this one",
-        ));
+        return Err(refusal!(DefaultOfSeveralColumns(found.shown(&both.new.name), other.name)));
     }
     let old = there.default.clone().unwrap_or_else(|| "NULL".to_owned());
     let using = with_columns(using, "", |name| same(name, &there.name).then(|| old.clone()));
@@ -204,25 +175,17 @@ fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Resu
 }
 
 /// What the triggers cannot tell apart while both columns are there.
-fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<String> {
+fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<Hazard> {
     let (old, new_shown) = (found.shown(&there.name), found.shown(&new.name));
     let mut hazards = Vec::new();
     if there.nullable && there.default.is_some() && both.new.default.is_none() {
-        hazards.push(format!(
-            "until {old} is gone, a client that inserts NULL into {new_shown} on purpose gets the default instead: set NULL by an UPDATE"
-        ));
+        hazards.push(hazard!(ExplicitNullLost(old, new_shown)));
     }
     if new.comment.is_none() {
-        hazards.push(format!(
-            "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE {} {} ... COMMENT '...'` with the whole definition",
-            q(&there.name),
-            q(&new.name)
-        ));
+        hazards.push(hazard!(CommentLost(old, q(&there.name), q(&new.name))));
     }
     if Attributes::of(there).on_update.is_some() {
-        hazards.push(format!(
-            "until {old} is gone, an UPDATE that sets {new_shown} to what it is moves it to the present time all the same"
-        ));
+        hazards.push(hazard!(TimestampMoves(old, new_shown)));
     }
     hazards
 }

@@ -4,7 +4,6 @@ use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::Draft;
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::{self, New, fill};
 use crate::rules::mysql::dialect::{Found, Rule, step};
@@ -15,6 +14,7 @@ use crate::rules::mysql::text::{includes, mentions, same};
 use crate::rules::mysql::{constraint, known};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 
@@ -53,15 +53,10 @@ pub(crate) fn carried(
     column: &str,
     other: &str,
     naming: impl Fn(&str) -> String,
-) -> Result<Carried, Refusal> {
+) -> Result<Carried, Refused> {
     let mut carried = Carried::default();
     for (name, index) in &found.table.indexes {
-        let unreadable = || {
-            Refusal::new(
-                format!("the definition of index {name} cannot be read"),
-                "drop it before, and make it again after",
-            )
-        };
+        let unreadable = || refusal!(UnreadableIndex(name));
         let mut key = key::of_index(&index.definition).ok_or_else(unreadable)?;
         if !key.columns.iter().flatten().any(|known| same(known, column)) {
             if mentions(&index.definition, column) && key.columns.contains(&None) {
@@ -70,10 +65,7 @@ pub(crate) fn carried(
             continue;
         }
         if algorithm::blocks(key.kind) {
-            return Err(Refusal::new(
-                format!("index {name} of {found} could be built again only while writes wait"),
-                "drop it before, and make it again after",
-            ));
+            return Err(refusal!(IndexRebuildBlocks(name, found)));
         }
         for (part, known) in key.parts.iter_mut().zip(&mut key.columns) {
             if known.as_ref().is_some_and(|known| same(known, column)) {
@@ -95,38 +87,27 @@ pub(crate) fn carried(
 }
 
 /// Refuses what cannot have a twin.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refusal> {
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
-    let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
-    let window = "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
     if Attributes::of(column).auto_increment {
-        return refuse(format!("{shown} counts, which a second column cannot do"), window);
+        return Err(refusal!(ShadowOfAutoIncrement(shown)));
     }
     algorithm::refuse_beside_virtual_index(rule.target, found)?;
     if column.generated.is_some() {
-        return refuse(format!("{shown} is computed"), "drop it, and add it again in its new form");
+        return Err(refusal!(ComputedColumn(shown)));
     }
     if known::is_of_key(&found.table, &column.name) {
-        return refuse(
-            format!("{shown} is of the primary key, and the server would copy the table while writes wait"),
-            window,
-        );
+        return Err(refusal!(ShadowOfPrimaryKey(shown)));
     }
     if let Some((other, name)) = pointing_at(rule, &found.name, Some(&column.name)) {
-        return refuse(
-            format!("foreign key {name} of {other} points at {shown}"),
-            "drop the foreign key before, and add it after",
-        );
+        return Err(refusal!(ShadowOfReferenced(name, other, shown)));
     }
     if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).find(|(_, key)| key.updates_rows())
     {
-        return refuse(
-            format!("foreign key {name} writes {shown} by itself, and triggers do not see that"),
-            "drop the foreign key before, and add it after",
-        );
+        return Err(refusal!(ShadowOfCascade(name, shown)));
     }
     if let Some(what) = mentioned_elsewhere(rule, found, &column.name) {
-        return refuse(format!("{what} uses {shown}"), "drop it before, and make it again after");
+        return Err(refusal!(ChangeUsed(what, shown)));
     }
     Ok(())
 }
@@ -180,7 +161,7 @@ pub(crate) fn used_by(rule: &Rule<'_>, table: &str, column: Option<&str>) -> Opt
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refusal> {
+pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refused> {
     let Twin { found, new, .. } = twin;
     let (table, target) = (&found.name, rule.target);
     let shown = &twin.shown;

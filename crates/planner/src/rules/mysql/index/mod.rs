@@ -5,15 +5,15 @@ pub(crate) mod primary_key;
 
 use crate::draft::Draft;
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, step, table_name};
+use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
 use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::text::{Reader, same};
 use crate::rules::mysql::{apply, constraint, known};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Index, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -34,7 +34,7 @@ pub(crate) fn kind(reader: &mut Reader<'_>) -> Option<KeyKind> {
 }
 
 /// CREATE INDEX as a clause of ALTER TABLE, and the table.
-pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Option<Result<(String, Clause), Refusal>> {
+pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Option<Result<(String, Clause), Refused>> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.name()?;
     let using = if reader.word("using") { format!("USING {} ", reader.name()?) } else { String::new() };
@@ -52,7 +52,7 @@ pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Option<Result<(St
 }
 
 /// DROP INDEX name ON table.
-pub(crate) fn drop(mut reader: Reader<'_>) -> Option<Result<(String, Clause), Refusal>> {
+pub(crate) fn drop(mut reader: Reader<'_>) -> Option<Result<(String, Clause), Refused>> {
     let if_exists = reader.words(&["if", "exists"]);
     let name = reader.name()?;
     reader.word("on").then_some(())?;
@@ -67,33 +67,25 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     let name = known::name_of_key(&found.table, key);
     if known::index(&found.table, &name).is_some() {
         if key.if_not_exists {
-            return Ok(nothing(&found, format!("{found} has an index {name} already: nothing is done")));
+            return Ok(nothing(&found, hazard!(HasIndex(found, name))));
         }
-        return Err(Refusal::new(format!("{found} has an index {name} already"), "choose another name"));
+        return Err(refusal!(IndexExists(found, name)));
     }
     for column in key.columns.iter().flatten() {
         found.column(column)?;
     }
     if algorithm::blocks(key.kind) {
-        return Err(Refusal::new(
-            format!("a FULLTEXT or SPATIAL index on {found} is built while writes wait"),
-            "make it together with its table, or accept that in a window of its own with `-- lockstep: opaque` and \
-             `-- lockstep: revert ...`",
-        ));
+        return Err(refusal!(FulltextIndexBlocks(found)));
     }
     if algorithm::is_of_expression(rule.target.engine, key) {
-        return Err(Refusal::new(
-            format!("an index of an expression is built while writes to {found} wait"),
-            "add a column that is generated VIRTUAL from the expression, and an index of that column; or make the index together with \
-             its table",
-        ));
+        return Err(refusal!(ExpressionIndexBlocks(found)));
     }
     let named = Key { name: Some(name.clone()), ..key.clone() };
     known::put_key(rule.table_mut(&found), &named);
     let orders = becomes_order(found, &named);
     let mut drafts = on(&found, vec![built(rule, found, &named, &name, orders)]);
     if orders {
-        drafts.warn(format!("a rollback copies {found} while writes wait: it has no primary key"));
+        drafts.warn(hazard!(RollbackCopiesKeyless(found)));
     }
     Ok(drafts.of_columns(&[]))
 }
@@ -181,32 +173,22 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
     let Some((name, known)) = known::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
     else {
         if if_exists {
-            return Ok(nothing(&found, format!("{found} has no index {name}: nothing is done")));
+            return Ok(nothing(&found, hazard!(LacksIndex(found, name))));
         }
         if same(name, known::PRIMARY) {
-            return Err(dropping_alone(found));
+            return Err(refusal!(DropPrimaryKeyAlone(found)));
         }
-        return Err(Refusal::new(
-            format!("{found} has no index {name}"),
-            "correct the name, or plan against a database whose schema is up to date",
-        ));
+        return Err(refusal!(NoIndexToDrop(found, name)));
     };
     refuse_needed(rule, found, &name)?;
     if known.unique && known::may_order_rows(&found.table, &known::columns_of(&known)) {
-        return Err(Refusal::new(
-            format!(
-                "rows of {found} may be in the order of {name}: dropping it copies the table while writes wait"
-            ),
-            "add a primary key first",
-        ));
+        return Err(refusal!(DropClusteredIndex(found, name)));
     }
     rule.table_mut(&found).indexes.remove(&name);
     let step = dropped(rule, found, &name, &known);
     let mut drafts = on(&found, vec![step]);
     if known.unique {
-        drafts.warn(format!(
-            "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on"
-        ));
+        drafts.warn(hazard!(UpsertDuplicates(name)));
     }
     Ok(drafts)
 }
@@ -237,7 +219,7 @@ fn building(rule: &Rule<'_>, known: &Index) -> Algorithm {
 }
 
 /// An index that a foreign key needs, on either side of it.
-fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refusal> {
+fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refused> {
     let own = known::foreign_keys(&found.table).into_iter().map(|(key, foreign)| (key, foreign.columns));
     let others = rule.catalog.schema.tables.values().flat_map(known::foreign_keys);
     let pointing = others
@@ -249,10 +231,7 @@ fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refus
     };
     match own.chain(pointing).find(|(_, columns)| needs(columns)) {
         None => Ok(()),
-        Some((key, _)) => Err(Refusal::new(
-            format!("foreign key {key} needs index {name} of {found}"),
-            "drop the foreign key before, or make another index on the same columns before",
-        )),
+        Some((key, _)) => Err(refusal!(IndexNeeded(key, name, found))),
     }
 }
 
@@ -290,7 +269,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
 
 pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     if known::index(&found.table, from).is_none() {
-        return Err(Refusal::new(format!("{found} has no index {from}"), "correct the name"));
+        return Err(refusal!(NoIndexToRename(found, from)));
     }
     let clause = Clause::RenameIndex { from: from.to_owned(), to: to.to_owned() };
     apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);

@@ -1,6 +1,5 @@
 //! The primary key: made or exchanged online, in one statement.
 
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::Algorithm;
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::Key;
@@ -8,20 +7,18 @@ use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::q_list;
 use crate::rules::mysql::{constraint, known};
 use crate::rules::rule::{Planned, on};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bool) -> Planned {
     let old = known::primary_key(&found.table).map(<[String]>::to_vec);
     if old.is_some() && !is_replaced {
-        return Err(Refusal::new(format!("{found} has a primary key already"), "drop it in the same statement"));
+        return Err(refusal!(HasPrimaryKey(found)));
     }
     let columns = key.columns.iter().flatten().cloned().collect::<Vec<_>>();
     for column in &columns {
         if found.column(column)?.nullable {
-            return Err(Refusal::new(
-                format!("{} may be NULL, and is to be of the primary key", found.shown(column)),
-                "make it NOT NULL in a statement before",
-            ));
+            return Err(refusal!(NullableKey(found.shown(column))));
         }
     }
     let rows = found.rows;
@@ -46,9 +43,9 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bo
     let mut drafts = on(&found, vec![step]);
     drafts.warn(match old {
         Some(_) => {
-            "ON DUPLICATE KEY UPDATE and REPLACE that rely on the old key make second rows from here on".to_owned()
+            hazard!(UpsertDuplicates("the old key"))
         }
-        None => format!("a rollback copies {found} while writes wait"),
+        None => hazard!(RollbackCopies(found)),
     });
     Ok(drafts)
 }

@@ -5,13 +5,13 @@ pub(crate) mod trigger;
 use crate::catalog::Known;
 use crate::draft::Drafts;
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::dialect::{Rule, step, table_name};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::refused;
 use crate::rules::mysql::text::{self, Reader};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 
@@ -28,7 +28,7 @@ struct Made<'a> {
     definition: String,
 }
 
-fn made<'a>(mut reader: Reader<'a>) -> Option<Result<Made<'a>, Refusal>> {
+fn made<'a>(mut reader: Reader<'a>) -> Option<Result<Made<'a>, Refused>> {
     let or_replace = reader.words(&["or", "replace"]);
     let at = reader.find(&KINDS)?;
     // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before it.
@@ -80,17 +80,17 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let Made { kind, name, .. } = made;
     let old = rule.object(kind, name);
     if old.is_some() && made.if_not_exists {
-        return Ok(nothing_at_all(format!("{kind} {name} already exists: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Exists(kind, name))));
     }
     if old.is_some() && !made.or_replace {
-        return Err(Refusal::new(format!("{kind} {name} already exists"), "drop it before, or write OR REPLACE"));
+        return Err(refusal!(ExistsWithoutReplace(kind, name)));
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let drop = format!("DROP {} {}", kind.to_uppercase(), q(name));
     let revert = match &old {
         Some(old) => Some(vec![again(rule, kind, old)]),
         None if made.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_by_directive(&format!("nothing is known of what {kind} {name} was before"))?
+            rule.statement.revert_or(refusal!(UnknownPrevious(kind, name)))?
         }
         None => Some(vec![drop]),
     };
@@ -134,16 +134,13 @@ fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written)
     let name = &made.name;
     let there = trigger_named(rule, name);
     if there.is_some() && made.if_not_exists {
-        return Ok(nothing_at_all(format!("trigger {name} already exists: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Exists("trigger", name))));
     }
     if there.is_some() {
-        return Err(Refusal::new(
-            format!("trigger {name} already exists"),
-            "drop it in the statement before: both are then done at once",
-        ));
+        return Err(refusal!(TriggerTaken(name)));
     }
     if rule.catalog.is_complete && rule.lacks_table(table) {
-        return Err(Refusal::new(format!("there is no table {table}"), "correct the name"));
+        return Err(refusal!(NoTableForTrigger(table)));
     }
     if let Known::Table(_) = rule.catalog.table(table) {
         rule.table_mut(table).triggers.insert(name.clone(), definition.to_owned());
@@ -196,7 +193,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
     }
     let old = rule.object(kind, name);
     if old.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(format!("there is no {kind} {name}: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Absent(kind, name))));
     }
     rule.catalog.drop_object(kind, name);
     // The server's own print of an event says no more whether it was on.
@@ -210,7 +207,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
     let mut drafts =
         anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped]).drop_object(kind, name, None);
     if is_lost {
-        drafts.warn("the last step cannot be taken back: nothing is known of what it was".to_owned());
+        drafts.warn(Hazard::DefinitionLost);
     }
     Ok(drafts)
 }
@@ -218,9 +215,9 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
     let Some((table, text)) = trigger_named(rule, name) else {
         if if_exists && rule.catalog.is_complete {
-            return Ok(nothing_at_all(format!("there is no trigger {name}: nothing is done")));
+            return Ok(nothing_at_all(hazard!(Absent("trigger", name))));
         }
-        let revert = rule.statement.revert_by_directive(&format!("nothing is known of trigger {name}"))?;
+        let revert = rule.statement.revert_or(refusal!(UnknownTrigger(name)))?;
         let drop = vec![format!("DROP TRIGGER {}", q(name))];
         return Ok(anywhere(vec![
             step(format!("drop trigger {name}"), Phase::Expand, drop, revert).why("It does no more from here on."),

@@ -3,16 +3,16 @@
 use crate::catalog::Known;
 use crate::draft::Drafts;
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column};
-use crate::rules::mysql::dialect::{Found, Rule, dropping_alone, refuse_taken, table_name};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, table_name};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::index::{self, primary_key};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::text::{Reader, same};
 use crate::rules::mysql::{apply, constraint, known, refused, undo};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 
@@ -31,7 +31,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
         Err(text) => return Some(Err(refused::clause(&text))),
     };
     if if_exists && rule.lacks_table(&name) {
-        return Some(Ok(nothing(&name, format!("there is no table {name}: nothing is done"))));
+        return Some(Ok(nothing(&name, hazard!(Absent("table", name)))));
     }
     Some(of_clauses(rule, &name, clauses))
 }
@@ -40,7 +40,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
 pub(crate) fn of_clauses(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planned {
     clauses.retain(|clause| *clause != Clause::Hint);
     if clauses.is_empty() {
-        return Ok(nothing(name, "it says nothing of the table: nothing is done".to_owned()));
+        return Ok(nothing(name, Hazard::NoClauses));
     }
     if rule.catalog.table(name) == Known::Unknown && clauses.iter().all(needs_no_facts) {
         return on_unknown(rule, name, clauses);
@@ -162,7 +162,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
 }
 
 /// What the statement is about must be there.
-fn refuse_absent(found: &Found, table: &Table, clause: &Clause) -> Result<(), Refusal> {
+fn refuse_absent(found: &Found, table: &Table, clause: &Clause) -> Result<(), Refused> {
     let now = Found { table: table.clone(), ..found.clone() };
     match clause {
         Clause::Change { from, .. } | Clause::RenameColumn { from, .. } => now.column(from).map(drop),
@@ -259,7 +259,7 @@ fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: boo
         Clause::AddCheck { .. } => Err(constraint::add_check(rule.target, found)),
         Clause::DropColumn { name, if_exists } => drop_column::plan(rule, found, name, *if_exists),
         Clause::DropIndex { name, if_exists } => index::drop_of(rule, found, name, *if_exists),
-        Clause::DropPrimaryKey => Err(dropping_alone(found)),
+        Clause::DropPrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         Clause::DropForeignKey { name, if_exists } => constraint::drop_foreign_key(rule, found, name, *if_exists),
         Clause::DropConstraint { name, if_exists }
             if known::constraint(&found.table, name).is_none() && known::index(&found.table, name).is_some() =>

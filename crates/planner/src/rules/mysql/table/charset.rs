@@ -3,7 +3,6 @@
 use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::table::Options;
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, charset_of, default_collation, types};
@@ -12,6 +11,7 @@ use crate::rules::mysql::index::key;
 use crate::rules::mysql::text::{includes, mentions};
 use crate::rules::mysql::{apply, known, lock};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Index, Table};
 use lockstep_core::step::Phase;
@@ -27,7 +27,7 @@ pub(crate) fn convert(
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
     let of = |column: &Column| Attributes::of(column).collation.map(str::to_owned).or_else(|| own.clone());
     if own.as_deref() == Some(&wanted) && texts.iter().all(|column| of(column).as_deref() == Some(&wanted)) {
-        return Ok(nothing(&found, format!("{found} is in {wanted} already: nothing is done")));
+        return Ok(nothing(&found, hazard!(AlreadyConverted(found, wanted))));
     }
     let rows = found.rows;
     let is_free =
@@ -39,14 +39,7 @@ pub(crate) fn convert(
             || (from == Some("utf8mb3") && charset_of(&wanted) == "utf8mb4" && stays(&column.data_type))
     };
     if rule.target.engine != Engine::Mariadb || !texts.iter().all(|column| keeps(column) && is_free(column)) {
-        return Err(Refusal::new(
-            format!("converting {found} copies the whole table while writes wait"),
-            format!(
-                "convert it column by column, `ALTER TABLE {} MODIFY ... CHARACTER SET ...`, then `DEFAULT CHARACTER SET` for the table; or \
-                 accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-                found.sql()
-            ),
-        ));
+        return Err(refusal!(ConvertCopies(found, found.sql())));
     }
     let clause = Clause::Convert { charset: charset.map(str::to_owned), collation: collation.map(str::to_owned) };
     let back = back(&found.table).join(", ");
@@ -60,9 +53,7 @@ pub(crate) fn convert(
     apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
     let mut drafts = on(&found, vec![step]);
     drafts.as_written = Some(lock::ONLINE.on(&found));
-    drafts.warn(format!(
-        "a rollback copies {found} while writes wait, and fails on characters that the old set does not have"
-    ));
+    drafts.warn(hazard!(RollbackCopiesCharset(found)));
     Ok(drafts)
 }
 

@@ -3,7 +3,6 @@
 use crate::catalog::Known;
 use crate::catalog::table::{ENGINE, Options, PARTITION_BY};
 use crate::name::backquote as q;
-use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, twin};
 use crate::rules::mysql::dialect::{Rule, step, table_name};
@@ -13,6 +12,7 @@ use crate::rules::mysql::text::{self, Reader, Token, same};
 use crate::rules::mysql::{apply, constraint, known, refused};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -32,9 +32,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
     let known = rule.catalog.table(&name);
     if let Known::Table(_) = known {
         return Some(if if_not_exists {
-            Ok(nothing(&name, format!("table {name} already exists: nothing is done")))
+            Ok(nothing(&name, hazard!(Exists("table", name))))
         } else {
-            Err(Refusal::new(format!("table {name} already exists"), "choose another name"))
+            Err(refusal!(TableExists(name)))
         });
     }
     let is_unknown = known == Known::Unknown;
@@ -87,23 +87,19 @@ fn drafts(
     rule.catalog.create_table(name, table);
     let mut drafts = on(name, vec![create]);
     drafts.touches.extend(targets);
-    drafts = drafts.with_hazards(to_come.iter().map(|target| {
-        format!("{name} points at {target}, which comes later: until then it takes no row that points there")
-    }));
+    drafts = drafts.with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater(name, target))));
     if may_be_there {
-        drafts.warn(format!(
-            "IF NOT EXISTS is left out: a table {name} that is there already would not be this one"
-        ));
+        drafts.warn(hazard!(IfNotExistsIgnored(name)));
     }
     Ok(drafts)
 }
 
 /// What a new table points at that is not there yet, as dumps write it with `foreign_key_checks = 0`.
-fn to_come(rule: &Rule<'_>, targets: &[String]) -> Result<Vec<String>, Refusal> {
+fn to_come(rule: &Rule<'_>, targets: &[String]) -> Result<Vec<String>, Refused> {
     let absent = targets.iter().filter(|target| rule.lacks_table(target));
     let to_come = absent.map(|target| match rule.later.iter().any(|statement| creates(statement, target)) {
         true => Ok(target.clone()),
-        false => Err(constraint::points_at_nothing(target)),
+        false => Err(refusal!(NoParentTable(target))),
     });
     to_come.collect()
 }
@@ -124,17 +120,17 @@ fn like(mut reader: Reader<'_>) -> Option<String> {
 }
 
 /// All of another table but its foreign keys.
-fn of_like(rule: &Rule<'_>, other: &str) -> Result<(Table, Vec<ForeignKey>), Refusal> {
+fn of_like(rule: &Rule<'_>, other: &str) -> Result<(Table, Vec<ForeignKey>), Refused> {
     let mut table = rule.found(other)?.table;
     table.triggers.clear();
     table.constraints.retain(|_, known| known.kind != lockstep_core::schema::ConstraintKind::ForeignKey);
     Ok((table, Vec::new()))
 }
 
-type Made = Result<(Table, Vec<ForeignKey>), Refusal>;
+type Made = Result<(Table, Vec<ForeignKey>), Refused>;
 
 fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Option<Made> {
-    let Some(group) = reader.group() else { return Some(Err(of_query())) };
+    let Some(group) = reader.group() else { return Some(Err(Refused::CreateTableSelect)) };
     let mut table = Table::default();
     table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
     if let Err(refusal) = options(reader, &mut table)? {
@@ -151,13 +147,6 @@ fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Option<Ma
     Some(Ok(filled(rule, name, table, elements)))
 }
 
-fn of_query() -> Refusal {
-    Refusal::new(
-        "CREATE TABLE ... SELECT: the columns of the new table are not written",
-        "write CREATE TABLE with its columns, then INSERT ... SELECT",
-    )
-}
-
 fn element(rule: &Rule<'_>, item: &mut Reader<'_>) -> Option<Element> {
     let before = *item;
     if let Some(constraint) = key::read(item) {
@@ -168,7 +157,7 @@ fn element(rule: &Rule<'_>, item: &mut Reader<'_>) -> Option<Element> {
 }
 
 /// What stands behind the brackets.
-fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refusal>> {
+fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refused>> {
     let mut given = Vec::new();
     while !reader.is_empty() {
         reader.symbol(",");
@@ -177,7 +166,7 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refus
             || reader.is_word("ignore")
             || reader.is_word("replace")
         {
-            return Some(Err(of_query()));
+            return Some(Err(Refused::CreateTableSelect));
         }
         if reader.words(&["partition", "by"]) {
             table.options.insert(PARTITION_BY.to_owned(), reader.take(reader.rest.len()).text().to_owned());

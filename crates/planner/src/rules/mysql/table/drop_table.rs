@@ -2,13 +2,13 @@
 
 use crate::catalog::Known;
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::column::twin;
 use crate::rules::mysql::dialect::{Rule, table_name};
 use crate::rules::mysql::known;
 use crate::rules::mysql::text::Reader;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
+use crate::wording::{hazard, refusal};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let if_exists = reader.words(&["if", "exists"]);
@@ -29,20 +29,17 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
 fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {
     let known = rule.catalog.table(name);
     if if_exists && known == Known::Absent {
-        return Ok(nothing(name, format!("there is no table {name}: nothing is done")));
+        return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let found = if known == Known::Unknown { rule.assumed(name.to_owned()) } else { rule.found(name)? };
     if let Some((other, key)) = twin::pointing_at(rule, name, None)
         && other != name
         && !together.contains(&other)
     {
-        return Err(Refusal::new(
-            format!("foreign key {key} of {other} points at {name}"),
-            format!("drop it before: `ALTER TABLE {} DROP FOREIGN KEY {}`", q(&other), q(&key)),
-        ));
+        return Err(refusal!(DropParent(key, other, name, q(&other), q(&key))));
     }
     if let Some(what) = twin::used_by(rule, name, None) {
-        return Err(Refusal::new(format!("{what} uses {name}"), "drop it before, by its name"));
+        return Err(refusal!(DropUsed(what, name)));
     }
     let targets = known::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());

@@ -11,7 +11,6 @@
 use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
 use crate::name::{backquote as q, own};
-use crate::plan::Refusal;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{charset_of, conversion, twin, types};
 use crate::rules::mysql::dialect::{Found, Rule, step};
@@ -24,6 +23,7 @@ use crate::rules::mysql::text::{includes, literal, same};
 use crate::rules::mysql::{algorithm, apply, constraint, known};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
@@ -120,9 +120,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     }
     steps.extend(last);
     let mut hazards = hazards(name, &come);
-    hazards.extend(changed.iter().map(|what| {
-        format!("clients that understand the change read {what} in both forms; until the copy has the name, only the old form's values fit")
-    }));
+    hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
     *rule.table_mut(name) = form.becomes;
     let mut drafts = on(name, steps);
     drafts.touches.extend(foreign.into_iter().map(|(_, key)| key.target));
@@ -132,19 +130,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     Ok(drafts)
 }
 
-fn hazards(name: &str, come: &Copy<'_>) -> Vec<String> {
-    let mut hazards = vec![
-        format!(
-            "a second {name} takes as much room again until the old form is gone, and each write is done in both until the copy takes \
-                 the name"
-        ),
-        format!(
-            "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name"
-        ),
-        format!("there is no way back once the copy has the name of {name}: it waits for approval"),
-    ];
+fn hazards(name: &str, come: &Copy<'_>) -> Vec<Hazard> {
+    let mut hazards =
+        vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name)), hazard!(CopyIsIrreversible(name))];
     if come.counts() && come.target.engine == Engine::Mysql {
-        hazards.push(format!("numbers of rows of {name} that were deleted last may be given again"));
+        hazards.push(hazard!(CopyReusesNumbers(name)));
     }
     hazards
 }
@@ -164,39 +154,26 @@ fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
-fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refusal> {
+fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     let name = &found.name;
-    let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
-    let window = "do it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
     let options = Options::of(&found.table);
     if options.engine.is_some_and(|engine| !same(engine, "InnoDB")) {
-        return refuse(
-            format!("{name} is not of InnoDB, and has no transactions in which a copy could be kept equal"),
-            window,
-        );
+        return Err(refusal!(CopyOfOtherEngine(name)));
     }
     if options.is_versioned {
-        return refuse(format!("{name} is system-versioned, and a copy would have no history"), window);
+        return Err(refusal!(CopyOfVersioned(name)));
     }
     let trigger = found.table.triggers.keys().next().filter(|_| rule.target.engine == Engine::Mysql);
     if let Some(trigger) = trigger {
-        return refuse(
-            format!("{name} would have to be copied, and trigger {trigger} would stay with the old table"),
-            "drop the trigger before, and make it again after",
-        );
+        return Err(refusal!(CopyWithTrigger(name, trigger)));
     }
     let writes = |key: &ForeignKey| key.on_delete.or(key.on_update).is_some();
     if let Some((key, _)) = known::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
-        return refuse(
-            format!(
-                "{name} would have to be copied, and foreign key {key} writes it by itself: triggers do not see that"
-            ),
-            "drop the foreign key before, and add it after",
-        );
+        return Err(refusal!(CopyWithCascade(name, key)));
     }
     let is_check = |kind| kind == ConstraintKind::Check;
     if rule.target.engine == Engine::Mysql && found.table.constraints.values().any(|known| is_check(known.kind)) {
-        return refuse(format!("{name} would have to be copied, and its checks would get other names"), window);
+        return Err(refusal!(CopyWithChecks(name)));
     }
     Ok(())
 }
@@ -249,7 +226,7 @@ impl Child {
 }
 
 /// Keys that point at the table. Refused where the copy's columns would not fit them.
-fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child>, Refusal> {
+fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child>, Refused> {
     let mut children = Vec::new();
     for (table, known) in &rule.catalog.schema.tables {
         let keys = known::foreign_keys(known).into_iter().filter(|(_, key)| key.target == found.name);
@@ -260,13 +237,7 @@ fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child
                 form(&found.table) == form(becomes)
             };
             if let Some(column) = key.target_columns.iter().find(|column| !is_same(column)) {
-                return Err(Refusal::new(
-                    format!(
-                        "{found} would have to be copied, and foreign key {name} of {table} needs {} as it is",
-                        found.shown(column)
-                    ),
-                    "drop the foreign key before, and add it after",
-                ));
+                return Err(refusal!(CopyChangesReferenced(found, name, table, found.shown(column))));
             }
             if *table != found.name {
                 children.push(Child { table: table.clone(), name, key });
@@ -277,7 +248,7 @@ fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child
 }
 
 /// The copy must tell rows apart as the table does, and nothing else may make two rows one.
-fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Refusal> {
+fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Refused> {
     let unique = |table: &Table| -> Vec<Vec<String>> {
         let indexes = table.indexes.values().filter(|index| index.unique).map(known::columns_of);
         known::primary_key(table).map(<[String]>::to_vec).into_iter().chain(indexes).collect()
@@ -287,19 +258,13 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
     };
     let (old, new) = (unique(&found.table), unique(becomes));
     if !new.iter().any(|columns| is_same(columns, key)) {
-        return Err(Refusal::new(
-            format!("{found} would have no key on {} any more, by which its rows are copied", key.join(", ")),
-            "keep that key in this statement, and drop it in one after it",
-        ));
+        return Err(refusal!(CopyLosesKey(found, key.join(", "))));
     }
     for columns in &new {
         let is_new = |column: &String| known::column(&found.table, column).is_none();
         let is_added = !old.iter().any(|old| is_same(old, columns)) && !columns.iter().any(is_new);
         if is_added {
-            return Err(Refusal::new(
-                format!("a new unique key on {} would keep rows out of the copy", columns.join(", ")),
-                "add it in a statement of its own",
-            ));
+            return Err(refusal!(CopyAddsUniqueKey(columns.join(", "))));
         }
         for column in columns {
             let pair = known::column(&found.table, column).zip(known::column(becomes, column));
@@ -307,10 +272,7 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
                 && types::is_text(&old.data_type)
                 && !tells_apart_as(collation(&found.table, old), collation(becomes, new))
             {
-                return Err(Refusal::new(
-                    format!("{} is of a unique key, and other texts would be the same in the new form", column),
-                    "drop the key before, and add it again after",
-                ));
+                return Err(refusal!(CopyMergesKeys(column)));
             }
         }
     }
@@ -324,7 +286,7 @@ fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
     one == other || (charset_of(one) == "utf8mb3" && charset_of(other) == "utf8mb4" && rules(one) == rules(other))
 }
 
-fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refusal> {
+fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refused> {
     let engine = rule.target.engine;
     let mut form = Form { becomes: found.table.clone(), clauses: Vec::new(), partitions: None };
     for clause in clauses {
@@ -367,21 +329,15 @@ fn named(table: &Table, engine: Engine, name: &str, clause: &Clause) -> Clause {
 }
 
 /// NULL would be refused in the copy while clients may still write it.
-fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), Refusal> {
+fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), Refused> {
     let Clause::Change { from, new } = clause else { return Ok(()) };
     let there = Found { table: before.clone(), ..found.clone() }.column(from)?.clone();
     let is_foreign = |(_, key): &(String, ForeignKey)| includes(&key.columns, from);
     if there.nullable && new.not_null {
-        return Err(Refusal::new(
-            format!("{} becomes NOT NULL, and the table is copied for another change of it", found.shown(from)),
-            "make it NOT NULL in a statement of its own",
-        ));
+        return Err(refusal!(CopyAddsNotNull(found.shown(from))));
     }
     if there.data_type != new.data_type && known::foreign_keys(before).iter().any(is_foreign) {
-        return Err(Refusal::new(
-            format!("a foreign key needs {} to be as what it points at", found.shown(from)),
-            "drop the foreign key before, and add it after both sides have their new form",
-        ));
+        return Err(refusal!(CopyChangesForeignKey(found.shown(from))));
     }
     Ok(())
 }

@@ -8,7 +8,6 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Drafts, switch};
 use crate::name::{self, backquote as q};
-use crate::plan::Refusal;
 use crate::rules::mysql::column::twin;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::known;
@@ -16,6 +15,7 @@ use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{Reader, q_list};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -38,7 +38,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
         return None;
     }
     let rename = |(from, to): &(String, String)| match if_exists && rule.lacks_table(from) {
-        true => Ok(nothing(from, format!("there is no table {from}: nothing is done"))),
+        true => Ok(nothing(from, hazard!(Absent("table", from)))),
         false => one(rule, from, to),
     };
     Some(pairs.iter().map(rename).collect())
@@ -47,10 +47,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
 pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     let found = rule.found(from)?;
     if rule.has_table(to) || rule.object("view", to).is_some() {
-        return Err(Refusal::new(format!("{to} already exists"), "choose another name"));
+        return Err(refusal!(NewNameExists(to, to)));
     }
     if let Some(what) = twin::used_by(rule, from, None) {
-        return Err(Refusal::new(format!("{what} uses {from}"), "drop it before, and make it again after"));
+        return Err(refusal!(ChangeUsed(what, from)));
     }
     let rename = |from: &str, to: &str| vec![format!("RENAME TABLE {} TO {}", q(from), q(to))];
     let drafts = if found.is_new {
@@ -69,10 +69,7 @@ fn view(name: &str, of: &str, columns: &str) -> String {
 fn both_names(found: &Found, to: &str) -> Planned {
     let from = &found.name;
     if found.table.columns.iter().any(|column| Attributes::of(column).invisible) {
-        return Err(Refusal::new(
-            format!("{from} has invisible columns, and a view cannot show them as the table does"),
-            "rename it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        ));
+        return Err(refusal!(RenameWithInvisible(from)));
     }
     let columns = q_list(&found.table.columns.iter().map(|column| column.name.clone()).collect::<Vec<_>>());
     let aside = name::own("renamed", &[from, to]);
@@ -104,7 +101,7 @@ fn both_names(found: &Found, to: &str) -> Planned {
     renamed.joins = false;
     let steps = vec![introduced, switch(Phase::SwitchReads, format!("say {to}")), renamed];
     let mut drafts = removal::of_name(found, from, steps);
-    drafts.warn("through a view TRUNCATE, ALTER TABLE and hints about indexes do not work".to_owned());
+    drafts.warn(Hazard::NewNameIsView);
     Ok(drafts)
 }
 

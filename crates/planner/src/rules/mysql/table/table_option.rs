@@ -2,8 +2,7 @@
 
 use crate::catalog::table::{Method, Options};
 use crate::draft::Draft;
-use crate::name::backquote as q;
-use crate::plan::Refusal;
+use crate::name::{backquote as q, joined};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::charset_of;
@@ -13,6 +12,7 @@ use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::{self, same};
 use crate::rules::mysql::{apply, refused, undo};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{Action, Phase};
 
@@ -36,11 +36,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
         Some(draft) => {
             let mut drafts = on(&found, vec![draft]);
             if matches!(name, "comment" | "auto_increment") {
-                drafts.warn(format!("a rollback leaves the {name} of {found} as it is"));
+                drafts.warn(hazard!(RollbackKeepsOption(name, found)));
             }
             Ok(drafts)
         }
-        None => Ok(nothing(&found, format!("{name} of {found} is {value} already: nothing is done"))),
+        None => Ok(nothing(&found, hazard!(OptionAlreadySet(name, found, value)))),
     }
 }
 
@@ -49,10 +49,7 @@ pub(crate) fn rebuilt(rule: &Rule<'_>, found: &Found) -> Planned {
     let is_words =
         |index: &&Index| key::of_index(&index.definition).is_some_and(|key| key.kind == KeyKind::Fulltext);
     if let Some(index) = found.table.indexes.values().find(is_words) {
-        return Err(Refusal::new(
-            format!("{found} has {}, and would be rewritten while writes wait", index.definition),
-            "leave it out, or accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: irreversible`",
-        ));
+        return Err(refusal!(RewriteWithFulltext(found, index.definition)));
     }
     let forward = vec![rule.alter(&found, "FORCE", Algorithm::Inplace)];
     let mut draft = step(format!("rewrite {found}"), Phase::Expand, forward, None)
@@ -77,19 +74,15 @@ fn noted(rule: &Rule<'_>, found: &Found, clause: &str, back: Option<&str>) -> Op
     Some(draft)
 }
 
-fn engine(found: &Found, value: &str) -> Result<Option<Draft>, Refusal> {
+fn engine(found: &Found, value: &str) -> Result<Option<Draft>, Refused> {
     let now = Options::of(&found.table).engine.unwrap_or("InnoDB");
     if same(now, value.trim_matches(['\'', '"', '`'])) {
         return Ok(None);
     }
-    Err(Refusal::new(
-        format!("another engine for {found} copies the whole table while writes wait"),
-        "make a new table with it and move the rows, or accept it in a window of its own with `-- lockstep: opaque` and \
-         `-- lockstep: revert ...`",
-    ))
+    Err(refusal!(EngineCopies(found)))
 }
 
-fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> Result<Option<Draft>, Refusal> {
+fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> Result<Option<Draft>, Refused> {
     let plain = value.trim_matches(['\'', '"', '`']).to_lowercase();
     let clause = if name == "charset" {
         format!("DEFAULT CHARACTER SET {plain}")
@@ -97,10 +90,7 @@ fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> R
         format!("DEFAULT COLLATE {plain}")
     };
     let Some(own) = Options::of(&found.table).collation else {
-        return Err(Refusal::new(
-            format!("nothing is known of the character set of {found}, so nothing would bring it back"),
-            "plan against a cluster, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        ));
+        return Err(refusal!(UnknownCharset(found)));
     };
     let back = format!("DEFAULT CHARACTER SET {} COLLATE {own}", charset_of(own));
     Ok(noted(rule, found, &clause, Some(&back)))
@@ -124,28 +114,15 @@ pub(crate) fn partition(found: &Found, text: &str) -> Planned {
             .ddl(format!("partition {} of {found}", names.join(", ")), Phase::Expand, forward, revert)
             .why("A new partition is empty: no row is moved.");
         let mut drafts = on(&found, vec![added]);
-        drafts.warn("a rollback drops the new partitions with the rows that they have by then".to_owned());
+        drafts.warn(Hazard::RollbackDropsPartitions);
         return Ok(drafts);
     }
-    let (reason, remedy) =
-        if words.starts_with(&["drop", "partition"]) || words.starts_with(&["truncate", "partition"]) {
-            (
-                "it takes the rows of a partition away at once, and nothing brings them back",
-                "use DELETE with `-- lockstep: irreversible`, which goes in batches; or ",
-            )
-        } else if ["analyze", "check", "optimize", "repair", "rebuild"]
-            .contains(&words.first().copied().unwrap_or_default())
-        {
-            ("it is maintenance of one server, not a change of the schema", "run it by hand; or ")
-        } else {
-            ("rows are moved between partitions while writes wait", "make a new table and move the rows; or ")
-        };
-    Err(Refusal::new(
-        format!("{}: {reason}", words.iter().take(2).copied().collect::<Vec<_>>().join(" ").to_uppercase()),
-        format!(
-            "{remedy}accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`"
-        ),
-    ))
+    let clause = joined(words.iter().take(2), " ", |word| word.to_uppercase());
+    Err(match words[..] {
+        ["drop" | "truncate", "partition", ..] => refusal!(PartitionLosesRows(clause)),
+        ["analyze" | "check" | "optimize" | "repair" | "rebuild", ..] => refusal!(PartitionMaintenance(clause)),
+        _ => refusal!(PartitionMovesRows(clause)),
+    })
 }
 
 /// Names of the partitions in `ADD PARTITION (PARTITION a ..., PARTITION b ...)`.

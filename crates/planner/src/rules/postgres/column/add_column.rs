@@ -2,7 +2,6 @@
 
 use crate::catalog::postgres::UserType;
 use crate::draft::{Draft, Impact, switch};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::adding::{add, expand, numbering};
 use crate::rules::postgres::column::{self, New, fill, identity, not_null};
 use crate::rules::postgres::constraint::add_constraint;
@@ -11,6 +10,7 @@ use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{attached, volatility};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{ColumnDef, TableConstraint};
 
@@ -19,14 +19,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     let shown = found.shown(&new.name);
     if found.table.columns.iter().any(|known| known.name == new.name) {
         if if_not_exists {
-            let hazard = format!("{shown} is there already: nothing is done");
+            let hazard = hazard!(ColumnExists(shown));
             return Ok(nothing(&found, hazard));
         }
-        return Err(Refusal::exists(
-            &new.name,
-            format!("{shown} already exists"),
-            "leave the statement out, or choose another name",
-        ));
+        return Err(refusal!(ColumnExists(shown, new.name)));
     }
     if found.is_new {
         return at_once(rule, found, &new, written);
@@ -44,12 +40,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     }
     Ok(on(found, steps)
         .instead_of(as_written)
-        .with_hazard(attached::prepared(&found.name))
+        .with_hazard(hazard!(PreparedSelectAll(found)))
         .of_columns(&[&new.name]))
 }
 
 /// Everything but the constraints beside it.
-fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal> {
+fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
     let is_stored = new.generated.as_ref().is_some_and(|(_, stored)| *stored);
     let is_numbered = new.has_sequence();
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
@@ -62,14 +58,8 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
         return Ok(vec![while_empty(found, new)]);
     }
     match &new.identity {
-        _ if is_stored => Err(rewriting(&found.shown(&new.name))),
-        _ if is_proven => Err(Refusal::new(
-            format!(
-                "{} is of a domain with constraints, and the server rewrites the whole table to prove them",
-                found.shown(&new.name)
-            ),
-            "give the column the type below the domain, and add the constraints as a CHECK",
-        )),
+        _ if is_stored => Err(refusal!(StoredColumnRewrites(found.shown(&new.name)))),
+        _ if is_proven => Err(refusal!(DomainColumnRewrites(found.shown(&new.name)))),
         Some(identity) => identity::steps(rule, found, new, identity),
         None if new.is_serial => numbered(rule, found, new),
         None => base(rule, found, new),
@@ -113,7 +103,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, new: &New, written: &ColumnDef) -
 }
 
 /// The column, its values and its NOT NULL.
-fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal> {
+fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
     let directive = rule.statement.backfill_of(&new.name);
     // NULL is noted as a default only where it is coerced to a length or the like.
     let is_none = |default: &String| default.eq_ignore_ascii_case("null") && !new.data_type.contains('(');
@@ -128,7 +118,9 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal
             steps.push(written(found, new));
             steps.push(not_null::step(found, &new.name));
         }
-        (None, None) if new.not_null => return Err(needs_values(found, new)),
+        (None, None) if new.not_null => {
+            return Err(refusal!(NeedsBackfill(found.shown(&new.name), as_printed(&new.name))));
+        }
         (default, None) if is_instant => {
             let not_null = if new.not_null { " NOT NULL" } else { "" };
             let default = default.map(|default| format!(" DEFAULT {default}")).unwrap_or_default();
@@ -170,7 +162,7 @@ fn written(found: &Found, new: &New) -> Draft {
 }
 
 /// `serial`, piece by piece: the sequence, the column, numbers for new rows, numbers for the rows that are there.
-fn numbered(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refusal> {
+fn numbered(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
     let sequence = column::sequence_of(&found.name, &new.name);
     let (forward, next) = numbering(&sequence, found, new, "");
     Ok(vec![
@@ -179,26 +171,6 @@ fn numbered(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Ref
         fill::backfill(rule, found, &new.name, &next)?,
         not_null::step(found, &new.name),
     ])
-}
-
-fn needs_values(found: &Found, new: &New) -> Refusal {
-    Refusal::new(
-        format!(
-            "{} is NOT NULL and has no default: rows that are there would have no value",
-            found.shown(&new.name)
-        ),
-        format!(
-            "give them one with a line above the statement: `-- lockstep: backfill {} = ...`",
-            as_printed(&new.name)
-        ),
-    )
-}
-
-fn rewriting(shown: &str) -> Refusal {
-    Refusal::new(
-        format!("adding {shown} as a stored generated column rewrites the whole table while nobody can read it"),
-        "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own",
-    )
 }
 
 /// What the statement would have cost as it stands; `None` when it is run just so.
@@ -218,7 +190,7 @@ fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
 }
 
 /// Puts the column into the catalog.
-fn note(rule: &mut Rule<'_>, found: &Found, new: &New) -> Result<(), Refusal> {
+fn note(rule: &mut Rule<'_>, found: &Found, new: &New) -> Result<(), Refused> {
     let mut table = found.table.clone();
     column::put(rule.catalog, &found.name, &mut table, new).map(|()| *rule.table_mut(found) = table)
 }

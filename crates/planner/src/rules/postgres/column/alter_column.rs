@@ -2,7 +2,6 @@
 
 use crate::draft::{Draft, switch};
 use crate::name;
-use crate::plan::Refusal;
 use crate::rules::postgres::attached;
 use crate::rules::postgres::column::alter_type::{self, NewDefault};
 use crate::rules::postgres::column::{Identity, fill, identity_change, not_null, types};
@@ -10,6 +9,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Expr, Ident};
 
@@ -51,10 +51,7 @@ pub(crate) fn plan(
 fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&Expr>) -> Planned {
     let known = found.column(column)?.clone();
     if known.generated.is_some() {
-        return Err(Refusal::new(
-            format!("{} is computed, it has no default", found.shown(column)),
-            "leave the statement out",
-        ));
+        return Err(refusal!(DefaultOnComputed(found.shown(column))));
     }
     let after = value.and_then(|value| types::kept_default(value, &known.data_type));
     rule.edit_column(found, column, |mine| mine.default = after);
@@ -81,7 +78,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
 fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?.clone();
     if !known.nullable {
-        let hazard = format!("{} is NOT NULL already: nothing is done", found.shown(column));
+        let hazard = hazard!(Already(found.shown(column), "NOT NULL"));
         return Ok(nothing(&found, hazard));
     }
     rule.edit_column(found, column, |mine| mine.nullable = false);
@@ -108,14 +105,11 @@ fn at_once(found: &Found, column: &str) -> Draft {
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?;
     if known.nullable {
-        let hazard = format!("{} allows NULL already: nothing is done", found.shown(column));
+        let hazard = hazard!(AlreadyNullable(found.shown(column)));
         return Ok(nothing(&found, hazard));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
     let mut drafts = on(&found, vec![not_null::drop(found, column)]);
-    drafts.warn(format!(
-        "clients of an older release may not expect NULL in {}; rows with NULL stand in the way of a rollback",
-        found.shown(column)
-    ));
+    drafts.warn(hazard!(UnexpectedNull(found.shown(column))));
     Ok(drafts)
 }

@@ -1,10 +1,9 @@
 //! ALTER COLUMN TYPE: at once where the server only notes it; otherwise a second column, kept in step, that takes the name over.
 
-use crate::draft::{Draft, Drafts, assertion, step, two_forms};
+use crate::draft::{Draft, Drafts, assertion, step};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::handover::{self, Sides};
-use crate::rules::postgres::column::rename_column::{self, moves};
+use crate::rules::postgres::column::rename_column::{self, two_forms};
 use crate::rules::postgres::column::twin::{self, Twin};
 use crate::rules::postgres::column::widening::{is_assignable, is_citext, is_widening};
 use crate::rules::postgres::column::{conversion, numbering, replace_column, types};
@@ -12,11 +11,13 @@ use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::table_name::as_printed;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, rewrite, table_name, words};
+use crate::rules::postgres::{attached, rewrite, words};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::script::{Kind, Statement};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{ClientRequirement, Phase};
 use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, DataType, Expr, Statement as Ast};
@@ -168,7 +169,7 @@ pub(crate) fn plan(
     data_type: &DataType,
     using: Option<&Expr>,
     default: NewDefault<'_>,
-) -> Result<(Drafts, bool), Refusal> {
+) -> Result<(Drafts, bool), Refused> {
     let there = found.column(column)?.clone();
     let to = types::printed(rule.catalog, data_type);
     let shown = found.shown(column);
@@ -177,7 +178,7 @@ pub(crate) fn plan(
         return Ok((at_once(rule, change), false));
     }
     if using.is_none() && there.data_type == to {
-        return Ok((nothing(&found, format!("{shown} is {to} already: nothing is done")), false));
+        return Ok((nothing(&found, hazard!(Already(shown, to))), false));
     }
     twin::refuse_used(rule, found, column)?;
     if using.is_none() && is_widening(&there.data_type, &to) {
@@ -216,7 +217,7 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
         // A release that knows the old type only may begin to write at any moment.
         .requires_understanding()
         .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.");
-    on(found, vec![step]).with_hazard(format!("a rollback rewrites {found} under ACCESS EXCLUSIVE"))
+    on(found, vec![step]).with_hazard(hazard!(RollbackRewrites(found)))
 }
 
 fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
@@ -246,15 +247,12 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let mut fits = twin::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
     let mut drafts = on(&found, vec![step, fits]);
-    drafts.warn(format!(
-        "a rollback rewrites {found} under ACCESS EXCLUSIVE, and fails when a value does not fit {} any more",
-        there.data_type
-    ));
-    drafts.warn(attached::prepared_for_type(&shown));
+    drafts.warn(hazard!(RollbackRewritesNarrower(found, there.data_type)));
+    drafts.warn(hazard!(PreparedResultType(shown)));
     drafts
 }
 
-fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refusal> {
+fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refused> {
     let Retyping { found, there, to, using, .. } = change;
     if let Some((column, using, back)) = rule.statement.conversion() {
         if words::expression(using).is_some_and(|using| is_cast(there, &using)) {
@@ -264,12 +262,7 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refusal> {
     }
     let shown = found.shown(&there.name);
     let plain = q(&there.name);
-    let line = |using: &str| {
-        format!(
-            "say how values go to and fro with a line above the statement: `-- lockstep: as {} using {using} back ...`",
-            table_name::as_printed(&there.name)
-        )
-    };
+    let name = as_printed(&there.name);
     if using.is_none_or(|using| is_cast(there, using)) {
         conversion::check(rule.catalog, found, there, to)?;
     }
@@ -277,16 +270,10 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refusal> {
         return Ok(Ways::evident(there, using, back));
     }
     if let Some(using) = using {
-        return Err(Refusal::new(
-            format!("nothing says how {shown} goes back from {to}"),
-            line(&using.to_string()),
-        ));
+        return Err(refusal!(NoConversionBack(shown, to, name, using)));
     }
     if !is_assignable(&there.data_type, to) {
-        return Err(Refusal::new(
-            format!("values of {shown} do not become {to} by themselves"),
-            line(&format!("{plain}::{to}")),
-        ));
+        return Err(refusal!(NoImplicitCast(shown, to, name, plain)));
     }
     let back =
         if is_assignable(to, &there.data_type) { plain.clone() } else { format!("{plain}::{}", there.data_type) };
@@ -345,10 +332,7 @@ fn renamed(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let new = Column { name: ways.called.clone(), data_type: to.to_owned(), default, ..there.clone() };
     let mut drafts = replace_column::plan(rule, found, there, new.clone(), &ways.using, &ways.back)?;
     drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
-    drafts.warn(format!(
-        "the column is called {} in the end, so that clients tell the two forms apart",
-        found.shown(&ways.called)
-    ));
+    drafts.warn(hazard!(KeepsNewName(found.shown(&ways.called))));
     rename_column::rename_in_catalog(rule.catalog, &found.name, &there.name, &new.name);
     rule.edit_column(found, &new.name, |mine| to.clone_into(&mut mine.data_type));
     Ok(drafts)
@@ -370,8 +354,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let key = handover::key(rule, found, &there.name);
     let [coming, going] = ["new", "old"].map(|form| found.name.own(form, &there.name));
     let with = |sql: &str, other: &str| {
-        rewrite::with_column(sql, &there.name, other)
-            .ok_or_else(|| Refusal::new(format!("`{sql}` cannot be read"), "write it as one SQL expression"))
+        rewrite::with_column(sql, &there.name, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
     };
     let after_default = default_after(there, to, default);
     let is_stable = has_stable_value(after_default.as_deref());
@@ -460,24 +443,16 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let mut drafts = on(&found, steps);
     drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
     if holds_more {
-        drafts.warn(format!(
-            "{shown} takes values that do not fit {} only after the swap, and once it has any, nothing can be rolled back",
-            there.data_type
-        ));
+        drafts.warn(hazard!(WiderAfterSwap(shown, there.data_type)));
     }
     if there.data_type == "json" && to == "jsonb" {
-        drafts.warn(format!(
-            "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a rollback does not bring them back into {shown}"
-        ));
+        drafts.warn(hazard!(JsonbNormalizes(shown)));
     }
     drafts = drafts.with_hazards(numbering::hazard(found, there, to));
-    drafts.warn(two_forms(&shown, moves(found, there)));
-    drafts.warn(attached::prepared(&found.name));
-    drafts.warn(attached::prepared_for_type(&shown));
-    drafts.warn(format!(
-        "clients that understand the change read and write {shown} as {} and as {to}",
-        there.data_type
-    ));
+    drafts.warn(two_forms(found, there, &shown));
+    drafts.warn(hazard!(PreparedSelectAll(found)));
+    drafts.warn(hazard!(PreparedResultType(shown)));
+    drafts.warn(hazard!(BothTypes(shown, there.data_type, to)));
     Ok(drafts.of_columns(&[&there.name]))
 }
 

@@ -5,63 +5,43 @@
 
 use crate::catalog::Catalog;
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::widening::{grows, is_citext, parts};
 use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
 
 /// Digits before the point that each integer type can have.
 const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 19)];
 
 /// Refuses a plain cast of a column that could change a value, or fail.
-pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refusal> {
+pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     let from = &there.data_type;
     let (shown, name, plain) = (found.shown(&there.name), table_name::as_printed(&there.name), q(&there.name));
     if depends_on_session(from, to) {
-        let remedy = match (parts(from).0.as_str(), parts(to).0.as_str()) {
+        return Err(match (parts(from).0.as_str(), parts(to).0.as_str()) {
             ("timestamp without time zone", "timestamp with time zone")
             | ("timestamp with time zone", "timestamp without time zone") => {
-                format!("say of which time zone the values are: `... TYPE {to} USING {plain} AT TIME ZONE 'UTC'`")
+                refusal!(CastNeedsZone(shown, to, plain))
             }
-            ("date", "timestamp with time zone") => format!(
-                "say the time zone with a line above the statement: `-- lockstep: as {name} using ({plain}::timestamp AT TIME ZONE 'UTC') \
-                 back ({plain} AT TIME ZONE 'UTC')::date`"
-            ),
-            _ => format!(
-                "say the form with a line above the statement: `-- lockstep: as {name} using to_char({plain}, '...') back ...`"
-            ),
-        };
-        let reason = format!(
-            "what a value of {shown} becomes as {to} depends on the settings of the session that writes it"
-        );
-        return Err(Refusal::new(reason, remedy));
+            ("date", "timestamp with time zone") => refusal!(DateNeedsZone(shown, to, name, plain)),
+            _ => refusal!(CastNeedsFormat(shown, to, name, plain)),
+        });
     }
     if keeps_every_value(catalog, from, to) {
         return Ok(());
     }
-    let remedy = match (is_text(from), parts(to)) {
-        (true, (base, size)) if is_text(&base) && size.len() == 1 => format!(
-            "keep the type, and limit the length by a check: `ALTER TABLE {found} ADD CHECK (length({name}) <= {})`",
-            size[0]
-        ),
-        _ => {
-            let (fits, by) = match catalog.labels(to) {
-                Some(labels) => (format!("{name} IS NULL OR {name}::text IN ({})", labels.join(", ")), "::text"),
-                None => ("...".to_owned(), ""),
-            };
-            format!(
-                "say what becomes of every value with a line above the statement: `-- lockstep: as {name} using (CASE WHEN {fits} THEN \
-                 {name}{by}::{to} ELSE ... END) back {name}{by}::{from}`"
-            )
-        }
+    if let [length] = parts(to).1[..]
+        && is_text(from)
+        && is_text(to)
+    {
+        return Err(refusal!(ShorterText(to, from, shown, found, name, length)));
+    }
+    let (fits, by) = match catalog.labels(to) {
+        Some(labels) => (format!("{name} IS NULL OR {name}::text IN ({})", labels.join(", ")), "::text"),
+        None => ("...".to_owned(), ""),
     };
-    Err(Refusal::new(
-        format!(
-            "{to} cannot hold every {from}: values of {shown} that running releases write could be changed or refused"
-        ),
-        remedy,
-    ))
+    Err(refusal!(LossyCast(to, from, shown, name, fits, by)))
 }
 
 fn is_text(data_type: &str) -> bool {

@@ -4,7 +4,6 @@ use crate::catalog::Known;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::{self, fill, not_null, numbering, twin};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::{self, drop_constraint};
@@ -13,6 +12,7 @@ use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{attached, rewrite};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::Ident;
@@ -26,7 +26,7 @@ pub(crate) fn plan(
 ) -> Planned {
     let name = name::meant(written);
     if if_exists && found.column(&name).is_err() {
-        let hazard = format!("there is no {}: nothing is done", found.shown(&name));
+        let hazard = hazard!(NoColumn(found.shown(&name)));
         return Ok(nothing(&found, hazard));
     }
     let known = found.column(&name)?.clone();
@@ -40,10 +40,7 @@ pub(crate) fn plan(
     let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known)?).with_hazards(functions);
     forget(rule, found, &name);
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
-        drafts.warn(format!(
-            "rows that clients write without {shown} have no value in it, and going back needs a value in each: `-- lockstep: backfill {} = EXPRESSION` says which",
-            known.name
-        ));
+        drafts.warn(hazard!(RollbackNeedsValues(shown, known.name)));
     }
     Ok(removal::of_column(rule, found, &name, drafts))
 }
@@ -67,28 +64,19 @@ fn add(found: &Found, column: &Column) -> String {
     found.name.alter(format!("ADD COLUMN {} {}", q(&column.name), column::definition_of(column)))
 }
 
-fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refusal> {
+fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refused> {
     let shown = found.shown(&known.name);
     if is_of_key(found, known) && known.default.is_none() && known.options.is_empty() {
-        return Err(Refusal::new(
-            format!("{shown} is of the primary key, and clients that leave it out could not write"),
-            "make another primary key before",
-        ));
+        return Err(refusal!(DropKeyColumn(shown)));
     }
     if let Some((other, name)) = twin::pointing_at(rule, &found.name, Some(&known.name)) {
-        return Err(Refusal::new(
-            format!("foreign key {name} of {other} points at {shown}"),
-            "drop it before, by its name",
-        ));
+        return Err(refusal!(DropReferenced(name, other, shown)));
     }
     if let Some(what) = twin::mentioned_elsewhere(rule, found, &known.name) {
-        return Err(Refusal::new(format!("{what} uses {shown}"), "drop it before, by its name"));
+        return Err(refusal!(DropUsed(what, shown)));
     }
     if cascade && !rule.catalog.is_complete {
-        return Err(Refusal::new(
-            format!("CASCADE would drop what depends on {shown} without naming it"),
-            "drop what depends on it before, by its name, and leave CASCADE out",
-        ));
+        return Err(refusal!(Cascade(shown)));
     }
     Ok(())
 }
@@ -110,7 +98,7 @@ fn without_key(found: &Found, known: &Column) -> Option<Draft> {
     Some(drop_constraint::dropped(found, name, key))
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refusal> {
+fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.shown(&known.name));
     let unused = attached::no_trigger_uses(found, column);
     let mut steps = Vec::new();

@@ -3,12 +3,12 @@
 
 use crate::draft::{Draft, switch};
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::strategy::backfill;
+use crate::wording::Refused;
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the trigger to its end. `expression` is over the columns of the same row; `revert` takes the values out again.
@@ -18,7 +18,7 @@ pub(crate) fn steps(
     column: &str,
     expression: &str,
     revert: Option<Action>,
-) -> Result<Vec<Draft>, Refusal> {
+) -> Result<Vec<Draft>, Refused> {
     let trigger = trigger(found, column, expression);
     let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
     let mut steps = triggers.start(SHARE_ROW_EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
@@ -49,12 +49,12 @@ fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Draft, Refusal> {
+pub(crate) fn backfill(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Draft, Refused> {
     Ok(backfill::fill(found, &found.shown(column), batches(rule, found, column, expression)?))
 }
 
 /// What [`backfill()`] runs.
-pub(crate) fn batches(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Action, Refusal> {
+pub(crate) fn batches(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Action, Refused> {
     let write = RowWrite::Set(format!("{} = ({expression})", q(column)));
     Ok(found.batches(found.key_or_place(rule.target)?, write, Some(format!("{} IS NULL", q(column)))))
 }

@@ -8,7 +8,6 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::numbering::{self, Move};
 use crate::rules::postgres::column::pointing::{self, Pointing};
 use crate::rules::postgres::constraint::{self, drop_constraint};
@@ -16,6 +15,7 @@ use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::{attached, rewrite, sync};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 
@@ -54,33 +54,29 @@ impl Key {
         found.name.own(form, &self.name)
     }
 
-    fn over(&self, column: &str, other: &str) -> Result<String, Refusal> {
-        rewrite::with_column(&self.definition, column, other).ok_or_else(|| {
-            Refusal::new(
-                format!("the definition of {} cannot be read", self.name),
-                "make another primary key before",
-            )
-        })
+    fn over(&self, column: &str, other: &str) -> Result<String, Refused> {
+        rewrite::with_column(&self.definition, column, other)
+            .ok_or_else(|| refusal!(UnreadablePrimaryKey(self.name)))
     }
 
-    fn index(&self, found: &Found, form: &str, column: &str, other: &str) -> Result<(String, String), Refusal> {
+    fn index(&self, found: &Found, form: &str, column: &str, other: &str) -> Result<(String, String), Refused> {
         let (name, definition) = (self.own(found, form), self.over(column, other)?);
         let [build, _] = constraint::key_statements(found, &name, &definition, ConstraintKind::PrimaryKey);
         Ok((name, build))
     }
 
     /// The unique index on the new form, by its name before the exchange.
-    pub(crate) fn coming(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refusal> {
+    pub(crate) fn coming(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
         self.index(found, "new_key", column, other)
     }
 
     /// The unique index on the old form, by the name that it has when the index is built.
-    pub(crate) fn going(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refusal> {
+    pub(crate) fn going(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
         self.index(found, "old_key", column, other)
     }
 
     /// A name for an index over a second column, and the key as it would be over it.
-    pub(crate) fn second(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refusal> {
+    pub(crate) fn second(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
         Ok((self.own(found, "second_key"), self.over(column, other)?))
     }
 
@@ -98,7 +94,7 @@ pub(crate) fn steps(
     key: Option<&Key>,
     sides: &Sides<'_>,
     mut also: Draft,
-) -> Result<Vec<Draft>, Refusal> {
+) -> Result<Vec<Draft>, Refused> {
     let [mut forward, mut revert] = numbers_moved(found, column, sides);
     if let Action::Statements { statements, .. } = &mut also.step.forward {
         forward.append(statements);
@@ -148,7 +144,7 @@ fn exchanged(
     column: &Column,
     sides: &Sides<'_>,
     also: &[String],
-) -> Result<String, Refusal> {
+) -> Result<String, Refused> {
     let (coming, _) = key.coming(found, &column.name, sides.new[0])?;
     let mut statements: Vec<String> = key.pointing.iter().map(dropped).collect();
     statements.push(taken_over(found, key, &coming));
@@ -163,7 +159,7 @@ fn exchanged_back(
     column: &Column,
     sides: &Sides<'_>,
     also: &[String],
-) -> Result<Vec<String>, Refusal> {
+) -> Result<Vec<String>, Refused> {
     let (coming, build) = key.coming(found, &column.name, sides.new[0])?;
     let (going, rebuild) = key.going(found, &column.name, sides.old[0])?;
     let mut statements: Vec<String> = key.pointing.iter().map(dropped).collect();
@@ -224,17 +220,11 @@ fn unless(condition: &str, statements: &[String]) -> String {
 }
 
 /// Refuses primary keys that cannot be exchanged.
-pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refusal> {
+pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refused> {
     let key = primary(&found.table).filter(|(_, key)| key.columns.iter().any(|one| one == column));
     let Some((name, key)) = key else { return Ok(()) };
     if Checking::of(&key.definition).deferral.is_some() {
-        return Err(Refusal::new(
-            format!(
-                "{} is of a primary key that is checked late, and an index checks at once",
-                found.shown(column)
-            ),
-            "make the primary key one that is NOT DEFERRABLE before",
-        ));
+        return Err(refusal!(DeferrablePrimaryKey(found.shown(column))));
     }
     attached::refuse_identity(&found.name, &found.table, name)
 }

@@ -1,10 +1,10 @@
 //! GENERATED AS IDENTITY on a table in use: numbered by a sequence of our own first, which then hands over.
 
 use crate::draft::Draft;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::{self, Identity, New, adding, fill, not_null};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name;
+use crate::wording::Refused;
 use lockstep_core::step::Phase;
 
 /// The column, numbers for rows to come, numbers for the rows that are there, NOT NULL, and then the identity in the place of the
@@ -14,7 +14,7 @@ pub(crate) fn steps(
     found: &Found,
     new: &New,
     identity: &Identity,
-) -> Result<Vec<Draft>, Refusal> {
+) -> Result<Vec<Draft>, Refused> {
     let own = found.name.beside(&found.name.own("numbers", &new.name));
     let options = if identity.options.is_empty() { String::new() } else { format!(" {}", identity.options) };
     let (forward, next) = adding::numbering(&own, found, new, &options);

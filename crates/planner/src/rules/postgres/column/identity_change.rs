@@ -4,11 +4,11 @@ use crate::catalog::column::{Attributes, Generation, set_identity};
 use crate::catalog::postgres::Sequence;
 use crate::draft::{Draft, one_by_one, switch};
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::{self, Identity};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::object;
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
@@ -43,9 +43,9 @@ pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generati
     let known = found.column(column)?;
     let shown = found.shown(column);
     match Attributes::of(known).identity {
-        None => return Err(none(&shown)),
+        None => return Err(refusal!(NoIdentity(shown))),
         Some(kind) if kind == to => {
-            let hazard = format!("{shown} is generated {} already: nothing is done", to.words());
+            let hazard = hazard!(AlreadyGenerated(shown, to.words()));
             return Ok(nothing(&found, hazard));
         }
         Some(_) => {}
@@ -54,21 +54,12 @@ pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generati
     Ok(on(&found, kind(found, column, to)))
 }
 
-fn none(shown: &str) -> Refusal {
-    Refusal::new(format!("{shown} has no identity"), "correct the name, or leave the statement out")
-}
-
 /// ADD GENERATED.
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, identity: &Identity) -> Planned {
     let known = found.column(column)?.clone();
     let shown = found.shown(column);
     if known.nullable || known.default.is_some() || known.generated.is_some() || !known.options.is_empty() {
-        return Err(Refusal::new(
-            format!(
-                "{shown} allows NULL or has a value of its own already, and then the server gives it no identity"
-            ),
-            "write SET NOT NULL and DROP DEFAULT before, each in a statement of its own",
-        ));
+        return Err(refusal!(CannotBeIdentity(shown)));
     }
     // Clients that write the column go on doing so until they know.
     let generation = if found.is_new { identity.generation } else { Generation::ByDefault };
@@ -83,7 +74,7 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, identity: &I
     let sequence = column::sequence_of(&found.name, column);
     let mut drafts = on(&found, steps);
     if !found.is_new {
-        drafts.warn(format!("the numbers begin where the statement says, and not behind those that are there: `SELECT setval('{sequence}', ...)` moves them on"));
+        drafts.warn(hazard!(IdentityStartsOver(sequence)));
     }
     Ok(drafts)
 }
@@ -94,10 +85,10 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
     let shown = found.shown(column);
     let Some(identity) = Attributes::of(&known).identity else {
         if if_exists {
-            let hazard = format!("{shown} has no identity: nothing is done");
+            let hazard = hazard!(NoIdentity(shown));
             return Ok(nothing(&found, hazard));
         }
-        return Err(none(&shown));
+        return Err(refusal!(NoIdentity(shown)));
     };
     let mut steps = Vec::new();
     if identity == Generation::Always {
@@ -115,14 +106,13 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
 }
 
 /// The identity with the sequence that it has now, by what the catalog says of it.
-fn made_again(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<String>, Refusal> {
+fn made_again(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<String>, Refused> {
     let sequence = column::sequence_of(&found.name, &column.name);
-    let options = rule.catalog.sequence(&sequence.key()).map(Sequence::options).ok_or_else(|| {
-        Refusal::new(
-            format!("nothing is known of the sequence of {}", found.shown(&column.name)),
-            "accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        )
-    })?;
+    let options = rule
+        .catalog
+        .sequence(&sequence.key())
+        .map(Sequence::options)
+        .ok_or_else(|| refusal!(UnknownSequence(found.shown(&column.name))))?;
     let (table, quoted) = (found.sql(), q(&column.name));
     Ok(vec![
         found.name.alter_column(

@@ -25,10 +25,11 @@ use crate::catalog::Catalog;
 use crate::catalog::column::{Attributes, Generation, generated_clause, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
 use crate::name::{self, joined, quote as q};
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{constraint, naming, sync};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use sqlparser::ast::{
     CheckConstraint, ColumnDef, ColumnOption, Expr, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
@@ -112,15 +113,8 @@ impl New {
 /// The first release in which a computed column can be VIRTUAL, and is, unless it says STORED.
 const VIRTUAL_SINCE: u32 = 18;
 
-fn not_stored(column: &str) -> Refusal {
-    Refusal::new(
-        format!("`{column}` is computed when it is read, which PostgreSQL can from {VIRTUAL_SINCE} on"),
-        "write STORED behind the expression, or compute it in a view",
-    )
-}
-
 /// Reads a column.
-pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Result<New, Refusal> {
+pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Result<New, Refused> {
     let serial = types::serial(&written.data_type);
     let mut new = New {
         name: name::meant(&written.name),
@@ -162,17 +156,14 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
                 Some(expression) => {
                     let is_stored = *generation_expr_mode == Some(GeneratedExpressionMode::Stored);
                     if !is_stored && target.version < VIRTUAL_SINCE {
-                        return Err(not_stored(&new.name));
+                        return Err(refusal!(VirtualColumn(new.name, VIRTUAL_SINCE)));
                     }
                     new.generated = Some((expression.to_string(), is_stored));
                 }
                 None => new.identity = Some(Identity::read(Some(generated_as), sequence_options.as_deref())),
             },
             other => {
-                return Err(Refusal::new(
-                    format!("there is no rule for `{other}` of column `{}`", new.name),
-                    "leave it out, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-                ));
+                return Err(refusal!(UnknownColumnOption(other, new.name)));
             }
         }
     }
@@ -208,7 +199,7 @@ fn owned(sequence: &Name, found: &Found, column: &str) -> String {
 }
 
 /// Puts a column, its sequence and its constraints into a table of the catalog.
-pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &New) -> Result<(), Refusal> {
+pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &New) -> Result<(), Refused> {
     into.columns.push(new.in_catalog(table));
     if new.has_sequence() {
         let definition = Sequence::plain(&new.data_type).to_string();

@@ -6,6 +6,7 @@ use crate::catalog::postgres::bounds;
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::Name;
+use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::Column;
 
 /// From one column to another, which has its own type.
@@ -31,12 +32,10 @@ pub(crate) fn moved(of: &Move<'_>, column: &Column, types: [&str; 2]) -> String 
 }
 
 /// What a person should know when such a column gets another type.
-pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<String> {
+pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<Hazard> {
     let shown = found.shown(&column.name);
     let sequence = column.default.as_deref()?.strip_prefix("nextval('")?.split("'::").next()?;
-    Some(format!(
-        "the sequence of {shown} keeps its own type and end: `ALTER SEQUENCE {sequence} AS {to}` gives it the column's"
-    ))
+    Some(hazard!(SequenceKeepsType(shown, sequence, to)))
 }
 
 fn owned(of: &Move<'_>) -> String {

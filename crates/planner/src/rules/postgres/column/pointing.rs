@@ -1,12 +1,12 @@
 //! Foreign keys that point at a column, as they are to point at another one.
 
 use crate::catalog::Catalog;
-use crate::plan::Refusal;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::rewrite;
 use crate::rules::postgres::table_name::Name;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint};
 
 /// A foreign key that points at a table.
@@ -68,25 +68,18 @@ pub(crate) fn at(catalog: &Catalog, target: &Name, column: &str) -> Vec<Pointing
 }
 
 /// Refuses keys that cannot point at both forms of a column.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refusal> {
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
     for key in at(rule.catalog, &found.name, &column.name) {
         let shown = format!("foreign key {} of {}", key.name, key.of.key());
-        let remedy = "drop the foreign key before, and add it after";
         let table = rule.catalog.schema.tables.get(&key.of.key());
         if table.is_some_and(|table| table.is_partitioned()) {
-            return Err(Refusal::new(
-                format!("{shown}, which is partitioned, cannot get a second one online"),
-                remedy,
-            ));
+            return Err(refusal!(PartitionedChild(shown)));
         }
         if key.of == found.name && key.constraint.columns.contains(&column.name) {
-            return Err(Refusal::new(format!("{shown} has {} on both sides", found.shown(&column.name)), remedy));
+            return Err(refusal!(SelfReference(shown, found.shown(&column.name))));
         }
         if family(&column.data_type) != family(to) {
-            return Err(Refusal::new(
-                format!("{shown} compares {} with its own column, and cannot do so with {to}", column.data_type),
-                "drop the foreign key before, change the columns on both sides, and add it after",
-            ));
+            return Err(refusal!(ForeignKeyCannotCompare(shown, column.data_type, to)));
         }
     }
     Ok(())

@@ -4,9 +4,8 @@ use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
-use crate::draft::{Draft, Drafts, two_forms};
+use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::twin::{self, Carried, Twin};
 use crate::rules::postgres::column::{handover, pointing};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
@@ -16,6 +15,7 @@ use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{attached, constraint, rewrite, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Ident;
@@ -24,7 +24,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident)
     let (from, to) = (name::meant(from), name::meant(to));
     let there = found.column(&from)?.clone();
     if found.table.columns.iter().any(|known| known.name == to) {
-        return Err(Refusal::exists(&to, format!("{} already exists", found.shown(&to)), "choose another name"));
+        return Err(refusal!(NewNameExists(found.shown(&to), to)));
     }
     let drafts = if found.is_new { at_once(found, &from, &to) } else { in_place(rule, found, &there, &to)? };
     rename_in_catalog(rule.catalog, &found.name, &from, &to);
@@ -54,7 +54,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (before, after) = (first(from), first(to));
     let trigger = twin::trigger(found, &before, &coming, &q(from), &q(to), from);
     let exchanged = twin::trigger(found, &after, &going, &q(to), &q(from), from);
-    let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Twin<'_>, Refusal> {
+    let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Twin<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
         Ok(Twin { found, there, new, shown, using: q(using), trigger, carried })
     };
@@ -67,34 +67,22 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let going = second_of(&after, going, to, &exchanged, from)?;
     steps.extend(twin::build(rule, &going)?.retire().steps());
     let mut drafts = removal::of_name(found, found.shown(from), steps)
-        .with_hazards([two_forms(&shown, ""), attached::prepared(&found.name)])
+        .with_hazards([hazard!(TwoForms(shown)), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);
     if !has_stable_value(there.default.as_deref()) && there.nullable {
-        drafts.warn(null_becomes_default(&shown));
+        drafts.warn(hazard!(NullBecomesDefault(shown)));
     }
     Ok(drafts.of_columns(&[from, to]))
 }
 
-pub(crate) fn null_becomes_default(shown: &str) -> String {
-    format!(
-        "until the old form is gone, a client that inserts NULL into {shown} gets the default there: the two cannot be told apart"
-    )
-}
-
 /// Refuses columns that cannot have a second one beside them.
-fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refusal> {
+fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> {
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(Refusal::new(
-            format!("{shown} is computed"),
-            "add a second one that is computed in the same way, and drop this one when no client reads it any more",
-        ));
+        return Err(refusal!(RenameComputed(shown)));
     }
     if let Some(name) = attached::trigger_using(&found.table, &there.name) {
-        return Err(Refusal::new(
-            format!("trigger {name} uses {shown}, and would miss what clients write under the new name"),
-            "drop it before, and make it again after",
-        ));
+        return Err(refusal!(TriggerMissesNewName(name, shown)));
     }
     twin::refuse_within_partitions(rule, found, &there.name)?;
     attached::refuse_domain(rule, found, there, &there.data_type)?;
@@ -102,7 +90,7 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refusal> 
 }
 
 /// Indexes by which clients find rows under the other name, and by which ON CONFLICT does.
-fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refusal> {
+fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refused> {
     let mut carried = twin::carried(found, column, other, |name| twin::own(found, name))?;
     let is_unique = |constraint: &Constraint| constraint.kind == ConstraintKind::Unique;
     for (name, constraint) in
@@ -137,11 +125,9 @@ fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Strin
 }
 
 /// What follows from the second form, which comes last. An INSERT may give fewer values than there are columns.
-pub(crate) fn moves(found: &Found, there: &Column) -> &'static str {
-    if found.table.columns.last().is_none_or(|last| last.name == there.name) {
-        return "";
-    }
-    ", and in the end as the last column, where an INSERT without a list of columns writes its values elsewhere"
+pub(crate) fn two_forms(found: &Found, there: &Column, shown: &str) -> Hazard {
+    let is_last = found.table.columns.last().is_none_or(|last| last.name == there.name);
+    if is_last { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }
 }
 
 /// The new name everywhere in the catalog.

@@ -1,15 +1,16 @@
 //! A column in another form, under another name: both work until every client uses the new one.
 
-use crate::draft::{Draft, two_forms};
+use crate::draft::Draft;
 use crate::name::quote as q;
 use crate::rules::postgres::column::handover::{self, Sides};
-use crate::rules::postgres::column::rename_column::{moves, null_becomes_default};
+use crate::rules::postgres::column::rename_column::two_forms;
 use crate::rules::postgres::column::twin::{self, Twin};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{attached, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
+use crate::wording::hazard;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
@@ -66,10 +67,10 @@ pub(crate) fn plan(
     steps.extend(twin::retire_owner(rule, &go)?.steps());
     steps.extend(twin::renamed(found, &carried, &kept));
     let mut drafts = removal::of_name(found, found.shown(&there.name), steps)
-        .with_hazards([two_forms(&shown, moves(found, there)), attached::prepared(&found.name)])
+        .with_hazards([two_forms(found, there, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);
     if moves_default && there.default.is_some() && there.nullable {
-        drafts.warn(null_becomes_default(&shown));
+        drafts.warn(hazard!(NullBecomesDefault(shown)));
     }
     Ok(drafts.of_columns(&[&there.name, &to]))
 }

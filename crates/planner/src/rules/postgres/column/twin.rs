@@ -5,7 +5,7 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
 use crate::draft::{Draft, step};
 use crate::name::quote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::postgres::column::handover::{self, Key};
 use crate::rules::postgres::column::pointing::{self, Pointing};
 use crate::rules::postgres::column::{not_null, sequences};
@@ -21,6 +21,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{attached, rewrite};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 use std::collections::BTreeSet;
@@ -63,11 +64,9 @@ pub(crate) fn carried(
     column: &str,
     other: &str,
     naming: impl Fn(&str) -> String,
-) -> Result<Carried, Refusal> {
+) -> Result<Carried, Refused> {
     let mut carried = Carried::default();
-    let unreadable = |what: &str| {
-        Refusal::new(format!("the definition of {what} cannot be read"), "drop it before, and make it again after")
-    };
+    let unreadable = |what: &str| refusal!(UnreadableDefinition(what));
     for (name, known) in &found.table.indexes {
         let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
         let index = index.ok_or_else(|| unreadable(name))?;
@@ -104,7 +103,7 @@ pub(crate) fn both(
     key: Option<&Key>,
     column: &str,
     [new, old]: [&str; 2],
-) -> Result<[Carried; 2], Refusal> {
+) -> Result<[Carried; 2], Refused> {
     let mut come = carried(found, column, new, |name| own(found, name))?;
     let mut kept = carried(found, column, old, str::to_owned)?;
     for pointing in pointing::at(rule.catalog, &found.name, column) {
@@ -125,11 +124,10 @@ pub(crate) fn both(
 }
 
 /// Refuses what cannot have a twin of the type `to`.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refusal> {
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
-    let refuse = |reason: String, remedy: &str| Err(Refusal::new(reason, remedy));
     if column.generated.is_some() {
-        return refuse(format!("{shown} is computed"), "drop it, and add it again in its new form");
+        return Err(refusal!(ComputedColumn(shown)));
     }
     handover::check(found, &column.name)?;
     pointing::check(rule, found, column, to)?;
@@ -139,36 +137,25 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
 }
 
 /// Refuses a column that something else is made of.
-pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     let is_made_of_it =
         |known: &&Column| known.generated.as_deref().is_some_and(|text| rewrite::mentions(text, column));
     if let Some(computed) = found.table.columns.iter().find(is_made_of_it) {
         let (table, name) = (found.sql(), q(&computed.name));
-        return Err(Refusal::new(
-            format!(
-                "{} is computed from {shown}, and only rewriting the table could make it again",
-                found.shown(&computed.name)
-            ),
-            format!(
-                "compute it in a trigger of your own before, and then: `ALTER TABLE {table} ALTER COLUMN {name} DROP EXPRESSION`"
-            ),
-        ));
+        return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
     }
     match mentioned_elsewhere(rule, found, column) {
-        Some(what) => Err(Refusal::new(format!("{what} uses {shown}"), "drop it before, and make it again after")),
+        Some(what) => Err(refusal!(ChangeUsed(what, shown))),
         None => Ok(()),
     }
 }
 
 /// What belongs to a whole of several tables cannot be built beside writes, and a trigger of one does not work for the others.
-pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     if let Some(whole) = found.table.parents().next() {
-        return Err(Refusal::new(
-            format!("{shown} comes from {whole}, and has its name and type from there"),
-            format!("change the column of {whole}"),
-        ));
+        return Err(refusal!(InheritedColumn(shown, whole)));
     }
     let has_heirs =
         rule.catalog.schema.tables.values().any(|table| table.parents().any(|parent| parent == found.name.key()));
@@ -182,16 +169,10 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
     };
     let by = Options::of(&found.table).partitioning.map(|by| by.text);
     if by.is_some_and(|by| is_indexed || rewrite::mentions(by, column)) {
-        return Err(Refusal::new(
-            format!("{shown} has keys or indexes over all partitions, which cannot be built beside writes"),
-            "make a new table with partitions of its own, and move the rows",
-        ));
+        return Err(refusal!(IndexedOverPartitions(shown)));
     }
     if by.is_none() && has_heirs {
-        return Err(Refusal::new(
-            format!("other tables inherit {shown}, and no trigger would keep theirs in step"),
-            "make the tables independent before (NO INHERIT)",
-        ));
+        return Err(refusal!(ColumnHasHeirs(shown)));
     }
     Ok(())
 }
@@ -229,18 +210,11 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refusal> {
+pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refused> {
     let Twin { found, there, new, .. } = twin;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
-        return Err(Refusal::new(
-            format!("trigger {later} fires after those that keep two columns equal, and could change one of them"),
-            format!(
-                "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {} ON {} RENAME TO ...`",
-                q(later),
-                found.sql()
-            ),
-        ));
+        return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
     }
     let table = &found.name;
     let shown = &twin.shown;
@@ -273,7 +247,7 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
     Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null, attach })
 }
 
-fn filled(target: Target, twin: &Twin<'_>) -> Result<Draft, Refusal> {
+fn filled(target: Target, twin: &Twin<'_>) -> Result<Draft, Refused> {
     // The key is on the form that is there.
     let in_force = |column: String| if column == twin.new.name { twin.there.name.clone() } else { column };
     let key = twin.found.key_or_place(target)?.into_iter().map(in_force).collect();
@@ -301,7 +275,7 @@ pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], diff
 }
 
 /// Takes a column away. Sequences that belong to it go over to the other one.
-pub(crate) fn retire_owner(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Retirement, Refusal> {
+pub(crate) fn retire_owner(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Retirement, Refused> {
     let mut built = build(rule, twin)?;
     sequences::hand_over(rule, &twin.found.name, (&twin.new.name, &twin.there.name), &mut built.add);
     Ok(built.retire())

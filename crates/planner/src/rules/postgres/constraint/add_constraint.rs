@@ -4,7 +4,6 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Drafts, Mode, Role, assertion, step};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::{self, New, columns_of, key_statements};
@@ -12,6 +11,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::{Assertion, Phase};
 use sqlparser::ast::{Ident, TableConstraint};
@@ -47,11 +47,7 @@ pub(crate) fn steps(
 ) -> Planned {
     let new = constraint::read(rule.catalog, &found.name, &found.table, written, of_column)?;
     if found.table.constraints.contains_key(&new.name) {
-        return Err(Refusal::exists(
-            &new.name,
-            format!("constraint {} of {found} already exists", new.name),
-            "choose another name",
-        ));
+        return Err(refusal!(ConstraintExists(new.name, found)));
     }
     let drafts = if found.is_new { on(found, vec![at_once(found, &new)]) } else { split(rule, found, &new)? };
     let table = rule.table_mut(&found);
@@ -71,14 +67,9 @@ fn split(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
         ConstraintKind::Exclusion if found.is_empty_here() => {
             let why = "Its index would be built while writes wait, and is built only where the table is empty: then there is nothing to build.";
             let step = at_once(found, new).with_precondition(found.without_rows()).why(why);
-            Ok(on(found, vec![step])
-                .with_hazard("from here on writes fail that would make two rows overlap".to_owned()))
+            Ok(on(found, vec![step]).with_hazard(Hazard::OverlapsFail))
         }
-        ConstraintKind::Exclusion => Err(Refusal::new(
-            format!("the server has no way to build {} of {found} beside writes", new.name),
-            "make a new table with the constraint and move the rows, have a trigger keep rows apart, or accept the statement with \
-             `-- lockstep: opaque` when the table is small",
-        )),
+        ConstraintKind::Exclusion => Err(refusal!(ExclusionBlocks(new.name, found))),
     }
 }
 
@@ -110,20 +101,15 @@ fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Dr
         .makes("constraint", &new.name, Some(&found.name.key()))
         .why("From here on the server checks rows as they are written; it looks at no other row.");
     let drafts = on(found, vec![add, validation(found, &new.name, &new.definition)]).touching(parent);
-    drafts
-        .instead_of(lock.scanning(found, found.rows))
-        .with_hazard(format!("from here on writes fail that break {}", new.name))
+    drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail(new.name)))
 }
 
 fn foreign_key(found: &Found, new: &New) -> Planned {
     let Some((_, there)) = &new.refers_to else {
-        return Err(Refusal::new("the foreign key points at no table", "name the table"));
+        return Err(Refused::ForeignKeyWithoutTable);
     };
     if found.table.is_partitioned() {
-        return Err(Refusal::new(
-            format!("{found} is partitioned, and a foreign key over all partitions reads them while writes wait"),
-            "add the foreign key to each partition instead",
-        ));
+        return Err(refusal!(ForeignKeyOverPartitions(found)));
     }
     let name = format!("every row of {found} has what {} points at", new.name);
     Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, assertion(name, orphans(found, new, there))))
@@ -162,7 +148,7 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -
     let name = name::meant(constraint);
     let known = found.constraint(&name)?;
     let Checking { is_valid: false, validated, .. } = Checking::of(&known.definition) else {
-        return Ok(nothing(&found, format!("{name} is valid already: nothing is done")));
+        return Ok(nothing(&found, hazard!(Already(name, "valid"))));
     };
     let step = validation(found, &name, validated);
     if let Some(mine) = rule.table_mut(&found).constraints.get_mut(&name) {
@@ -178,10 +164,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
     if new.kind == ConstraintKind::PrimaryKey {
         let is_primary = |(_, known): &(&String, &lockstep_core::schema::Constraint)| known.kind == new.kind;
         if let Some((name, _)) = found.table.constraints.iter().find(is_primary) {
-            return Err(Refusal::new(
-                format!("table {found} has a primary key already: {name}"),
-                format!("write `DROP CONSTRAINT {name}` before it, in the same file"),
-            ));
+            return Err(refusal!(SecondPrimaryKey(found, name)));
         }
         for column in &new.columns {
             if found.column(column)?.nullable {
@@ -199,11 +182,11 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
     });
     Ok(on(&found, steps)
         .instead_of(ACCESS_EXCLUSIVE.scanning(&found, found.rows))
-        .with_hazard("from here on writes fail that would make two rows equal".to_owned()))
+        .with_hazard(Hazard::DuplicatesFail))
 }
 
 /// One step, so that its revert leaves what was there before: the constraint takes its index along.
-fn by_index(found: &Found, new: &New) -> Result<Draft, Refusal> {
+fn by_index(found: &Found, new: &New) -> Result<Draft, Refused> {
     let [build, attach] = key_statements(found, &new.name, &new.definition, new.kind);
     let index = found.name.beside(&new.name).sql();
     let revert = vec![
@@ -219,10 +202,10 @@ fn by_index(found: &Found, new: &New) -> Result<Draft, Refusal> {
 }
 
 /// Asserts that no two rows are equal.
-fn proof_of_key(found: &Found, new: &New) -> Result<Assertion, Refusal> {
+fn proof_of_key(found: &Found, new: &New) -> Result<Assertion, Refused> {
     let keys: Vec<String> = new.columns.iter().map(|column| q(column)).collect();
     let query = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct)
-        .ok_or_else(|| Refusal::new(format!("{} names no column", new.name), "name its columns"))?;
+        .ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
     Ok(assertion(format!("no two rows are equal by {}", new.name), query))
 }
 
@@ -235,10 +218,7 @@ fn using_index(
 ) -> Planned {
     let index = name::meant(&using.index_name);
     let Some(known) = found.table.indexes.get(&index).cloned() else {
-        return Err(Refusal::new(
-            format!("table {found} has no index {index}"),
-            "create it before, or write ADD CONSTRAINT with the columns",
-        ));
+        return Err(refusal!(NoIndexForKey(found, index)));
     };
     let name = using.name.as_ref().map_or_else(|| index.clone(), name::meant);
     let columns = columns_of(&known.definition, found);

@@ -3,13 +3,13 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
-use crate::plan::Refusal;
 use crate::rules::postgres::attached;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{hazard, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Ident;
@@ -23,28 +23,22 @@ pub(crate) fn plan(
 ) -> Planned {
     let name = name::meant(written);
     if if_exists && found.constraint(&name).is_err() {
-        return Ok(nothing(found, format!("table {found} has no constraint {name}: nothing is done")));
+        return Ok(nothing(found, hazard!(NoConstraint(found, name))));
     }
     let known = found.constraint(&name)?.clone();
     if cascade {
-        return Err(Refusal::new(
-            format!("CASCADE would drop what depends on {name} without naming it"),
-            "drop the foreign keys that point at it first, each by its name",
-        ));
+        return Err(refusal!(CascadeOfConstraint(name)));
     }
     attached::refuse_identity(&found.name, &found.table, &name)?;
     rule.table_mut(&found).constraints.remove(&name);
     let is_key = matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
     if let Some((other, key)) = pointing_by(rule, found, &known) {
-        return Err(Refusal::new(
-            format!("foreign key {key} of {other} relies on {name}"),
-            "drop it before, by its name",
-        ));
+        return Err(refusal!(KeyReferenced(key, other, name)));
     }
     let mut drafts = on(&found, vec![dropped(found, &name, &known)]);
-    drafts.warn(format!("rows that break {name} from here on stand in the way of a rollback"));
+    drafts.warn(hazard!(ViolationsBlockRollback(name)));
     if is_key {
-        drafts.warn(format!("ON CONFLICT that relies on {name} fails from here on"));
+        drafts.warn(hazard!(OnConflictFails(name)));
     }
     Ok(drafts)
 }

@@ -7,10 +7,10 @@ pub(crate) mod foreign_key;
 use crate::catalog::postgres::Checking;
 use crate::catalog::{Catalog, Known};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{naming, rewrite};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{self, ConstraintKind, Table};
 use sqlparser::ast::{
     ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, Expr, ForeignKeyConstraint, Ident,
@@ -50,7 +50,7 @@ pub(crate) fn read(
     taken: &Table,
     written: &TableConstraint,
     of_column: Option<&str>,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let is_taken = |name: &str| taken.constraints.contains_key(name) || taken.indexes.contains_key(name);
     let named = |written: &Option<Ident>, columns: &str, label: &str| match written {
         Some(ident) => name::meant(ident),
@@ -89,9 +89,7 @@ pub(crate) fn read(
             Ok(New { condition: Some(condition), ..New::of(ConstraintKind::Check, name, columns, definition) })
         }
         TableConstraint::Exclude(exclude) => exclusion(taken, exclude, named),
-        other => {
-            Err(Refusal::new(format!("there is no rule for `{other}`"), "write it as a statement of its own"))
-        }
+        other => Err(refusal!(UnknownConstraintKind(other))),
     }
 }
 
@@ -99,14 +97,14 @@ fn exclusion(
     table: &Table,
     written: &ExcludeConstraint,
     named: impl Fn(&Option<Ident>, &str, &str) -> String,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let plain = |index: &IndexColumn| match &index.column.expr {
         Expr::Identifier(ident) => Some(name::meant(ident)),
         _ => None,
     };
     let columns: Vec<Option<String>> = written.elements.iter().map(|element| plain(&element.column)).collect();
     if written.name.is_none() && columns.contains(&None) {
-        return Err(Refusal::new("an exclusion constraint over an expression has no sure name", "give it a name"));
+        return Err(Refused::UnnamedExclusion);
     }
     let columns: Vec<String> = columns.into_iter().flatten().collect();
     let unnamed = ExcludeConstraint { name: None, ..written.clone() };
@@ -127,17 +125,12 @@ fn foreign_key(
     key: &ForeignKeyConstraint,
     columns: Vec<String>,
     name: String,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let target = Name::of(&key.foreign_table)?;
     let mut there: Vec<String> = key.referred_columns.iter().map(name::meant).collect();
     if there.is_empty() {
         let known = if target == *table { Known::Table(taken) } else { catalog.table(&target.key()) };
-        there = primary_key(known).ok_or_else(|| {
-            Refusal::new(
-                format!("the key of {target} that {table} points at is not known"),
-                format!("name its columns: `REFERENCES {} (...)`", key.foreign_table),
-            )
-        })?;
+        there = primary_key(known).ok_or_else(|| refusal!(UnknownParentKey(target, table, key.foreign_table)))?;
     }
     let action = |what: &str, action: &Option<sqlparser::ast::ReferentialAction>| match action {
         None | Some(sqlparser::ast::ReferentialAction::NoAction) => String::new(),
@@ -163,12 +156,10 @@ pub(crate) fn primary_key(table: Known<'_>) -> Option<Vec<String>> {
     Some(key.columns.clone())
 }
 
-fn plain_columns(columns: &[IndexColumn]) -> Result<Vec<String>, Refusal> {
+fn plain_columns(columns: &[IndexColumn]) -> Result<Vec<String>, Refused> {
     let plain = |column: &IndexColumn| match &column.column.expr {
         Expr::Identifier(ident) => Ok(name::meant(ident)),
-        other => {
-            Err(Refusal::new(format!("`{other}` is no column"), "a constraint names columns; use a unique index"))
-        }
+        other => Err(refusal!(KeyOnExpression(other))),
     };
     columns.iter().map(plain).collect()
 }

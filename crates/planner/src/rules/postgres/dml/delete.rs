@@ -1,34 +1,26 @@
 //! DELETE: over a table in use, in batches.
 
 use crate::draft::together;
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::dml::{Target, as_it_stands};
 use crate::rules::postgres::refused;
 use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::row_writes;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::{Phase, RowWrite};
 use sqlparser::ast::{Delete, FromTable, Truncate};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
     let [table] = tables.as_slice() else { return refused::without_rule(rule) };
-    let target = Target::of(table).ok_or_else(|| {
-        Refusal::new(
-            format!("`{table}` is more than a table"),
-            "name the table after DELETE FROM, and others after USING",
-        )
-    })?;
+    let target = Target::of(table).ok_or_else(|| refusal!(DeleteFromJoin(table)))?;
     let found = rule.found_named(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "delete from", &rule.statement.sql));
     }
     let revert = row_writes::revert(rule, false);
-    let returning = delete
-        .returning
-        .as_ref()
-        .map(|_| Refusal::new("nobody reads what RETURNING gives", "leave RETURNING out"));
+    let returning = delete.returning.as_ref().map(|_| Refused::Returning);
     if let Some(refusal) = found.batch_key().err().or(returning) {
         return as_it_stands(rule, &found, "delete from", revert).ok_or(refusal);
     }
@@ -37,9 +29,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
         let step =
             found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
         let step = step.reverted_by(revert).scans(found.rows).why(&format!("It runs at once: {because}."));
-        return Ok(on(&found, vec![step]).with_hazard(format!(
-            "it runs in one transaction, which holds the locks of all rows that go: {because}"
-        )));
+        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksDeletedRows(because))));
     }
     let others: Vec<String> = delete.using.iter().flatten().map(ToString::to_string).collect();
     let condition = delete.selection.as_ref().map(ToString::to_string);

@@ -12,6 +12,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{constraint, refused};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::row_writes;
+use crate::wording::{Hazard, hazard};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{Expr, Ident, Insert, SetExpr, TableFactor, TableObject, TableWithJoins};
 
@@ -20,8 +21,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let found = rule.assumed(Name::of(written)?);
     let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
     let Some(SetExpr::Values(values)) = insert.source.as_ref().map(|source| &*source.body) else {
-        return Ok(row_writes::insert(rule, &found, sql, 0, None)
-            .with_hazard("one transaction, as long as its query takes".to_owned()));
+        return Ok(row_writes::insert(rule, &found, sql, 0, None).with_hazard(Hazard::LongTransaction));
     };
     let literal = |value: &Expr| matches!(value, Expr::Value(_)).then(|| value.to_string());
     let rows = values.rows.iter().map(|row| row.iter().map(literal).collect()).collect();
@@ -46,10 +46,7 @@ pub(crate) fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: O
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
     let why = "The table is small: its rows are written in one short transaction.";
     let step = step.reverted_by(revert).goes_through(found.rows).why(why);
-    Some(
-        on(found, vec![step])
-            .with_hazard(format!("one transaction: about {rows} rows here, on other nodes there may be more")),
-    )
+    Some(on(found, vec![step]).with_hazard(hazard!(SmallTable(rows))))
 }
 
 /// A table whose rows are changed.

@@ -7,6 +7,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dml, refused};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::row_writes;
+use crate::wording::{Hazard, hazard};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
     Expr, FunctionArg, FunctionArgExpr, FunctionArguments, Query, SelectItem, SetExpr, Statement, TableObject,
@@ -21,7 +22,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
         {
             let [SelectItem::UnnamedExpr(only)] = select.projection.as_slice() else { return refused() };
             match only {
-                Expr::Value(_) => Ok(nothing_at_all("it changes nothing: nothing is done".to_owned())),
+                Expr::Value(_) => Ok(nothing_at_all(Hazard::ChangesNothing)),
                 Expr::Function(function)
                     if name::parts(&function.name).last().is_some_and(|name| name == "setval") =>
                 {
@@ -35,7 +36,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
             // Its other parts may write elsewhere: emptying a new table would not revert it.
             let found = Found::unknown(Name::of(table)?);
             let mut drafts = anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None).steps);
-            drafts.warn("one transaction, as long as its query takes".to_owned());
+            drafts.warn(Hazard::LongTransaction);
             Ok(drafts)
         }
         SetExpr::Update(Statement::Update(update)) => {
@@ -70,8 +71,6 @@ fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> Drafts {
     let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.statement.sql.clone()))
         .why("The numbers that come are counted from here on.");
     let mut drafts = anywhere(vec![step]);
-    drafts.warn(format!(
-        "a rollback leaves {shown} where it stands; numbers that were given meanwhile may be given again"
-    ));
+    drafts.warn(hazard!(RollbackKeepsSequence(shown)));
     drafts
 }

@@ -2,17 +2,17 @@
 
 use crate::draft::switch;
 use crate::name::{self, joined};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::dml::{Target, as_it_stands, filter};
 use crate::rules::row_by_row;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::row_writes;
+use crate::wording::{Refused, refusal};
 use lockstep_core::step::{Phase, RowWrite};
 use sqlparser::ast::{Assignment, AssignmentTarget, Expr, ObjectName, Update, UpdateTableFromKind, Value};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, update: &Update) -> Planned {
-    let target = Target::of(&update.table).ok_or_else(|| more_than_a_table(update))?;
+    let target = Target::of(&update.table).ok_or_else(|| refusal!(UpdateOfJoin(update.table)))?;
     let found = rule.found_named(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
@@ -35,25 +35,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, update: &Update) -> Planned {
     Ok(drafts)
 }
 
-fn more_than_a_table(update: &Update) -> Refusal {
-    Refusal::new(
-        format!("`{}` is more than a table", update.table),
-        "name the table after UPDATE, and what is joined to it after FROM",
-    )
-}
-
-fn in_no_batches(found: &Found, because: Option<String>) -> Refusal {
+fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
     match (found.batch_key(), because) {
         (Err(refusal), _) => refusal,
-        (Ok(_), Some(because)) => Refusal::new(
-            format!("this UPDATE cannot be done in batches of rows: {because}"),
-            "write what the rows get into a new column or a table of this change first, and set it from there; or accept it in one \
-             transaction with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        ),
-        (Ok(_), None) => Refusal::new(
-            "this UPDATE cannot be done in batches of rows",
-            "write `SET column = expression` for each column, and what comes from other tables after FROM",
-        ),
+        (Ok(_), Some(because)) => refusal!(UpdateNotRowByRow(because)),
+        (Ok(_), None) => Refused::UpdateNotBatchable,
     }
 }
 

@@ -11,6 +11,7 @@ use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::wording::hazard;
 use sqlparser::ast::{AlterIndexOperation, ObjectName};
 
 pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &AlterIndexOperation) -> Planned {
@@ -23,7 +24,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
     let touches = owner.as_ref().map(|(key, _)| (*key).clone());
     let may_be_absent = Words::new(&significant(&rule.statement.sql)).words(&["ALTER", "INDEX", "IF", "EXISTS"]);
     if owner.is_none() && may_be_absent && rule.catalog.is_complete {
-        return Ok(nothing_at_all(format!("there is no index {from}: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Absent("index", from))));
     }
     if let Some((_, table)) = owner {
         // The index of a key has its name, and the key gets the new one with it.

@@ -9,7 +9,6 @@ use crate::catalog::Known;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, step};
 use crate::name;
-use crate::plan::Refusal;
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::index::build::{build, concurrently, duplicates_of, find};
@@ -17,6 +16,7 @@ use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSI
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
 use crate::rules::postgres::{attached, naming, reworded};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use sqlparser::ast::{CreateIndex, Expr, ObjectName, ObjectNamePart, OrderBySort};
@@ -44,7 +44,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         return Ok(rebuilt(rule, found, &index, known));
     }
     if create.if_not_exists && is_taken(&index.name) {
-        let hazard = format!("index {index} is there already: nothing is done");
+        let hazard = hazard!(Present("index", index));
         return Ok(nothing(&found, hazard));
     }
     let mut written = create.clone();
@@ -109,7 +109,7 @@ fn drafts(
     }
     let mut drafts = on(&found, vec![step]).instead_of(as_written);
     if written.unique {
-        drafts.warn("from here on writes fail that would make two rows equal".to_owned());
+        drafts.warn(Hazard::DuplicatesFail);
     }
     drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
     Ok(drafts.of_columns(&[]))
@@ -131,9 +131,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool) -
                 partition_index::forget(rule, &partitions, &known);
                 drafts
             }
-            None if if_exists && rule.catalog.is_complete => {
-                nothing(&index, format!("there is no index {index}: nothing is done"))
-            }
+            None if if_exists && rule.catalog.is_complete => nothing(&index, hazard!(Absent("index", index))),
             None => drop_unknown(rule, &index)?,
         };
         all.append(drafts);
@@ -142,7 +140,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool) -
 }
 
 /// A foreign key may point at columns that only a unique index makes unique.
-fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> Result<(), Refusal> {
+fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> Result<(), Refused> {
     let found = rule.found_named(table.clone())?;
     attached::refuse_identity(table, &found.table, &index.name)?;
     let columns = constraint::columns_of(&known.definition, &found);
@@ -156,10 +154,7 @@ fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> 
     let columns = constraint::list(&columns);
     let needing = foreign_key::pointing_at(rule.catalog, table, |key| key.columns == columns).next();
     if let Some((key, name)) = needing {
-        return Err(Refusal::new(
-            format!("foreign key {name} of {key} relies on index {index}"),
-            "drop it before, by its name",
-        ));
+        return Err(refusal!(IndexReferenced(name, key, index)));
     }
     Ok(())
 }
@@ -193,14 +188,14 @@ fn drop_known(rule: &Rule<'_>, found: &Found, partitions: &[Found], index: &Name
         drafts.as_written = Some(ACCESS_EXCLUSIVE.on(table));
     }
     if known.unique {
-        drafts.warn(format!("ON CONFLICT that relies on {index} fails from here on"));
+        drafts.warn(hazard!(OnConflictFails(index)));
     }
     drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
     Ok(drafts)
 }
 
 fn drop_unknown(rule: &Rule<'_>, index: &Name) -> Planned {
-    let reverts = rule.statement.revert_by_directive(&format!("nothing is known of index {index}"))?;
+    let reverts = rule.statement.revert_or(refusal!(UnknownIndex(index)))?;
     let forward = format!("DROP INDEX CONCURRENTLY {}", index.sql());
     let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, reverts);
     Ok(anywhere(vec![step.why("Dropped online.")]))

@@ -6,20 +6,19 @@ use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Lock, Mode, Role, one_by_one, step, together};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
 use crate::rules::postgres::{constraint, naming, sync};
 use crate::rules::rule::{Planned, anywhere, on};
-use crate::script::Directive;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{CreateIndex, ObjectName, ObjectNamePart};
 
 /// The partitions, all of which must be known; none of a plain table.
-pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, Refusal> {
+pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, Refused> {
     if !whole.table.is_partitioned() {
         return Ok(Vec::new());
     }
@@ -28,17 +27,10 @@ pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, R
     let names: Vec<Name> = keys.filter_map(|key| Name::from_key(key)).collect();
     let found = names.into_iter().map(|name| rule.found_named(name)).collect::<Result<Vec<_>, _>>()?;
     if !rule.catalog.is_complete && !whole.is_new {
-        return Err(Refusal::new(
-            format!("not all partitions of {whole} are known"),
-            "plan against a cluster, or write `CREATE INDEX ... ON ONLY`, one CREATE INDEX for each partition, and ALTER INDEX ... \
-             ATTACH PARTITION with `-- lockstep: opaque`",
-        ));
+        return Err(refusal!(UnknownPartitions(whole)));
     }
     match found.iter().find(|partition| partition.table.is_partitioned()) {
-        Some(nested) if !whole.is_new => Err(Refusal::new(
-            format!("partition {nested} of {whole} is partitioned itself"),
-            format!("make the same index or key on {nested} before, in a statement of its own"),
-        )),
+        Some(nested) if !whole.is_new => Err(refusal!(NestedPartitions(nested, whole))),
         _ => Ok(found),
     }
 }
@@ -170,22 +162,13 @@ pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) ->
     let step = step(format!("index {index}"), Phase::Expand, on_only(index, written), revert)
         .holds(&whole.name, SHARE)
         .why("Over the whole alone it reads no row.");
-    let hazard = format!("no query uses index {index} until one of each partition is attached to it");
+    let hazard = hazard!(IndexIncomplete(index));
     on(&whole.name, vec![step]).with_hazard(hazard)
 }
 
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
 pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
-    let revert = match rule.statement.directed_revert() {
-        None if !rule.statement.says(&Directive::Irreversible) => {
-            return Err(Refusal::new(
-                format!("the server has no way to take {part} out of {whole} again"),
-                "write `CREATE INDEX ... ON` the partitioned table without ONLY, and no statement for its partitions: each is built \
-                 beside writes, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: irreversible`",
-            ));
-        }
-        revert => revert,
-    };
+    let revert = rule.statement.revert_or(refusal!(AttachIndex(part, whole)))?;
     let forward = vec![format!("ALTER INDEX {} ATTACH PARTITION {}", whole.sql(), part.sql())];
     let step = step(format!("attach {part} to {whole}"), Phase::Validate, forward, revert)
         .why("The server compares the two definitions, and reads no row.");
@@ -243,15 +226,11 @@ fn part_of(partition: &Found, whole: &Index) -> Option<(String, Index)> {
 }
 
 /// DROP INDEX over all partitions: the server cannot do it online, and it reads no row.
-pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &Index) -> Result<Draft, Refusal> {
+pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &Index) -> Result<Draft, Refused> {
     let mut revert = vec![known.definition.clone()];
     for partition in partitions {
-        let (own, part) = part_of(partition, known).ok_or_else(|| {
-            Refusal::new(
-                format!("nothing is known of the index of {partition} that belongs to {index}"),
-                "say what makes it again with `-- lockstep: revert STATEMENT` and `-- lockstep: opaque`",
-            )
-        })?;
+        let (own, part) =
+            part_of(partition, known).ok_or_else(|| refusal!(UnknownPartitionIndex(partition, index)))?;
         revert.push(build::concurrently(&part.definition));
         revert.push(format!("ALTER INDEX {} ATTACH PARTITION {}", index.sql(), partition.name.beside(&own).sql()));
     }
@@ -273,7 +252,7 @@ pub(crate) fn forget(rule: &mut Rule<'_>, partitions: &[Found], known: &Index) {
 }
 
 /// Refuses an index of a partition that belongs to one of the whole.
-pub(crate) fn refuse_part(rule: &Rule<'_>, table: &Name, index: &Name) -> Result<(), Refusal> {
+pub(crate) fn refuse_part(rule: &Rule<'_>, table: &Name, index: &Name) -> Result<(), Refused> {
     let found = rule.found_named(table.clone())?;
     let whole = found.table.parents().next().filter(|_| found.table.is_partition());
     let Some(whole) = whole.and_then(Name::from_key) else { return Ok(()) };
@@ -284,10 +263,7 @@ pub(crate) fn refuse_part(rule: &Rule<'_>, table: &Name, index: &Name) -> Result
         .iter()
         .find(|(_, over)| part_of(&found, over).is_some_and(|(name, _)| name == index.name));
     match owner {
-        Some((name, _)) => Err(Refusal::new(
-            format!("{index} belongs to index {name} of {whole}"),
-            format!("drop {name}, which drops it from all partitions"),
-        )),
+        Some((name, _)) => Err(refusal!(PartOfIndex(index, name, whole))),
         None => Ok(()),
     }
 }

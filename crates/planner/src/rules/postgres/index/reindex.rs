@@ -1,20 +1,17 @@
 //! REINDEX, always online.
 
 use crate::draft::{Draft, one_by_one};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere};
+use crate::wording::{Refused, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &Rule<'_>, mut words: Words) -> Planned {
     let Some(what) = ["INDEX", "TABLE"].into_iter().find(|what| words.word(what)) else {
-        return Err(Refusal::new(
-            "REINDEX of more than one table",
-            "name each index or table in a statement of its own",
-        ));
+        return Err(Refused::ReindexMany);
     };
     words.word("CONCURRENTLY");
     let name = words.name()?;
@@ -25,10 +22,7 @@ pub(crate) fn plan(rule: &Rule<'_>, mut words: Words) -> Planned {
     let parts =
         found.as_ref().map(|found| partition_index::partitions(rule, found)).transpose()?.unwrap_or_default();
     if found.is_some() && rule.target.version < 14 {
-        return Err(Refusal::new(
-            format!("{table} is partitioned, and PostgreSQL 13 cannot rebuild it while clients write"),
-            "write REINDEX INDEX or REINDEX TABLE for each partition",
-        ));
+        return Err(refusal!(ReindexPartitioned(table)));
     }
     let forward = format!("REINDEX {what} CONCURRENTLY {}", name.sql());
     let step = Draft::traceless(format!("reindex {name}"), Phase::Validate, one_by_one(forward))

@@ -2,13 +2,13 @@
 
 use crate::draft::{Drafts, step};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{self, alter_user_type, expand};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::Phase;
 
 /// The words behind ALTER. `None`: there is no rule for it.
@@ -21,13 +21,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
     named(rule, kind, words).transpose()
 }
 
-fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Drafts>, Refusal> {
+fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Drafts>, Refused> {
     let if_exists = words.words(&["IF", "EXISTS"]);
     let name = if kind == "schema" { Name::new(&words.ident()?, "") } else { words.name()? };
     let key = if kind == "schema" { as_printed(&name.schema) } else { name.key() };
     let is_known = rule.object(kind, &key).is_some();
     if if_exists && !is_known && rule.catalog.is_complete && !kind.ends_with("view") {
-        return Ok(Some(nothing_at_all(format!("there is no {kind} {key}: nothing is done"))));
+        return Ok(Some(nothing_at_all(hazard!(Absent(kind, key)))));
     }
     let arguments = words.arguments();
     let sql = if kind == "schema" { q(&name.schema) } else { format!("{}{arguments}", name.sql()) };
@@ -81,21 +81,16 @@ fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Dra
 }
 
 /// Defaults of columns that are written through a view, and its options.
-fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Result<Option<Drafts>, Refusal> {
+fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Result<Option<Drafts>, Refused> {
     let change = words.text();
     if words.word("RENAME") {
-        return Err(Refusal::new(
-            format!(
-                "clients could say neither the old nor the new name of a column of {key} until the change is through"
-            ),
-            "make a view of another name with the new column, and drop this one in a change of its own",
-        ));
+        return Err(refusal!(RenameViewColumn(key)));
     }
     let is_default = words.word("ALTER");
     if !is_default && !words.word("SET") && !words.word("RESET") {
         return Ok(None);
     }
-    let revert = rule.statement.revert_by_directive("nothing is known of what was set before")?;
+    let revert = rule.statement.revert_or(Refused::UnknownSetting)?;
     let why = "The server notes it in its catalog. It counts for what is written through the view from here on.";
     let step = expand(format!("settings of view {key}"), format!("ALTER VIEW {sql} {change}"), revert, why);
     Ok(Some(anywhere(vec![step])))
@@ -182,22 +177,18 @@ fn sequence(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
     let step = step(format!("sequence {key}"), phase, forward, revert)
         .why("It counts for the numbers that are given from here on.");
-    Ok(anywhere(vec![step])
-        .with_hazards(is_restart.then(|| format!("sequence {key} may give numbers that are taken"))))
+    Ok(anywhere(vec![step]).with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
 }
 
 /// No client says a trigger's name.
 fn trigger(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let from = words.ident()?;
     if !words.word("ON") {
-        return Err(Refusal::new("the trigger's table is missing", "write ALTER TRIGGER ... ON ..."));
+        return Err(refusal!(TableOmitted("trigger", "ALTER TRIGGER ... ON")));
     }
     let found = rule.found_named(words.name()?)?;
     if !words.words(&["RENAME", "TO"]) {
-        return Err(Refusal::new(
-            "there is no rule for this form of ALTER TRIGGER",
-            "drop the trigger, and make it again",
-        ));
+        return Err(Refused::UnknownAlterTrigger);
     }
     let to = words.ident()?;
     let rename =

@@ -3,7 +3,6 @@
 
 use crate::draft::{Drafts, step};
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::rewrite;
@@ -11,6 +10,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::Phase;
 
 const NOTES: &str = "The server notes it in its catalog only.";
@@ -26,20 +26,11 @@ fn user(rule: &Rule<'_>, name: &Name) -> Option<String> {
     of_table.map(|(key, _)| format!("table {key}")).or_else(|| other.map(|(key, _)| format!("type {key}")))
 }
 
-fn refuse_used(rule: &Rule<'_>, name: &Name, remedy: &str) -> Result<(), Refusal> {
+fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused) -> Result<(), Refused> {
     if !rule.catalog.is_complete {
-        return Err(Refusal::new(
-            format!("nothing is known of the tables that use {name}"),
-            "plan against a cluster",
-        ));
+        return Err(refusal!(UnknownTypeUsers(name)));
     }
-    match user(rule, name) {
-        Some(user) => Err(Refusal::new(
-            format!("{user} uses {name}, and its rows would be read while writes to it wait"),
-            remedy,
-        )),
-        None => Ok(()),
-    }
+    user(rule, name).map(refusal).map_or(Ok(()), Err)
 }
 
 fn one(name: &str, forward: String, revert: Option<Vec<String>>) -> Drafts {
@@ -47,7 +38,7 @@ fn one(name: &str, forward: String, revert: Option<Vec<String>>) -> Drafts {
 }
 
 /// The words behind ALTER DOMAIN and its name. `None`: another rule knows them.
-pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refusal> {
+pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refused> {
     let key = name.key();
     let alter = |change: &str| format!("ALTER DOMAIN {} {change}", name.sql());
     let not_null = |verb: &str| alter(&format!("{verb} NOT NULL"));
@@ -58,8 +49,7 @@ pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Resu
     if words.words(&["DROP", "CONSTRAINT"]) {
         words.words(&["IF", "EXISTS"]);
         let constraint = words.ident()?;
-        let back =
-            rule.statement.revert_by_directive(&format!("nothing is known of how {constraint} was written"))?;
+        let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
         return Ok(Some(one(&step, alter(&format!("DROP CONSTRAINT {}", q(&constraint))), back)));
     }
     if words.words(&["RENAME", "CONSTRAINT"]) {
@@ -70,18 +60,13 @@ pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Resu
         return Ok(Some(one(&step, rename(&from, &to), Some(vec![rename(&to, &from)]))));
     }
     if words.words(&["VALIDATE", "CONSTRAINT"]) {
-        refuse_used(
-            rule,
-            name,
-            "leave the constraint as it is: it counts for what is written; or add a CHECK to each table",
-        )?;
+        refuse_used(rule, name, |user| refusal!(ValidateUsedDomain(user, name)))?;
         let constraint = words.ident()?;
-        let back =
-            rule.statement.revert_by_directive(&format!("nothing is known of how {constraint} was written"))?;
+        let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
         return Ok(Some(one(&step, alter(&format!("VALIDATE CONSTRAINT {}", q(&constraint))), back)));
     }
     if words.words(&["SET", "NOT", "NULL"]) {
-        refuse_used(rule, name, "set NOT NULL on the column of each table instead")?;
+        refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain(user, name)))?;
         return Ok(Some(one(&step, not_null("SET"), Some(vec![not_null("DROP")]))));
     }
     let is_drop = words.words(&["DROP", "NOT", "NULL"]);
@@ -91,7 +76,7 @@ pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Resu
     let rest = if is_drop { "DROP NOT NULL".to_owned() } else { words.text() };
     let upper = rest.to_uppercase();
     if is_drop || upper.starts_with("SET DEFAULT ") || upper == "DROP DEFAULT" {
-        let back = rule.statement.revert_by_directive("nothing is known of how the domain was before")?;
+        let back = rule.statement.revert_or(Refused::UnknownDomain)?;
         return Ok(Some(one(&step, alter(&rest), back)));
     }
     Ok(None)
@@ -102,11 +87,7 @@ fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     let definition = words.text();
     let is_not_valid = definition.to_uppercase().ends_with(" NOT VALID");
     if !is_not_valid {
-        refuse_used(
-            rule,
-            name,
-            "write NOT VALID behind it, so that it counts for what is written from here on, or add a CHECK to each table",
-        )?;
+        refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain(user, name)))?;
     }
     if let Some(known) = rule.object("type", &name.key()) {
         object::put(rule, "type", &name.key(), format!("{known} {constraint} {definition}"));
@@ -115,13 +96,13 @@ fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     let forward = format!("{} {definition}", alter("ADD"));
     let mut drafts = one(&format!("{constraint} of domain {name}"), forward, Some(vec![alter("DROP")]));
     if is_not_valid {
-        drafts.warn(format!("from here on writes fail that break {constraint}"));
+        drafts.warn(hazard!(ViolationsFail(constraint)));
     }
     Ok(drafts)
 }
 
 /// The words behind ALTER TYPE and its name. `None`: another rule knows them.
-pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refusal> {
+pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refused> {
     let key = name.key();
     let alter = |change: &str| format!("ALTER TYPE {} {change}", name.sql());
     if words.words(&["ADD", "ATTRIBUTE"]) {
@@ -133,11 +114,8 @@ pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> R
         let forward = alter(&format!("ADD ATTRIBUTE {} {definition}", q(&attribute)));
         let back = vec![alter(&format!("DROP ATTRIBUTE {}", q(&attribute)))];
         let mut drafts = one(&format!("attribute {attribute} of {key}"), forward, Some(back));
-        drafts.warn(format!("clients that write a value of {key} as ROW(...) must leave no attribute out"));
-        drafts.warn(format!(
-            "a rollback takes {attribute} away for good: where the change runs again, statements that were prepared for it before read NULL and \
-             write nothing, without an error; clients have to prepare them again"
-        ));
+        drafts.warn(hazard!(RowNeedsAttribute(key)));
+        drafts.warn(hazard!(RollbackDropsAttribute(attribute)));
         return Ok(Some(drafts));
     }
     if words.words(&["RENAME", "ATTRIBUTE"]) {
@@ -163,12 +141,7 @@ pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> R
         return Ok(Some(object::dropping(rule, &format!("attribute {attribute} of {key}"), forward, None)));
     }
     if words.words(&["ALTER", "ATTRIBUTE"]) {
-        return Err(Refusal::new(
-            format!(
-                "an attribute of {key} gets no other type while a column uses it, and no client could read both"
-            ),
-            "make another type, and a column of it",
-        ));
+        return Err(refusal!(AlterAttribute(key)));
     }
     Ok(None)
 }

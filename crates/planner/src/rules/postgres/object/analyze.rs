@@ -1,20 +1,20 @@
 //! ANALYZE.
 
 use crate::draft::{Draft, Drafts, one_by_one};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
+use crate::wording::Refused;
 use lockstep_core::step::Phase;
 use sqlparser::ast::Analyze;
 
 /// ANALYZE: the server looks at a sample of rows, online.
 pub(crate) fn plan(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
     let Some(table) = &analyze.table_name else {
-        return Err(Refusal::new("ANALYZE of all tables", "name each table in a statement of its own"));
+        return Err(Refused::AnalyzeAll);
     };
     let name = Name::of(table)?;
     let forward = rule.statement.sql.clone();

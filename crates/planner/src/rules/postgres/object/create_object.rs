@@ -1,13 +1,13 @@
 //! CREATE of objects that the parser does not know, and whose names say all that undoes it.
 
 use crate::draft::Drafts;
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table::create_table;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Refused, hazard};
 
 /// How an object is named behind what it is.
 #[derive(Clone, Copy)]
@@ -53,7 +53,7 @@ fn named(
     naming: Naming,
     mut words: Words,
     replaces: bool,
-) -> Result<Option<Drafts>, Refusal> {
+) -> Result<Option<Drafts>, Refused> {
     let shown = match naming {
         Naming::Bracketed => words.arguments(),
         _ => words.name()?.sql(),
@@ -83,7 +83,7 @@ fn table(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
         return None;
     }
     if if_not_exists && rule.has_table(&name) {
-        return Some(Ok(nothing_at_all(format!("table {name} is there already: nothing is done"))));
+        return Some(Ok(nothing_at_all(hazard!(Present("table", name)))));
     }
     Some(create_table::formless(rule, &name, false))
 }

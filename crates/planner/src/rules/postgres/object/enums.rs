@@ -2,12 +2,12 @@
 
 use crate::draft::{Draft, step, switch, together};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterType, AlterTypeOperation, CreateDomain, ObjectName, UserDefinedTypeRepresentation};
 
@@ -52,7 +52,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
             let old = rule.object("type", &key);
             let value = literal(&add.value.value);
             if rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&&*value)) && add.if_not_exists {
-                return Ok(nothing_at_all(format!("type {key} has {value} already: nothing is done")));
+                return Ok(nothing_at_all(hazard!(HasValue(key, value))));
             }
             // The server cannot take a value out of an enum again.
             let reverts = rule.statement.directed_revert();
@@ -77,10 +77,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
             object::at_once(&mut step);
             Ok(anywhere(vec![step]))
         }
-        AlterTypeOperation::RenameValue(rename) => Err(Refusal::new(
-            format!("clients that say {} of type {key} would fail from that moment on", rename.from),
-            format!("add {} as a value, move the rows with UPDATE, and leave {} unused", rename.to, rename.from),
-        )),
+        AlterTypeOperation::RenameValue(rename) => Err(refusal!(RenameEnumValue(rename.from, key, rename.to))),
         AlterTypeOperation::Rename(rename) => renamed(rule, &name, &name::meant(&rename.new_name)),
     }
 }
@@ -110,12 +107,7 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
         .why("No client is left that says the old name.");
     dropped = dropped.restored_at_once();
     let mut drafts = anywhere(vec![both, switch(Phase::SwitchReads, format!("say type {after}")), dropped]);
-    drafts = drafts.with_hazards([
-        format!("a client that gives an array of {key} to a column of {after} has to cast it"),
-        format!(
-            "a rollback takes away what {key} meant in statements that clients have prepared since: they have to prepare them again"
-        ),
-    ]);
+    drafts = drafts.with_hazards([hazard!(ArrayNeedsCast(key, after)), hazard!(RollbackDropsTypeName(key))]);
     Ok(drafts)
 }
 

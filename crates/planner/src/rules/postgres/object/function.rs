@@ -2,7 +2,6 @@
 
 use crate::draft::Drafts;
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
@@ -10,6 +9,7 @@ use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::rewrite::calls;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
     ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, OperateFunctionArg,
@@ -21,11 +21,11 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateFunction) -> Planned {
     let sql = object::qualified(&rule.statement.sql, "FUNCTION", &create.name, &name)?;
     let revert = match rule.object("function", &key) {
         Some(_) if !create.or_replace => {
-            return Err(Refusal::exists(&key, format!("function {key} already exists"), "write OR REPLACE"));
+            return Err(refusal!(NeedsReplace("function", key)));
         }
         Some(old) => Some(vec![old]),
         None if create.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_by_directive(&format!("nothing is known of what function {key} was before"))?
+            rule.statement.revert_or(refusal!(UnknownPrevious("function", key)))?
         }
         None => Some(vec![drop_sql(&name, &key)]),
     };
@@ -61,7 +61,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
         };
         let old = rule.object("function", &key);
         if dropped.if_exists && old.is_none() && rule.catalog.is_complete {
-            all.append(nothing_at_all(format!("there is no function {key}: nothing is done")));
+            all.append(nothing_at_all(hazard!(Absent("function", key))));
             continue;
         }
         // A function with arguments is no trigger's.
@@ -69,10 +69,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
         for (table, trigger) in triggers {
             let found = rule.found_named(table)?;
             if dropped.drop_behavior != Some(DropBehavior::Cascade) {
-                return Err(Refusal::new(
-                    format!("trigger {trigger} of {found} calls {key}"),
-                    "drop it before, by its name, or write CASCADE",
-                ));
+                return Err(refusal!(FunctionOfTrigger(trigger, found, key)));
             }
             all.append(without_trigger(rule, &found, &trigger));
         }
@@ -113,11 +110,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Pla
         // From PostgreSQL 14 on.
         Some(old) if create.or_replace => vec![old.replacen("CREATE TRIGGER", "CREATE OR REPLACE TRIGGER", 1)],
         Some(_) => {
-            return Err(Refusal::exists(
-                &trigger,
-                format!("trigger {trigger} of {found} already exists"),
-                "drop it first, or choose another name",
-            ));
+            return Err(refusal!(TriggerExists(trigger, found)));
         }
         None => vec![drop],
     };
@@ -138,19 +131,15 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Pla
 
 pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planned {
     let Some(table) = &dropped.table_name else {
-        return Err(Refusal::new("the trigger's table is missing", "write DROP TRIGGER ... ON ..."));
+        return Err(refusal!(TableOmitted("trigger", "DROP TRIGGER ... ON")));
     };
     let found = rule.found(table)?;
     let trigger = name::parts(&dropped.trigger_name).pop().unwrap_or_default();
     if !found.table.triggers.contains_key(&trigger) {
         if dropped.if_exists {
-            return Ok(nothing_at_all(format!("there is no trigger {trigger} of {found}: nothing is done")));
+            return Ok(nothing_at_all(hazard!(AbsentFrom("trigger", trigger, found))));
         }
-        return Err(Refusal::missing(
-            &trigger,
-            format!("there is no trigger {trigger} of {found}"),
-            "correct the name",
-        ));
+        return Err(refusal!(NoTrigger(trigger, found)));
     }
     Ok(without_trigger(rule, &found, &trigger))
 }

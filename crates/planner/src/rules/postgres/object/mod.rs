@@ -15,12 +15,12 @@ pub(crate) mod statistics;
 pub(crate) mod view;
 
 use crate::draft::{Draft, Drafts, Revert, Role, Sql, step};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::notes;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::step::{ClientRequirement, Phase};
 use sqlparser::ast::ObjectName;
 use std::fmt::Display;
@@ -45,9 +45,7 @@ pub(crate) fn drop_if_there(
     plan: impl FnOnce(&mut Rule<'_>, Option<String>) -> Planned,
 ) -> Planned {
     match rule.catalog.object(kind, key).cloned() {
-        None if if_exists && rule.catalog.is_complete => {
-            Ok(nothing_at_all(format!("there is no {kind} {key}: nothing is done")))
-        }
+        None if if_exists && rule.catalog.is_complete => Ok(nothing_at_all(hazard!(Absent(kind, key)))),
         definition => plan(rule, definition).inspect(|_| drop(rule.catalog.drop_object(kind, key))),
     }
 }
@@ -72,8 +70,7 @@ pub(crate) fn dropping_by(what: &str, forward: Vec<String>, back: Option<Vec<Str
     let is_lost = back.is_none();
     let dropped =
         step(format!("drop {what}"), Phase::Contract, forward, back).why("No client is left that needs it.");
-    anywhere(vec![removal::do_without(what), dropped])
-        .with_hazards(is_lost.then(|| "the last step cannot be taken back".to_owned()))
+    anywhere(vec![removal::do_without(what), dropped]).with_hazards(is_lost.then(|| Hazard::ObjectLost))
 }
 
 /// As [`dropping`]; what this change itself made goes at once.
@@ -118,7 +115,7 @@ pub(crate) fn renaming(
         return anywhere(vec![renamed]);
     }
     let mut drafts = anywhere(vec![removal::do_without(format!("the name of {what}")), renamed]);
-    drafts.warn(format!("clients say neither {from} nor {to} until the change is through"));
+    drafts.warn(hazard!(NeitherName(from, to)));
     drafts
 }
 
@@ -131,28 +128,21 @@ pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String
 }
 
 /// Refuses what the catalog has already.
-pub(crate) fn refuse_known(rule: &Rule<'_>, kind: &str, key: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_known(rule: &Rule<'_>, kind: &str, key: &str) -> Result<(), Refused> {
     match rule.object(kind, key) {
-        Some(_) => Err(Refusal::exists(
-            key,
-            format!("{kind} {key} already exists"),
-            "choose another name, or leave it out",
-        )),
+        Some(_) => Err(refusal!(ObjectExists(kind, key))),
         None => Ok(()),
     }
 }
 
 /// The statement as written, with the object's name after `keyword` qualified and quoted.
-pub(crate) fn qualified(sql: &str, keyword: &str, written: &ObjectName, name: &Name) -> Result<String, Refusal> {
+pub(crate) fn qualified(sql: &str, keyword: &str, written: &ObjectName, name: &Name) -> Result<String, Refused> {
     let upper = sql.to_ascii_uppercase();
     let after = upper.find(keyword).map(|at| at + keyword.len());
     let text = written.to_string();
     let at = after.and_then(|after| sql[after..].find(&text).map(|at| at + after));
     match at {
         Some(at) => Ok(format!("{}{}{}", &sql[..at], name.sql(), &sql[at + text.len()..])),
-        None => Err(Refusal::new(
-            format!("the name {text} is not found in the statement"),
-            "write it without comments inside",
-        )),
+        None => Err(refusal!(NameNotFound(text))),
     }
 }

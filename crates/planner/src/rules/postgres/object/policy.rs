@@ -1,12 +1,12 @@
 //! Policies of row security.
 
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use sqlparser::ast::{CreatePolicy, DropPolicy};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
@@ -19,7 +19,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
         .holds(&found, ACCESS_EXCLUSIVE)
         .makes("policy", &policy, Some(&found.name.key()));
     let mut drafts = anywhere(vec![step]);
-    drafts.warn("where row security is on, other rows may be seen from here on".to_owned());
+    drafts.warn(Hazard::OtherRowsVisible);
     Ok(drafts)
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
     let policy = name::meant(&dropped.name);
     let known = rule.table_mut(&found).options.remove(&format!("policy {policy}"));
     if known.is_none() && dropped.if_exists {
-        return Ok(nothing_at_all(format!("there is no policy {policy} of {found}: nothing is done")));
+        return Ok(nothing_at_all(hazard!(AbsentFrom("policy", policy, found))));
     }
     let what = format!("policy {policy} of {found}");
     let forward = format!("DROP POLICY {} ON {}", q(&policy), found.sql());
@@ -38,7 +38,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let policy = words.ident()?;
     if !words.word("ON") {
-        return Err(Refusal::new("the policy's table is missing", "write ALTER POLICY ... ON ..."));
+        return Err(refusal!(TableOmitted("policy", "ALTER POLICY ... ON")));
     }
     let found = rule.found_named(words.name()?)?;
     let options = &mut rule.table_mut(&found).options;
@@ -51,13 +51,12 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         let rename = |to: &str| format!("RENAME TO {}", q(to));
         (alter(&policy, &rename(&to)), Some(vec![alter(&to, &rename(&policy))]))
     } else {
-        let revert =
-            rule.statement.revert_by_directive("nothing is known of how the policy was written before")?;
+        let revert = rule.statement.revert_or(Refused::UnknownPolicy)?;
         (alter(&policy, &words.text()), revert)
     };
     let why = "The server notes it in its catalog.";
     let step = expand(format!("policy {policy} of {found}"), forward, revert, why).holds(&found, ACCESS_EXCLUSIVE);
     let mut drafts = anywhere(vec![step]);
-    drafts.warn("where row security is on, other rows may be seen from here on".to_owned());
+    drafts.warn(Hazard::OtherRowsVisible);
     Ok(drafts)
 }

@@ -7,6 +7,7 @@ use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere};
+use crate::wording::{Hazard, Refused};
 
 /// The tables of a list, which may say TABLE before each.
 fn tables(list: &str) -> Vec<Name> {
@@ -36,9 +37,7 @@ pub(crate) fn create(rule: &Rule<'_>, mut words: Words) -> Planned {
         "Nobody subscribes to what was not there.",
     );
     let mut drafts = anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]);
-    drafts.warn(
-        "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor a replica identity".to_owned(),
-    );
+    drafts.warn(Hazard::PublishedWithoutKey);
     Ok(drafts)
 }
 
@@ -55,7 +54,7 @@ pub(crate) fn alter(rule: &Rule<'_>, mut words: Words) -> Option<Planned> {
         expand(format!("publication {name}"), change(verb), revert, "Subscribers see it at their next refresh.");
     let mut drafts = anywhere(vec![step.holds_all(tables(&list), SHARE_UPDATE_EXCLUSIVE)]);
     if verb == "DROP" {
-        drafts.warn("rows that are written until a rollback do not reach subscribers".to_owned());
+        drafts.warn(Hazard::SubscribersMissRows);
     }
     Some(Ok(drafts))
 }
@@ -63,7 +62,7 @@ pub(crate) fn alter(rule: &Rule<'_>, mut words: Words) -> Option<Planned> {
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.ident()?;
-    let reverts = rule.statement.revert_by_directive("nothing is known of what the publication has")?;
+    let reverts = rule.statement.revert_or(Refused::UnknownPublication)?;
     let condition = if if_exists { "IF EXISTS " } else { "" };
     let forward = format!("DROP PUBLICATION {condition}{}", q(&name));
     Ok(object::dropping(rule, &format!("publication {name}"), forward, reverts))

@@ -1,13 +1,13 @@
 //! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
 
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::Action;
 
 /// As the schema calls it.
@@ -23,17 +23,11 @@ fn dropping(name: &str, table: &Name) -> String {
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let name = words.ident()?;
     if !words.skip_past("TO") {
-        return Err(Refusal::new("the rule's table is missing", "write CREATE RULE ... AS ON ... TO ..."));
+        return Err(refusal!(TableOmitted("rule", "CREATE RULE ... AS ON ... TO")));
     }
     let found = rule.found_named(words.name()?)?;
     if !found.is_new {
-        return Err(Refusal::new(
-            format!(
-                "rule {name} would make other statements of those of clients, and the triggers that keep two forms of {found} in step would \
-                 not see what they wrote"
-            ),
-            "write a trigger, or accept the rule with `-- lockstep: opaque` and `-- lockstep: revert DROP RULE ...`",
-        ));
+        return Err(refusal!(RuleOnUsedTable(name, found)));
     }
     let sql = rule.statement.sql.clone();
     object::put(rule, "rule", &key(&name, &found.name), sql.clone());
@@ -47,17 +41,17 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.ident()?;
     if !words.word("ON") {
-        return Err(Refusal::new("the rule's table is missing", "write DROP RULE ... ON ..."));
+        return Err(refusal!(TableOmitted("rule", "DROP RULE ... ON")));
     }
     let found = rule.found_named(words.name()?)?;
     let key = key(&name, &found.name);
     let known = rule.object("rule", &key);
     if known.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(format!("there is no rule {key}: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Absent("rule", key))));
     }
     let back = match known {
         Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
-        None => rule.statement.revert_by_directive("nothing is known of what the rule does")?,
+        None => rule.statement.revert_or(Refused::UnknownRule)?,
     };
     let forward = dropping(&name, &found.name);
     let mut drafts = object::dropping_known(rule, ("rule", &key), &format!("rule {key}"), forward, back);

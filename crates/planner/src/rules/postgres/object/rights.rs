@@ -1,12 +1,12 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::notes;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{self, Words, significant};
 use crate::rules::rule::{Planned, anywhere};
+use crate::wording::{Hazard, Refused};
 use sqlparser::ast::{CascadeOption, Grant, GrantObjects, Revoke};
 
 pub(crate) fn grant(rule: &mut Rule<'_>, grant: &Grant) -> Planned {
@@ -19,7 +19,7 @@ pub(crate) fn revoke(rule: &mut Rule<'_>, revoke: &Revoke) -> Planned {
     let mut revoke = revoke.clone();
     qualify(revoke.objects.as_mut())?;
     if revoke.cascade == Some(CascadeOption::Cascade) {
-        return Err(cascades());
+        return Err(Refused::CascadeOfRights);
     }
     taken(rule, &revoke.to_string())
 }
@@ -32,7 +32,11 @@ pub(crate) fn granted_by_words(rule: &mut Rule<'_>) -> Planned {
 /// REVOKE in a form that the parser does not know.
 pub(crate) fn revoked_by_words(rule: &mut Rule<'_>) -> Planned {
     let statement = words::normalized(&rule.statement.sql);
-    if statement.to_uppercase().ends_with(" CASCADE") { Err(cascades()) } else { taken(rule, &statement) }
+    if statement.to_uppercase().ends_with(" CASCADE") {
+        Err(Refused::CascadeOfRights)
+    } else {
+        taken(rule, &statement)
+    }
 }
 
 /// Rights of objects that are made from here on.
@@ -40,14 +44,14 @@ pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
     let statement = words::normalized(&rule.statement.sql);
     let upper = statement.to_uppercase();
     if upper.ends_with(" CASCADE") {
-        return Err(cascades());
+        return Err(Refused::CascadeOfRights);
     }
     let whom = whom(&statement, if upper.contains(" REVOKE ") { " FROM " } else { " TO " });
     let (forward, revert) = notes::rights(rule, &statement);
     let why = "It counts for objects to come: nobody has them yet.";
     let name = format!("rights of {whom} on what is made from here on");
     let mut drafts = anywhere(vec![expand(&name, forward, revert, why)]);
-    drafts.warn("it counts for objects that the agent's own role makes, unless it says FOR ROLE".to_owned());
+    drafts.warn(Hazard::DefaultRightsOfAgent);
     Ok(drafts)
 }
 
@@ -66,24 +70,16 @@ fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
     Ok(object::dropping_by(&what, forward, Some(revert)))
 }
 
-fn cascades() -> Refusal {
-    Refusal::new(
-        "CASCADE would take away rights that others passed on, without naming them",
-        "revoke those first, by the name of who has them",
-    )
-}
-
 /// What is behind ON. Of large objects, table spaces and settings no notes are kept.
-fn on_what(statement: &str) -> Result<&str, Refusal> {
-    let by_hand = |what: &str| Refusal::new(what, "do it by hand on every node");
+fn on_what(statement: &str) -> Result<&str, Refused> {
     let at = statement.to_uppercase().find(" ON ");
-    let at = at.ok_or_else(|| by_hand("a role as a member of another is a matter of the server"))?;
+    let at = at.ok_or_else(|| Refused::RoleMembership)?;
     let objects = &statement[at + " ON ".len()..];
     let tokens = significant(objects);
     let mut words = Words::new(&tokens);
     let of_server: [&[&str]; 3] = [&["TABLESPACE"], &["PARAMETER"], &["LARGE", "OBJECT"]];
     if of_server.iter().any(|kind| words.words(kind)) {
-        return Err(by_hand("rights of this kind of object are a matter of the server"));
+        return Err(Refused::ServerRights);
     }
     Ok(objects)
 }
@@ -98,7 +94,7 @@ fn whom(statement: &str, preposition: &str) -> String {
 }
 
 /// Tables and sequences get their whole names.
-fn qualify(objects: Option<&mut GrantObjects>) -> Result<(), Refusal> {
+fn qualify(objects: Option<&mut GrantObjects>) -> Result<(), Refused> {
     let Some(GrantObjects::Tables(named) | GrantObjects::Sequences(named)) = objects else { return Ok(()) };
     for object in named {
         *object = Name::of(object)?.object();

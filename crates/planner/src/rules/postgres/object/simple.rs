@@ -3,7 +3,6 @@
 use crate::catalog::postgres::Sequence;
 use crate::draft::step;
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
@@ -11,6 +10,7 @@ use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::postgres::{notes, object};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{CommentObject, CreateExtension, DataType, DropExtension, ObjectName, SchemaName};
 
@@ -23,7 +23,7 @@ pub(crate) fn create_sequence(
     let name = Name::of(written)?;
     let key = name.key();
     if if_not_exists && rule.object("sequence", &key).is_some() {
-        return Ok(nothing_at_all(format!("sequence {key} is there already: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Present("sequence", key))));
     }
     object::refuse_known(rule, "sequence", &key)?;
     let sql =
@@ -58,12 +58,12 @@ fn made_again(rule: &Rule<'_>, name: &Name) -> Option<Vec<String>> {
 
 pub(crate) fn create_schema(rule: &mut Rule<'_>, written: &SchemaName, if_not_exists: bool) -> Planned {
     let SchemaName::Simple(written) = written else {
-        return Err(Refusal::new("a schema of a role", "create the schema by its name, and give rights on it"));
+        return Err(Refused::SchemaOfRole);
     };
     let schema = name::parts(written).pop().unwrap_or_default();
     let key = as_printed(&schema);
     if if_not_exists && rule.object("schema", &key).is_some() {
-        return Ok(nothing_at_all(format!("schema {key} is there already: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Present("schema", key))));
     }
     object::refuse_known(rule, "schema", &key)?;
     object::put(rule, "schema", &key, String::new());
@@ -74,10 +74,7 @@ pub(crate) fn drop_schema(rule: &mut Rule<'_>, written: &ObjectName, if_exists: 
     let schema = name::parts(written).pop().unwrap_or_default();
     let key = as_printed(&schema);
     if cascade {
-        return Err(Refusal::new(
-            format!("CASCADE would drop all that is in schema {key} without naming it"),
-            "drop what is in it first, by its name",
-        ));
+        return Err(refusal!(CascadeOfSchema(key)));
     }
     object::drop_if_there(rule, ("schema", &key), if_exists, |rule, _| {
         let back = Some(vec![format!("CREATE SCHEMA {}", q(&schema))]);
@@ -88,7 +85,7 @@ pub(crate) fn drop_schema(rule: &mut Rule<'_>, written: &ObjectName, if_exists: 
 pub(crate) fn create_extension(rule: &mut Rule<'_>, create: &CreateExtension) -> Planned {
     let name = name::meant(&create.name);
     if create.if_not_exists && rule.object("extension", &name).is_some() {
-        return Ok(nothing_at_all(format!("extension {name} is there already: nothing is done")));
+        return Ok(nothing_at_all(hazard!(Present("extension", name))));
     }
     object::refuse_known(rule, "extension", &name)?;
     let schema = create.schema.as_ref().map_or_else(|| "public".to_owned(), name::meant);
@@ -96,7 +93,7 @@ pub(crate) fn create_extension(rule: &mut Rule<'_>, create: &CreateExtension) ->
     plain.if_not_exists = false;
     object::put(rule, "extension", &name, schema);
     let mut drafts = object::creating("extension", &name, &q(&name), plain.to_string());
-    drafts.warn("its files must be on every node".to_owned());
+    drafts.warn(Hazard::ExtensionFiles);
     Ok(drafts)
 }
 
@@ -141,7 +138,7 @@ pub(crate) fn remark(rule: &mut Rule<'_>, table: Option<Name>) -> Planned {
     step.step.revert.get_or_insert(Action::Nothing);
     let mut drafts = anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)]);
     if is_left {
-        drafts.warn("a rollback leaves the comment: what it was before is not known".to_owned());
+        drafts.warn(Hazard::RollbackKeepsComment);
     }
     Ok(drafts)
 }

@@ -1,7 +1,6 @@
 //! Extended statistics over a column, as they are to be over another one.
 
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
@@ -9,6 +8,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::postgres::{notes, rewrite, sync};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Refused, hazard, refusal};
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]
@@ -54,18 +54,17 @@ pub(crate) fn of(
     found: &Found,
     column: &str,
     [new, old]: [&str; 2],
-) -> Result<Vec<[Statistics; 2]>, Refusal> {
+) -> Result<Vec<[Statistics; 2]>, Refused> {
     let known = rule.catalog.objects("statistics");
     let uses = |text: &str| rewrite::mentions(text, column) && rewrite::mentions(text, &found.name.name);
     let mut all = Vec::new();
     for (key, text) in known.filter(|(_, text)| uses(text)) {
-        let unreadable =
-            || Refusal::new(format!("the definition of statistics {key} cannot be read"), "drop them before");
+        let unreadable = || refusal!(UnreadableStatistics(key));
         let name = Name::from_key(key).ok_or_else(unreadable)?;
         let (kinds, columns) = parts(text).ok_or_else(unreadable)?;
         let over = |other: &str| {
             let columns = rewrite::with_column(columns, column, other).ok_or_else(unreadable)?;
-            Ok::<_, Refusal>(format!("{kinds}ON {columns} FROM {}", found.sql()))
+            Ok::<_, Refused>(format!("{kinds}ON {columns} FROM {}", found.sql()))
         };
         let own = name.beside(&name::own("twin", &[&name.schema, &name.name]));
         all.push([
@@ -103,7 +102,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let name = words.name()?;
     let known = rule.object("statistics", &name.key());
     if known.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(format!("there are no statistics {name}: nothing is done")));
+        return Ok(nothing_at_all(hazard!(NoStatistics(name))));
     }
     let drop = format!("DROP STATISTICS {}", name.sql());
     let (mut forward, back) = match known.filter(|definition| !definition.is_empty()) {
@@ -111,7 +110,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
             let (keep, restore) = notes::keeping(rule, &drop).unzip();
             (keep.unwrap_or_default(), Some([definition].into_iter().chain(restore).collect()))
         }
-        _ => (Vec::new(), rule.statement.revert_by_directive("nothing is known of what the statistics are")?),
+        _ => (Vec::new(), rule.statement.revert_or(Refused::UnknownStatistics)?),
     };
     forward.push(drop);
     rule.catalog.drop_object("statistics", &name.key());

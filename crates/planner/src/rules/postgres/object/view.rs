@@ -3,23 +3,20 @@
 use crate::catalog::Known;
 use crate::catalog::table::{DEFINITION, Options};
 use crate::draft::{Draft, Drafts};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{notes, rewrite};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::{Schema, Table};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{CreateView, ObjectName};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     if create.temporary {
-        return Err(Refusal::new(
-            "a temporary view is gone with the session that made it",
-            "leave the statement out",
-        ));
+        return Err(refusal!(Temporary("view")));
     }
     let name = Name::of(&create.name)?;
     let sql = object::qualified(&rule.statement.sql, "VIEW", &create.name, &name)?;
@@ -32,7 +29,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     let mut forward = Vec::new();
     let revert = match &old {
         Some(_) if !create.or_replace => {
-            return Err(Refusal::exists(&key, format!("view {key} already exists"), "write OR REPLACE"));
+            return Err(refusal!(NeedsReplace("view", key)));
         }
         Some(old) => {
             let (keep, restore) = notes::keeping(rule, &drop).unzip();
@@ -40,7 +37,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
             Some([drop, as_statement(&name, old)].into_iter().chain(restore).collect())
         }
         None if create.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_by_directive(&format!("nothing is known of what view {key} was before"))?
+            rule.statement.revert_or(refusal!(UnknownPrevious("view", key)))?
         }
         None => Some(vec![drop]),
     };
@@ -50,7 +47,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     let made = expand(format!("view {key}"), forward, revert, why).makes("view", &key, None);
     let mut drafts = anywhere(vec![made]);
     if old.is_some() {
-        drafts.warn(format!("a rollback drops view {key} and makes it again: a view on it is in the way"));
+        drafts.warn(hazard!(RollbackRecreatesView(key)));
     }
     Ok(drafts)
 }
@@ -68,13 +65,9 @@ fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: Stri
     let key = name.key();
     if rule.has_table(&key) {
         if create.if_not_exists {
-            return Ok(nothing_at_all(format!("materialized view {key} is there already: nothing is done")));
+            return Ok(nothing_at_all(hazard!(Present("materialized view", key))));
         }
-        return Err(Refusal::exists(
-            &key,
-            format!("materialized view {key} already exists"),
-            "choose another name",
-        ));
+        return Err(refusal!(MaterializedViewExists(key)));
     }
     let mut table = Table::default();
     table.options.insert(DEFINITION.to_owned(), create.query.to_string());
@@ -82,7 +75,7 @@ fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: Stri
     let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
     let mut drafts = anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)]);
-    drafts.warn("one transaction, as long as its query takes".to_owned());
+    drafts.warn(Hazard::LongTransaction);
     Ok(drafts)
 }
 
@@ -103,22 +96,16 @@ pub(crate) fn drop(
         }
         let is_there = if materialized { rule.has_table(name) } else { rule.object("view", &key).is_some() };
         if if_exists && !is_there && rule.catalog.is_complete {
-            all.append(nothing_at_all(format!("there is no view {key}: nothing is done")));
+            all.append(nothing_at_all(hazard!(Absent("view", key))));
             continue;
         }
         let users = users_of(rule, name);
         match users.iter().find(|user| !together.contains(user)) {
             Some(user) if !cascade => {
-                return Err(Refusal::new(
-                    format!("view {user} uses {key}"),
-                    "drop it before, by its name, or write CASCADE",
-                ));
+                return Err(refusal!(ViewUsed(user, key)));
             }
             _ if cascade && !rule.catalog.is_complete => {
-                return Err(Refusal::new(
-                    format!("CASCADE would drop what depends on {key} without naming it"),
-                    "drop what depends on it before, by its name, and leave CASCADE out",
-                ));
+                return Err(refusal!(Cascade(key)));
             }
             _ => {}
         }
@@ -209,10 +196,7 @@ pub(crate) fn refresh(rule: &Rule<'_>, name: &Name) -> Planned {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
         Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
     } else {
-        return Err(Refusal::new(
-            format!("without a unique index REFRESH locks {key} against readers while its query runs"),
-            "create a unique index on it first",
-        ));
+        return Err(refusal!(RefreshBlocks(key)));
     };
     step.step.revert = Some(Action::Nothing);
     Ok(anywhere(vec![step]))

@@ -3,19 +3,19 @@
 use crate::catalog::Known;
 use crate::draft::Drafts;
 use crate::name;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table::{rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
+use crate::wording::{hazard, refusal};
 use sqlparser::ast::{AlterTable, AlterTableOperation, DropBehavior, RenameTableNameKind, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
     let name = Name::of(&alter.name)?;
     if alter.if_exists && rule.lacks_table(&name) {
-        return Ok(nothing(&name, format!("there is no table {name}: nothing is done")));
+        return Ok(nothing(&name, hazard!(Absent("table", name))));
     }
     let is_taken_along = |operation: &&AlterTableOperation| alter_type::takes_along(operation, &alter.operations);
     let mut operations: Vec<_> = alter.operations.iter().filter(|operation| !is_taken_along(operation)).collect();
@@ -52,10 +52,7 @@ fn one(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, operation: &AlterTa
     }
     let found = rule.found_named(name.clone())?;
     if alter.only && found.table.is_partitioned() {
-        return Err(Refusal::new(
-            format!("ONLY on the partitioned table {name} leaves its partitions as they are"),
-            "leave ONLY out",
-        ));
+        return Err(refusal!(OnlyOnPartitioned(name)));
     }
     of_kind(rule, alter, &found, operation)
 }

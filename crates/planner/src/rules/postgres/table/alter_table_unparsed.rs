@@ -4,7 +4,6 @@ use crate::catalog::column::{Attributes, Generation, set_collation};
 use crate::catalog::postgres::Checking;
 use crate::draft::{Drafts, Mode, step, switch};
 use crate::name::quote as q;
-use crate::plan::Refusal;
 use crate::rules::postgres::column::{identity_change, types};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::{Found, Rule};
@@ -12,9 +11,10 @@ use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::notes;
 use crate::rules::postgres::table::{partition, rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::{self, Words, parsed};
+use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::{Kind, Statement};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
@@ -22,7 +22,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let only = if words.word("ONLY") { "ONLY " } else { "" };
     let name = words.name()?;
     if if_exists && rule.lacks_table(&name) {
-        let hazard = format!("there is no table {name}: nothing is done");
+        let hazard = hazard!(Absent("table", name));
         return Ok(nothing(&name, hazard));
     }
     let reason = match &rule.statement.kind {
@@ -56,7 +56,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, mut words: Words, reason: &str) -> Plan
     }
     if words.words(&["CLUSTER", "ON"]) || words.words(&["SET", "WITHOUT", "CLUSTER"]) {
         let found = rule.found_named(name.clone())?;
-        let revert = rule.statement.revert_by_directive("nothing is known of what was set before")?;
+        let revert = rule.statement.revert_or(Refused::UnknownSetting)?;
         let forward = vec![found.name.alter(format!("{whole}"))];
         let step = step(format!("settings of {found}"), Phase::Expand, forward, revert)
             .holds(&found, SHARE_UPDATE_EXCLUSIVE)
@@ -70,12 +70,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, mut words: Words, reason: &str) -> Plan
         return partition::detach(rule, name, words);
     }
     if let Some(column) = not_null(words) {
-        return Err(Refusal::new(
-            format!(
-                "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it"
-            ),
-            format!("write `ALTER COLUMN {} SET NOT NULL`: the server gives it a name", q(&column)),
-        ));
+        return Err(refusal!(NamedNotNull(name, q(&column))));
     }
     if words.words(&["ALTER", "CONSTRAINT"]) {
         let found = rule.found_named(name.clone())?;
@@ -86,7 +81,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, mut words: Words, reason: &str) -> Plan
         let column = words.ident()?;
         return of_column(rule, &found, &column, words, reason);
     }
-    Err(words::not_understood(reason))
+    Err(refusal!(NotUnderstood(reason)))
 }
 
 /// The column of ADD CONSTRAINT ... NOT NULL, which PostgreSQL 18 knows.
@@ -124,8 +119,7 @@ fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
         mine.definition = after;
     }
     let mut drafts = on(&found, vec![step]);
-    drafts
-        .warn(format!("a client meets what breaks {constraint} earlier or later in its transaction from here on"));
+    drafts.warn(hazard!(CheckedAtOtherTime(constraint)));
     Ok(drafts)
 }
 
@@ -149,10 +143,7 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
         return collated(rule, found, column, &rest);
     }
     if words.words(&["SET", "EXPRESSION"]) {
-        return Err(Refusal::new(
-            format!("another expression of {shown} rewrites the whole table while nobody can use it"),
-            "add a column with the new expression, and drop this one in a change of its own",
-        ));
+        return Err(refusal!(SetExpression(shown)));
     }
     if words.words(&["DROP", "EXPRESSION"]) {
         return no_longer_computed(rule, found, column);
@@ -169,7 +160,7 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
     {
         return identity_change::set(rule, found, column, generation);
     }
-    Err(words::not_understood(reason))
+    Err(refusal!(NotUnderstood(reason)))
 }
 
 /// Another type or collation in words that the parser does not know: indexes are recreated, which is nothing where there is no row.
@@ -177,12 +168,12 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> P
     let known = found.column(column)?.clone();
     let (data_type, collation) = match change.split_once(" COLLATE ") {
         Some((head, collation)) => (head, collation.split_whitespace().next().unwrap_or_default().to_owned()),
-        None => return Err(words::not_understood("a type that it does not know")),
+        None => return Err(refusal!(NotUnderstood("a type that it does not know"))),
     };
     let data_type = data_type.trim_start_matches("SET DATA ").trim_start_matches("TYPE ");
     let parsed = parsed(&format!("CREATE TABLE t (c {data_type})"));
     let Some(sqlparser::ast::Statement::CreateTable(create)) = parsed else {
-        return Err(words::not_understood("a type that it does not know"));
+        return Err(refusal!(NotUnderstood("a type that it does not know")));
     };
     let printed = create.columns.first().map(|written| types::printed(rule.catalog, &written.data_type));
     let alter = |change: &str| found.name.alter_column(column, change);
@@ -209,7 +200,7 @@ fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &str) -> Plann
         .why("From here on clients compute the value; until then they must not write it.");
     let step = found.ddl(format!("compute {shown} no longer"), Phase::Contract, forward, revert);
     let mut drafts = on(found, vec![step.why("The values stay as they are."), told]);
-    drafts.warn(format!("between this step and the switch, rows are written without a value in {shown}"));
+    drafts.warn(hazard!(NoLongerComputed(shown)));
     Ok(drafts)
 }
 

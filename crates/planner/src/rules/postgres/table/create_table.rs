@@ -3,7 +3,6 @@
 use crate::catalog::Known;
 use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
 use crate::draft::{Draft, Drafts, Sql, step};
-use crate::plan::Refusal;
 use crate::rules::EVERYTHING;
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule};
@@ -12,6 +11,7 @@ use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{column, reworded};
 use crate::rules::rule::{Planned, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
@@ -19,27 +19,18 @@ use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
 pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let name = Name::of(&create.name)?;
     if create.temporary {
-        return Err(Refusal::new(
-            "a temporary table is gone with the session that made it",
-            "leave the statement out",
-        ));
+        return Err(refusal!(Temporary("table")));
     }
     let mut drafts = on(&name, Vec::new());
     match rule.catalog.table(&name.key()) {
         Known::Table(_) if create.if_not_exists => {
-            drafts.warn(format!("table {name} is there already: nothing is done"));
+            drafts.warn(hazard!(Present("table", name)));
             return Ok(drafts);
         }
         Known::Table(_) => {
-            return Err(Refusal::exists(
-                &name.key(),
-                format!("table {name} already exists"),
-                "choose another name",
-            ));
+            return Err(refusal!(TableExists(name)));
         }
-        Known::Unknown if create.if_not_exists => drafts.warn(format!(
-            "IF NOT EXISTS is left out: a table {name} that is there already would not be this one"
-        )),
+        Known::Unknown if create.if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
         Known::Absent | Known::Unknown => {}
     }
     if create.query.is_some() || create.like.is_some() {
@@ -58,7 +49,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
 }
 
 /// Tables that the new one takes its columns from and belongs to.
-fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refusal> {
+fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refused> {
     let named = create.inherits.iter().flatten().chain(&create.partition_of);
     named.map(|parent| rule.found(parent)).collect()
 }
@@ -66,7 +57,7 @@ fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refusal>
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
 pub(crate) fn formless(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
     if rule.has_table(&name) {
-        return Err(Refusal::exists(&name.key(), format!("table {name} already exists"), "choose another name"));
+        return Err(refusal!(TableExists(name)));
     }
     let mut step = creating(name, rule.statement.sql.clone());
     // Beside the lock of another step, its query would hold others up.
@@ -75,7 +66,7 @@ pub(crate) fn formless(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned
     let mut drafts = on(name, vec![step]);
     drafts.touches.push(EVERYTHING.to_owned());
     if reads {
-        drafts.warn("one transaction, as long as its query takes".to_owned());
+        drafts.warn(Hazard::LongTransaction);
     }
     Ok(drafts)
 }
@@ -86,7 +77,7 @@ fn in_catalog(
     name: &Name,
     create: &CreateTable,
     parents: &[Found],
-) -> Result<Table, Refusal> {
+) -> Result<Table, Refused> {
     let mut table = inherited(name, parents);
     // Columns first: a constraint may name one that comes after it.
     let mut of_columns: Vec<(String, TableConstraint)> = Vec::new();
@@ -149,7 +140,7 @@ fn creating(name: &Name, forward: impl Sql) -> Draft {
     step.why("Nobody uses a table that was not there.").creates(&name.key())
 }
 
-fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<String>) -> Result<Draft, Refusal> {
+fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<String>) -> Result<Draft, Refused> {
     let mut qualified = create.clone();
     qualified.name = name.object();
     qualified.if_not_exists = false;

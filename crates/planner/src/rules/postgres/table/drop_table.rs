@@ -2,7 +2,6 @@
 
 use crate::catalog::Known;
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::attached;
 use crate::rules::postgres::column::twin;
 use crate::rules::postgres::constraint::foreign_key;
@@ -10,6 +9,7 @@ use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 use sqlparser::ast::ObjectName;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, cascade: bool) -> Planned {
@@ -19,7 +19,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, c
 
 fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cascade: bool) -> Planned {
     if if_exists && rule.lacks_table(&name) {
-        return Ok(nothing(name, format!("there is no table {name}: nothing is done")));
+        return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let found = match rule.catalog.table(&name.key()) {
         // What is dropped need not be known: nothing of it stays.
@@ -28,42 +28,33 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
     };
     refuse_dependents(rule, name, together, cascade)?;
     let functions = functions_left(rule, name, together)?;
-    let hazards = functions.iter().map(|function| format!("{function} uses {name}, and will fail")).collect();
+    let hazards = functions.iter().map(|function| hazard!(FunctionLosesTable(function, name))).collect();
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(attached::tables_are_free(together, name)));
     Ok(removal::DropTable { hidden, parents, precondition, hazards }.plan(rule, &found))
 }
 
-fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refusal> {
+fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
     if let Some((other, constraint)) = twin::pointing_at(rule, name, None)
         && !together.iter().any(|name| name.key() == other)
     {
-        return Err(Refusal::new(
-            format!("foreign key {constraint} of {other} points at {name}"),
-            format!("drop it before: `ALTER TABLE {other} DROP CONSTRAINT {}`", q(&constraint)),
-        ));
+        return Err(refusal!(DropReferencedTable(constraint, other, name, q(&constraint))));
     }
     if let Some(view) = twin::view_on(rule, name, None) {
-        return Err(Refusal::new(format!("{view} uses {name}"), "drop it before, by its name"));
+        return Err(refusal!(DropUsed(view, name)));
     }
     if cascade && !rule.catalog.is_complete {
-        return Err(Refusal::new(
-            format!("CASCADE would drop what depends on {name} without naming it"),
-            "drop what depends on it before, by its name, and leave CASCADE out",
-        ));
+        return Err(refusal!(Cascade(name)));
     }
     Ok(())
 }
 
 /// Functions that will fail without the table. Refused where triggers of tables that stay call them.
-fn functions_left(rule: &Rule<'_>, name: &Name, together: &[Name]) -> Result<Vec<String>, Refusal> {
+fn functions_left(rule: &Rule<'_>, name: &Name, together: &[Name]) -> Result<Vec<String>, Refused> {
     let functions = attached::functions_on(rule, name, None, together);
     if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
-        return Err(Refusal::new(
-            format!("a trigger of {other} calls {function}, which uses {name}: every write there would fail"),
-            "replace the function by one that does without it, in a change before",
-        ));
+        return Err(refusal!(TriggerNeedsTable(other, function, name)));
     }
     Ok(functions.into_iter().map(|(function, _)| function.to_owned()).collect())
 }

@@ -2,13 +2,13 @@
 
 use crate::catalog::table::{DEFINITION, FOREIGN};
 use crate::draft::{Drafts, step};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -18,9 +18,9 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let key = name.key();
     if rule.has_table(&key) {
         if if_not_exists {
-            return Ok(nothing(&name, format!("there is a table {key} already: nothing is done")));
+            return Ok(nothing(&name, hazard!(ForeignTableExists(key))));
         }
-        return Err(Refusal::exists(&key, format!("table {key} already exists"), "choose another name"));
+        return Err(refusal!(TableExists(key)));
     }
     let mut table = Table::default();
     table.options.insert(DEFINITION.to_owned(), FOREIGN.to_owned());
@@ -29,10 +29,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let revert = Some(vec![format!("DROP FOREIGN TABLE {}", name.sql())]);
     let why = "Nobody uses a table that was not there; no row is read.";
     let mut drafts = on(&name, vec![object::expand(format!("create {key}"), forward, revert, why).creates(&key)]);
-    drafts.warn(
-        "its server must be there on every node; whether the rows there are as the columns say shows when they are read"
-            .to_owned(),
-    );
+    drafts.warn(Hazard::ForeignServer);
     Ok(drafts)
 }
 
@@ -43,13 +40,10 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         let name = words.name()?;
         words.word("RESTRICT");
         if !words.is_empty() {
-            return Err(Refusal::new(
-                format!("CASCADE would drop what depends on {name} without naming it"),
-                "drop what depends on it before, by its name, and leave CASCADE out",
-            ));
+            return Err(refusal!(Cascade(name)));
         }
         let drafts = if if_exists && rule.lacks_table(&name) {
-            nothing(&name, format!("there is no table {name}: nothing is done"))
+            nothing(&name, hazard!(Absent("table", name)))
         } else {
             dropped(rule, &name)
         };
@@ -75,10 +69,7 @@ fn dropped(rule: &mut Rule<'_>, name: &Name) -> Drafts {
         .why("No client is left that needs it. The rows stay on the other server.");
     let mut drafts = on(name, vec![removal::do_without(&key), step]);
     if is_lost {
-        drafts.warn(
-            "the last step cannot be taken back; `-- lockstep: revert CREATE FOREIGN TABLE ...` says how"
-                .to_owned(),
-        );
+        drafts.warn(Hazard::ForeignTableLost);
     }
     drafts
 }

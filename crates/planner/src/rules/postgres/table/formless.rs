@@ -4,7 +4,6 @@
 use crate::catalog::Known;
 use crate::draft::step;
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::EVERYTHING;
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::constraint;
@@ -12,6 +11,7 @@ use crate::rules::postgres::dialect::{Postgres, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
+use crate::wording::Refused;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
@@ -53,15 +53,12 @@ fn new_name(operation: &AlterTableOperation) -> Option<String> {
 }
 
 /// What undoes the statement, the last of it first; `None`: nothing is known that does.
-fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec<String>>, Refusal> {
+fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec<String>>, Refused> {
     let table = name.sql();
     match parsed {
         Statement::CreateIndex(create) => {
             let Some(index) = create.name.as_ref().and_then(|index| name::parts(index).pop()) else {
-                return Err(Refusal::new(
-                    "the index has no name, and the form of its table is not known",
-                    "give it a name",
-                ));
+                return Err(Refused::UnnamedIndex);
             };
             Ok(Some(vec![format!("DROP INDEX {}", name.beside(&index).sql())]))
         }

@@ -4,7 +4,6 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
-use crate::plan::Refusal;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::naming;
@@ -12,6 +11,7 @@ use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 
@@ -98,7 +98,7 @@ fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
 }
 
 /// An index that the partition lacks would be built while it is locked.
-fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refusal> {
+fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> {
     let has = |index| child.table.indexes.values().any(|other| IndexDefinition::are_alike(index, other));
     let lacks_index = parent.table.indexes.iter().find(|(_, index)| !has(index));
     let keys = parent.table.constraints.iter().filter(|(_, key)| key.kind != ConstraintKind::Check);
@@ -107,23 +107,13 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refusal> 
     });
     match lacks_index.map(|(name, _)| name).or(lacks_key.map(|(name, _)| name)) {
         None => Ok(()),
-        Some(name) => Err(Refusal::new(
-            format!(
-                "{child} has nothing like {name} of {parent}: it would be built or checked while the table is locked"
-            ),
-            format!("make the same index or constraint on {child} before"),
-        )),
+        Some(name) => Err(refusal!(PartitionLacksIndex(child, name, parent))),
     }
 }
 
 /// What holds of the rows within the bounds: of one column, by list or range.
-fn condition(parent: &Found, bound: &str) -> Result<String, Refusal> {
-    let unknown = || {
-        Refusal::new(
-            format!("nothing is known of what proves that rows are within `{bound}`"),
-            "attach the partition while it is empty, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
-        )
-    };
+fn condition(parent: &Found, bound: &str) -> Result<String, Refused> {
+    let unknown = || refusal!(UnprovableBound(bound));
     let by = Options::of(&parent.table).partitioning.ok_or_else(unknown)?;
     let column = by.key.ok_or_else(unknown)?;
     let known =
@@ -154,7 +144,7 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let found = rule.found_named(parent.clone())?;
     let child = rule.found_named(words.name()?)?;
     let Some(bound) = Options::of(&child.table).bound else {
-        return Err(Refusal::new(format!("{child} is no partition"), "correct the name"));
+        return Err(refusal!(NotAPartition(child)));
     };
     let back = match condition(&found, &bound) {
         Ok(condition) => proven(&found, &child, &bound, &condition),

@@ -3,7 +3,6 @@
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Drafts, step, switch};
-use crate::plan::Refusal;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{Found, Rule, literal, q_list};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
@@ -11,12 +10,13 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{attached, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
     if rule.has_table(&to) {
-        return Err(Refusal::exists(&to.key(), format!("table {to} already exists"), "choose another name"));
+        return Err(refusal!(TableExists(to)));
     }
     let (forward, back) = (moves(from, to), moves(to, from));
     let drafts = if found.is_new {
@@ -43,15 +43,7 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     let from = &found.name;
     let functions = attached::functions_on(rule, from, Some(to), &[]);
     if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
-        return Err(Refusal::new(
-            format!(
-                "a trigger of {other} calls {function}, which uses {from}: every write there would fail in the end"
-            ),
-            format!(
-                "let the function do with either name, in a change before: `IF to_regclass({}) IS NULL THEN ... {from} ... ELSE ... {to} ... END IF`",
-                literal(&to.key())
-            ),
-        ));
+        return Err(refusal!(TriggerNeedsTableName(other, function, from, literal(&to.key()), to)));
     }
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
     // With the rights of whoever asks, where the server can (from PostgreSQL 15 on), so that row security stays what it was.
@@ -75,13 +67,8 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
     let mut drafts = removal::of_name(found, from, steps);
-    drafts = drafts.with_hazards(
-        functions.iter().map(|(name, _)| format!("{name} uses {from}: replace it before the old name goes")),
-    );
-    drafts.warn(
-        "through a view TRUNCATE, COPY FROM, LOCK, system columns and ON CONFLICT ON CONSTRAINT do not work"
-            .to_owned(),
-    );
+    drafts = drafts.with_hazards(functions.iter().map(|(name, _)| hazard!(FunctionUsesOldName(name, from))));
+    drafts.warn(Hazard::OldNameIsView);
     Ok(drafts)
 }
 

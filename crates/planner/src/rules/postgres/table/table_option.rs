@@ -8,6 +8,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::{notes, refused};
 use crate::rules::rule::{Planned, on};
+use crate::wording::Refused;
 use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterTableOperation, ReplicaIdentity};
 
@@ -67,7 +68,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         | AlterTableOperation::ForceRowLevelSecurity
         | AlterTableOperation::NoForceRowLevelSecurity => Ok(row_security(rule, found, operation)),
         AlterTableOperation::OwnerTo { new_owner } => {
-            let revert = rule.statement.revert_by_directive("nothing is known of who owned it before")?;
+            let revert = rule.statement.revert_or(Refused::UnknownOwner)?;
             let step = step("owner", format!("ALTER TABLE {table} OWNER TO {new_owner}"), revert)
                 .holds(&found, ACCESS_EXCLUSIVE)
                 .why("The server notes it in its catalog.");

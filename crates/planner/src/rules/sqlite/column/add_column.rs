@@ -3,7 +3,6 @@
 use crate::catalog::column::Attributes;
 use crate::draft::Draft;
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{Found, Rule, backfill_of, cost, drafts};
 use crate::rules::sqlite::table::copy::{Value, may_be_null, plain_values};
@@ -13,11 +12,12 @@ use crate::rules::sqlite::table::definition::{
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::Reader;
 use crate::script::Statement;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 
 /// The statement that adds a column as it is.
-pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refusal> {
+pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refused> {
     Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, false, &[])?))
 }
 
@@ -47,8 +47,7 @@ fn planned(rule: &mut Rule<'_>, found: &Found, read: ColumnRead) -> Planned {
     let mut hazards = Vec::new();
     if let Some(expression) = backfill_of(rule.statement, &name) {
         steps.push(fill(found, &read.column, expression)?);
-        hazards
-            .push(format!("rows that clients insert without `{name}` get its default, not the backfill's value"));
+        hazards.push(hazard!(InsertsGetDefault(name)));
     }
     if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
         known.columns.push(read.column);
@@ -60,7 +59,7 @@ fn planned(rule: &mut Rule<'_>, found: &Found, read: ColumnRead) -> Planned {
 }
 
 /// Batches that give rows which are there another value than the default.
-fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refusal> {
+fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refused> {
     found.must_be_known("a backfill needs its key")?;
     let default = column.default.as_deref().map_or("NULL".to_owned(), |default| format!("({default})"));
     let name = quote(&column.name);
@@ -72,7 +71,7 @@ fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refus
 }
 
 /// As [`Found::batch_key`], for rows that show whether they still need it: their numbers are key enough.
-fn key_or_number(found: &Found) -> Result<Vec<String>, Refusal> {
+fn key_or_number(found: &Found) -> Result<Vec<String>, Refused> {
     const NUMBER: &str = "rowid";
     let is_hidden = found.table.columns.iter().any(|column| column.name.eq_ignore_ascii_case(NUMBER));
     match found.batch_key() {
@@ -83,47 +82,28 @@ fn key_or_number(found: &Found) -> Result<Vec<String>, Refusal> {
 }
 
 /// What SQLite does not take, or what old releases could not live with.
-fn check(found: &Found, read: &ColumnRead, statement: &Statement) -> Result<(), Refusal> {
+fn check(found: &Found, read: &ColumnRead, statement: &Statement) -> Result<(), Refused> {
     let (table, column) = (&found.name, &read.column);
     if found.column(&column.name).is_ok() {
-        return Err(Refusal::new(format!("`{table}` has a column `{}`", column.name), "choose another name"));
+        return Err(refusal!(HasColumn(table, column.name)));
     }
     if read.has(ConstraintKind::Unique) || read.has(ConstraintKind::PrimaryKey) {
-        return Err(Refusal::new(
-            "SQLite cannot add a column that is UNIQUE or PRIMARY KEY",
-            format!("add it without, and then `CREATE UNIQUE INDEX ... ON {table} ({})`", quote(&column.name)),
-        ));
+        return Err(refusal!(AddUniqueColumn(table, quote(&column.name))));
     }
     if found.is_new {
         return Ok(());
     }
     if let Some((_, true)) = Attributes::of(column).generated {
-        return Err(Refusal::new(
-            "SQLite cannot add a STORED generated column to a table with rows",
-            "make it VIRTUAL (an index on it keeps its values), or rebuild the table",
-        ));
+        return Err(Refused::AddStoredColumn);
     }
     if is_mandatory(column) && backfill_of(statement, &column.name).is_none() {
-        return Err(mandatory(table, column));
+        return Err(refusal!(AddMandatoryColumn(table, column.name, quote(&column.name))));
     }
     Ok(())
 }
 
 fn is_mandatory(column: &Column) -> bool {
     !column.nullable && column.default.is_none() && column.generated.is_none()
-}
-
-fn mandatory(table: &str, column: &Column) -> Refusal {
-    Refusal::new(
-        format!(
-            "`{table}.{}` is NOT NULL without a default: rows that are there have no value for it, and old releases insert none",
-            column.name
-        ),
-        format!(
-            "put `-- lockstep: backfill {} = EXPRESSION` above it, or give it a constant DEFAULT",
-            quote(&column.name)
-        ),
-    )
 }
 
 /// The steps to a column that SQLite cannot add to a table with rows: one with a default that is another for each row, or one that

@@ -3,7 +3,6 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, together};
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, drafts, users_of};
@@ -13,6 +12,7 @@ use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::{includes, mentions, tokens};
 use crate::rules::strategy::removal;
 use crate::script::Statement;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 
@@ -64,15 +64,9 @@ fn stands_alone(found: &Found, known: &Column) -> bool {
 }
 
 /// Steps after which rows can be inserted without the column.
-fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec<Draft>, Refusal> {
+fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec<Draft>, Refused> {
     let default = backfill_of(statement, &column.name).map(str::to_owned).or_else(|| plain_default(column));
-    let default = default.ok_or_else(|| {
-        Refusal::new(
-            format!("`{found}.{}` is NOT NULL without a default: a release that does not know it any more inserts rows without it, \
-                 and old releases must read something there", column.name),
-            format!("put `-- lockstep: backfill {} = VALUE` above it: what they read", quote(&column.name)),
-        )
-    })?;
+    let default = default.ok_or_else(|| refusal!(DropMandatoryColumn(found, column.name, quote(&column.name))))?;
     let mut becomes = found.table.clone();
     for other in becomes.columns.iter_mut().filter(|other| other.name == column.name) {
         other.default = Some(default.clone());
@@ -103,7 +97,7 @@ fn is_own(constraint: &Constraint, column: &str) -> bool {
 }
 
 /// What SQLite refuses to drop, said before it is tried, with what to do.
-fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refusal> {
+fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refused> {
     let names = |columns: &[String]| includes(&columns, column);
     for constraint in found.table.constraints.values() {
         let what = match constraint.kind {
@@ -117,10 +111,7 @@ fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refu
             }
             _ => continue,
         };
-        return Err(Refusal::new(
-            format!("`{found}.{column}` is part of {what}, which SQLite cannot drop"),
-            "rebuild the table without it: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO",
-        ));
+        return Err(refusal!(InConstraint(found, column, what)));
     }
     let mut users: Vec<String> = Vec::new();
     let indexes = found.table.indexes.iter();
@@ -142,10 +133,7 @@ fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refu
     users.extend(parents(catalog, found, column));
     match users.first() {
         None => Ok(()),
-        Some(user) => Err(Refusal::new(
-            format!("{user} uses `{found}.{column}`"),
-            "drop that one first, in the same file or in an earlier change",
-        )),
+        Some(user) => Err(refusal!(ColumnUsed(user, found, column))),
     }
 }
 

@@ -5,18 +5,17 @@
 //! as it stands: what SQLite then has is what the plain statement gives.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, INSERT_FAILS, step, two_forms};
+use crate::draft::{Draft, step};
 use crate::name::{joined, own, quote};
-use crate::plan::Refusal;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, drafts, offer, users_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
     self, Copy, copied_indexes, key_for_copy, plain_values, rename_silently, same_sequence,
 };
-use crate::rules::sqlite::table::definition::write_default;
-use crate::rules::sqlite::table::definition::{self, References, write_table};
+use crate::rules::sqlite::table::definition::{self, References, write_default, write_table};
 use crate::rules::sqlite::text::{Reader, includes, mentions, tokens, with_name};
 use crate::script::Statement;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::Phase;
 
@@ -44,7 +43,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
     for (from, to) in pairs {
         let column = found.column(from)?.clone();
         if !column.name.eq_ignore_ascii_case(to) && found.column(to).is_ok() {
-            return Err(Refusal::new(format!("`{found}` has a column `{to}`"), "choose another name"));
+            return Err(refusal!(HasColumn(found, to)));
         }
         renamed.push((column, to.as_str()));
     }
@@ -62,51 +61,33 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
     let steps = rename.steps()?;
     rename.move_on(rule.catalog);
     let hazards = renamed.iter().flat_map(|(column, to)| {
-        let told = format!(
-            "until `{}` is gone, RETURNING tells of the other column what it was before the triggers ran",
-            column.name
-        );
-        [told, two_forms(&format!("{found}.{to}"), INSERT_FAILS)]
+        let shown = found.shown(to);
+        [hazard!(StaleReturning(column.name)), hazard!(TwoFormsBreakInsert(shown))]
     });
     Ok(drafts(steps, touches).instead_of(cost(&found, false, false)).with_hazards(hazards))
 }
 
-fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refusal> {
+fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refused> {
     let name = format!("`{found}.{}`", column.name);
     let is_key = |constraint: &Constraint| {
         constraint.kind == ConstraintKind::PrimaryKey && includes(&constraint.columns, &column.name)
     };
     if found.table.constraints.values().any(is_key) {
-        return Err(Refusal::new(
-            format!("{name} is part of the primary key: a row has one, under one name"),
-            "keep the name, or make a new table with the other key and move to that",
-        ));
+        return Err(refusal!(RenameKeyColumn(name)));
     }
     if column.generated.is_some() {
-        return Err(Refusal::new(
-            format!("{name} is computed: it cannot be kept under two names by triggers"),
-            "add a generated column of the new name, and drop the old one in a later change",
-        ));
+        return Err(refusal!(RenameGenerated(name)));
     }
     if let Some(trigger) = found.table.triggers.keys().next() {
-        return Err(Refusal::new(
-            format!("trigger `{trigger}` would fire for the copy that stands in for `{found}` meanwhile"),
-            "drop the triggers of the table before it and create them after it, each in a change of its own",
-        ));
+        return Err(refusal!(RenameWithTrigger(trigger, found)));
     }
     let views = users_of(catalog, &[&found.name, &column.name], None);
     if let Some(view) = views.iter().find(|user| user.kind == "view") {
-        return Err(Refusal::new(
-            format!("{view} shows {name}: its own column would change its name in one moment for all"),
-            "drop the view before it and create it after it, each in a change of its own",
-        ));
+        return Err(refusal!(RenameShownByView(view, name)));
     }
     let default = column.default.as_deref().unwrap_or("NULL");
     if !definition::is_constant(default) && !default.to_lowercase().starts_with("current_") {
-        return Err(Refusal::new(
-            format!("the default of {name} is another one for each row: which column was given could not be told"),
-            "rebuild the table with a constant default first, in a change of its own",
-        ));
+        return Err(refusal!(RenameWithVolatileDefault(name)));
     }
     Ok(())
 }
@@ -227,7 +208,7 @@ impl<'a> Rename<'a> {
         self.equalizers(key).into_iter().map(|(_, create)| create).collect()
     }
 
-    fn steps(&self) -> Result<Vec<Draft>, Refusal> {
+    fn steps(&self) -> Result<Vec<Draft>, Refused> {
         let name = &self.found.name;
         let key = key_for_copy(self.found)?;
         let before = self.forth(name, &self.both, &key);
@@ -249,7 +230,7 @@ impl<'a> Rename<'a> {
     }
 
     /// Makes the table with both columns, and its indexes.
-    fn make(&self, both: &str) -> Result<Vec<String>, Refusal> {
+    fn make(&self, both: &str) -> Result<Vec<String>, Refused> {
         let mut statements = vec![write_table(both, &self.both_columns())?];
         statements.extend(copied_indexes(self.found, both, &[]));
         let renamed: Vec<(&str, &str)> =
@@ -278,7 +259,7 @@ impl<'a> Rename<'a> {
     }
 
     /// The table comes back, and is renamed as it stands.
-    fn come_back(&self, key: &[String]) -> Result<Draft, Refusal> {
+    fn come_back(&self, key: &[String]) -> Result<Draft, Refused> {
         let name = &self.found.name;
         let mut forward = vec![format!("DROP TABLE {}", quote(name))];
         forward.extend(rename_silently(&[(&self.aside, name)]));

@@ -3,13 +3,13 @@
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, step, switch};
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::reader::find_word;
 use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{self, LOCK, Rule, User, drafts, must_be_directed, object, touched};
+use crate::rules::sqlite::dialect::{self, LOCK, Rule, User, drafts, object, touched};
 use crate::rules::sqlite::table::create_table::surely;
 use crate::rules::sqlite::text::{Reader, definition_of, tokens};
 use crate::rules::strategy::removal;
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 /// `CREATE VIEW [IF NOT EXISTS] name [(...)] AS ...`.
@@ -23,7 +23,7 @@ pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option
         return Some(Ok(there_already(&format!("view `{name}`"))));
     }
     if is_view || dialect::is_table(rule.catalog, &name) {
-        return Some(Err(taken(&name)));
+        return Some(Err(refusal!(ObjectNameTaken(name))));
     }
     let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
     touches.push(name.clone());
@@ -37,11 +37,7 @@ pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option
 }
 
 fn there_already(what: &str) -> Drafts {
-    nothing_at_all(format!("{what} is there already: nothing is done, whatever its text"))
-}
-
-fn taken(name: &str) -> Refusal {
-    Refusal::new(format!("the name `{name}` is taken"), "choose another name, or drop what has it first")
+    nothing_at_all(hazard!(ObjectKept(what)))
 }
 
 /// `DROP VIEW [IF EXISTS] name`.
@@ -53,7 +49,7 @@ pub(crate) fn drop_view(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pla
     };
     let users = dialect::users_of(rule.catalog, &[name], None);
     if let Some(user) = users.iter().find(|user| !is_own(rule.catalog, name, user)) {
-        return Err(Refusal::new(format!("{user} names view `{name}`"), "drop that one first"));
+        return Err(refusal!(ViewNamed(user, name)));
     }
     let mut touches = found.iter().flat_map(|(_, text)| touched(rule.catalog, &tokens(text))).collect::<Vec<_>>();
     touches.push(name.to_owned());
@@ -108,7 +104,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Opt
         return Some(if if_not_exists {
             Ok(there_already(&format!("trigger `{name}`")))
         } else {
-            Err(taken(&name))
+            Err(refusal!(ObjectNameTaken(name)))
         });
     }
     let sql = surely(&rule.statement.sql, if_not_exists);
@@ -128,7 +124,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Opt
         }
         found.step(title, Phase::Expand, sql, revert)
     };
-    let hazards = vec![format!("from this step on, every client's writes to `{table}` fire the trigger")];
+    let hazards = vec![hazard!(TriggerFiresForAll(table))];
     let draft = draft.makes("trigger", &name, Some(&table)).why("A trigger is a definition only.");
     Some(Ok(drafts(vec![draft], touches).with_hazards(hazards)))
 }
@@ -174,13 +170,12 @@ pub(crate) fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> 
 
 fn not_found(rule: &Rule<'_>, kind: &str, name: &str, if_exists: bool) -> Planned {
     if rule.catalog.is_complete && if_exists {
-        return Ok(nothing_at_all(format!("there is no {kind} `{name}`")));
+        return Ok(nothing_at_all(hazard!(NoObject(kind, name))));
     }
     if rule.catalog.is_complete {
-        return Err(Refusal::new(format!("there is no {kind} `{name}`"), "correct the name"));
+        return Err(refusal!(NoObject(kind, name)));
     }
-    let what = format!("a {kind} of which nothing is known");
-    let revert = must_be_directed(rule.statement, &what)?;
+    let revert = rule.statement.revert_or(refusal!(DropUnknown(kind)))?;
     let word = kind.to_uppercase();
     let tell = removal::do_without(format!("{kind} {name}")).why("Clients stop using it before it goes.");
     let forward = vec![format!("DROP {word} {}", quote(name))];

@@ -6,12 +6,12 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, assertion, step};
 use crate::name::{joined, own, quote};
-use crate::plan::Refusal;
 use crate::rules::reader::{Lexeme, find_word, items};
 use crate::rules::sqlite::dialect::{Found, LOCK};
 use crate::rules::sqlite::table::definition::key;
 use crate::rules::sqlite::text::{self, Reader, Token, includes, quoted_list, render, tokens};
 use crate::rules::strategy::table_copy::TableCopy;
+use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Phase, RowWrite};
@@ -49,13 +49,8 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
 }
 
 /// What makes a copy possible: a key, and nothing that a second table would do twice.
-pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refusal> {
-    key(&found.table).ok_or_else(|| {
-        Refusal::new(
-            format!("table `{found}` has no primary key, by which rows of a copy could be found"),
-            "rename it in a maintenance window, and accept that with `-- lockstep: opaque`",
-        )
-    })
+pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refused> {
+    key(&found.table).ok_or_else(|| refusal!(CopyWithoutKey(found)))
 }
 
 impl Copy {

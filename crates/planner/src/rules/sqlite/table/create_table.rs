@@ -2,12 +2,12 @@
 
 use crate::draft::{Drafts, step};
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::reader::Lexeme;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{self, Rule, drafts, object, touched};
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::text::{Reader, render, tokens};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -16,10 +16,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planne
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.object()?;
     if reader.word("as") {
-        return Some(Err(Refusal::new(
-            "CREATE TABLE AS copies all rows under the write lock, and its columns are whatever the query gives",
-            "write CREATE TABLE with its columns, then INSERT INTO it with the query",
-        )));
+        return Some(Err(Refused::CreateTableAs));
     }
     let body = reader.bracketed()?;
     let table = read_table(body, reader.rest)?;
@@ -38,14 +35,11 @@ pub(crate) fn plan_virtual(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Optio
 fn added(rule: &mut Rule<'_>, name: &str, table: Table, if_not_exists: bool) -> Planned {
     let is_taken = dialect::is_table(rule.catalog, name);
     if is_taken && if_not_exists {
-        let hazards = vec![format!("`{name}` is there already: nothing is done, whatever its columns")];
+        let hazards = vec![hazard!(TableKept(name))];
         return Ok(Drafts::default().with_hazards(hazards));
     }
     if is_taken || object(rule.catalog, "view", name).is_some() {
-        return Err(Refusal::new(
-            format!("the name `{name}` is taken"),
-            "choose another name, or drop what has it first, in a change of its own",
-        ));
+        return Err(refusal!(TableNameTaken(name)));
     }
     let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
     touches.push(name.to_owned());

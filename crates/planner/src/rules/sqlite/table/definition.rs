@@ -2,9 +2,9 @@
 
 use crate::catalog::table::Options;
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::reader::{Lexeme, find_word, items};
 use crate::rules::sqlite::text::{self, Reader, Token, includes, names_of, quoted_list, render};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use std::collections::BTreeMap;
 use std::fmt::{self, Display};
@@ -230,7 +230,7 @@ pub(crate) fn key(table: &Table) -> Option<Vec<String>> {
 }
 
 /// Writes a CREATE TABLE.
-pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refusal> {
+pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> {
     let by_column: BTreeMap<&str, &Column> =
         table.columns.iter().map(|column| (column.name.as_str(), column)).collect();
     let is_alone = |constraint: &&Constraint| {
@@ -253,17 +253,10 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refusal> 
         }
     }
     if table.options.contains_key("clauses") || Options::of(table).is_virtual {
-        return Err(unwritable(name, "clauses of its constraints"));
+        return Err(refusal!(Unwritable(name, "clauses of its constraints")));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
     Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
-}
-
-fn unwritable(what: &str, why: &str) -> Refusal {
-    Refusal::new(
-        format!("`{what}` would have to be rewritten, and the planner cannot write {why}"),
-        "write the steps by hand in a plan file",
-    )
 }
 
 fn foreign_of<'a>(table: &'a Table, column: &str) -> Vec<&'a Constraint> {
@@ -282,7 +275,7 @@ pub(crate) fn write_default(default: &str) -> String {
     if is_bare { text.replace("- ", "-").replace("+ ", "+") } else { format!("({text})") }
 }
 
-pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constraint]) -> Result<String, Refusal> {
+pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constraint]) -> Result<String, Refused> {
     let mut parts = vec![quote(&column.name)];
     if !column.data_type.is_empty() {
         parts.push(text::executable(&column.data_type));
@@ -302,7 +295,7 @@ pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constr
     parts.extend(column.generated.as_ref().map(|text| format!("GENERATED ALWAYS AS {}", text::executable(text))));
     for option in others.iter().filter(|option| **option != "autoincrement" && **option != "null") {
         if !option.starts_with("collate ") {
-            return Err(unwritable(&column.name, &format!("`{option}`")));
+            return Err(refusal!(Unwritable(column.name, format!("`{option}`"))));
         }
         parts.push((*option).clone());
     }
@@ -318,14 +311,14 @@ pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constr
     Ok(parts.join(" "))
 }
 
-fn write_constraint(constraint: &Constraint) -> Result<String, Refusal> {
+fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
     let columns = quoted_list(&constraint.columns);
     Ok(match constraint.kind {
         ConstraintKind::PrimaryKey => format!("PRIMARY KEY ({columns})"),
         ConstraintKind::Unique => format!("UNIQUE ({columns})"),
         ConstraintKind::Check => format!("CHECK {}", text::executable(&constraint.definition)),
         ConstraintKind::ForeignKey => format!("FOREIGN KEY ({columns}) {}", write_references(constraint)?),
-        ConstraintKind::Exclusion => return Err(unwritable("a constraint", "exclusions")),
+        ConstraintKind::Exclusion => return Err(refusal!(Unwritable("a constraint", "exclusions"))),
     })
 }
 
@@ -362,8 +355,8 @@ impl Display for References {
     }
 }
 
-fn write_references(constraint: &Constraint) -> Result<String, Refusal> {
-    let key = References::of(constraint).ok_or_else(|| unwritable(&constraint.definition, "it"))?;
+fn write_references(constraint: &Constraint) -> Result<String, Refused> {
+    let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable(constraint.definition, "it")))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
     let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
     Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))

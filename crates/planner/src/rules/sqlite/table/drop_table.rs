@@ -4,20 +4,20 @@ use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, step};
 use crate::name::{own, quote};
-use crate::plan::Refusal;
 use crate::rules::rule::{Planned, nothing_at_all};
 use crate::rules::sqlite::dialect::{
-    LOCK, Rule, User, another_form, children, cost, drafts, find, table, users_of, without_orphans,
+    LOCK, Rule, User, children, cost, drafts, find, table, users_of, without_orphans,
 };
 use crate::rules::sqlite::table::definition::write_table;
 use crate::rules::sqlite::table::redefine;
 use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::Phase;
 
 /// `DROP TABLE [IF EXISTS] name`.
 pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
     if if_exists && find(rule, name).is_none() {
-        return Ok(nothing_at_all(format!("there is no table `{name}`")));
+        return Ok(nothing_at_all(hazard!(NoObject("table", name))));
     }
     let found = table(rule, name)?;
     let name = found.name.clone();
@@ -37,20 +37,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned 
         vec![leave(&name), hide(&name, &hidden), gone(&name, &hidden)]
     };
     let as_written = if found.is_new { None } else { cost(&found, false, false) };
-    let hazards = (!rule.catalog.is_complete)
-        .then(|| format!("whether foreign keys, views or triggers name `{name}` is not known"));
+    let hazards = (!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name)));
     rule.catalog.schema.tables.remove(&name);
     Ok(drafts(steps, vec![name]).instead_of(as_written).with_hazards(hazards))
 }
 
-fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refusal> {
+fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refused> {
     let user = children(catalog, name).first().map(|child| format!("a foreign key of table `{child}`"));
     match user.or_else(|| users_of(catalog, &[name], Some(name)).first().map(User::to_string)) {
         None => Ok(()),
-        Some(user) => Err(Refusal::new(
-            format!("{user} names `{name}`: its users would fail once `{name}` is gone"),
-            format!("drop that one first, in the same file or in an earlier change; {}", another_form(name)),
-        )),
+        Some(user) => Err(refusal!(TableNamed(user, name))),
     }
 }
 

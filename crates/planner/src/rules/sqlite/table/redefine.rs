@@ -2,13 +2,13 @@
 
 use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
-use crate::plan::Refusal;
 use crate::rules::sqlite::dialect::{Found, LOCK, without_orphans};
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
 use crate::rules::sqlite::text::{self, definition_of, quoted_list};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 
@@ -30,7 +30,7 @@ pub(crate) fn copy_name(table: &str) -> String {
 
 impl Redefinition<'_> {
     /// The steps; `create` makes the copy under [`copy_name`].
-    pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refusal> {
+    pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refused> {
         let copy = self.copy()?;
         let name = &self.found.name;
         let mut steps = Vec::new();
@@ -54,23 +54,20 @@ impl Redefinition<'_> {
         Ok(steps)
     }
 
-    fn copy(&self) -> Result<Copy, Refusal> {
+    fn copy(&self) -> Result<Copy, Refused> {
         let key = key_for_copy(self.found)?;
         let is_kept = |column: &String| {
             self.values.iter().any(|value| value.column.eq_ignore_ascii_case(column) && is_plain(value, column))
         };
         if !key.iter().all(is_kept) {
-            return Err(Refusal::new(
-                format!("the key of `{}` ({}) would not be the key of its copy", self.found.name, key.join(", ")),
-                "make a new table with the other key, move clients to it, and drop this one later",
-            ));
+            return Err(refusal!(CopyChangesKey(self.found.name, key.join(", "))));
         }
         let (from, to) = (self.found.name.clone(), copy_name(&self.found.name));
         let replaces = replaceable(&self.found.table, &key);
         Ok(Copy { from, to, key, values: self.values.clone(), replaces, purpose: "forth" })
     }
 
-    fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refusal> {
+    fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refused> {
         let name = &self.found.name;
         let mut forward = copy.stop();
         forward.extend(same_sequence(&self.becomes, name, &copy.to));

@@ -5,14 +5,14 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, step};
 use crate::name::{own, quote};
-use crate::plan::Refusal;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{
-    self, Found, LOCK, Rule, another_form, children, cost, drafts, object, offer, without_orphans,
+    self, Found, LOCK, Rule, children, cost, drafts, object, offer, without_orphans,
 };
 use crate::rules::sqlite::table::copy::{Copy, copied_indexes, key_for_copy, plain_values, same_sequence};
 use crate::rules::sqlite::table::definition::{References, write_table};
 use crate::rules::sqlite::text::{mentions, tokens, with_name};
+use crate::wording::{Refused, refusal};
 use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table RENAME TO name`.
@@ -21,15 +21,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
     let is_same = found.name.eq_ignore_ascii_case(name);
     let is_taken = dialect::is_table(rule.catalog, name) || object(rule.catalog, "view", name).is_some();
     if is_taken && !is_same {
-        return Err(Refusal::new(format!("the name `{name}` is taken"), "choose another name"));
+        return Err(refusal!(NameTaken(name)));
     }
     if let Some(child) = children(rule.catalog, name).first().filter(|_| !is_same) {
-        return Err(Refusal::new(
-            format!(
-                "a foreign key of table `{child}` names `{name}`, which is not there: on the way back it would follow the rename"
-            ),
-            format!("drop `{child}` before and make it again after; {}", another_form(name)),
-        ));
+        return Err(refusal!(DanglingForeignKey(child, name)));
     }
     let touches = vec![found.name.clone(), name.to_owned()];
     let rename = Rename { found: &found, to: name, copy: own("copy", &[&found.name, name]) };
@@ -62,13 +57,13 @@ impl Rename<'_> {
         Copy::new(from, to, key, plain_values(&self.found.table), purpose)
     }
 
-    fn make(&self) -> Result<Vec<String>, Refusal> {
+    fn make(&self) -> Result<Vec<String>, Refused> {
         let mut statements = vec![write_table(&self.copy, &self.found.table)?];
         statements.extend(copied_indexes(self.found, &self.copy, &[]));
         Ok(statements)
     }
 
-    fn steps(&self) -> Result<Vec<Draft>, Refusal> {
+    fn steps(&self) -> Result<Vec<Draft>, Refused> {
         let key = key_for_copy(self.found)?;
         let name = &self.found.name;
         let before = self.between(name, &self.copy, &key, "forth");
@@ -111,7 +106,7 @@ impl Rename<'_> {
     }
 
     /// The copy goes, and the table itself gets the new name.
-    fn end(&self, key: &[String]) -> Result<Draft, Refusal> {
+    fn end(&self, key: &[String]) -> Result<Draft, Refused> {
         let name = &self.found.name;
         let [of_table, of_copy] = self.both_ways(key);
         let mut forward = of_table.drop_triggers();

@@ -3,7 +3,6 @@
 
 use crate::draft::Drafts;
 use crate::name::quote;
-use crate::plan::Refusal;
 use crate::rules::reader::{Lexeme, find_word, items};
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table};
@@ -13,6 +12,7 @@ use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::{Reader, Token, names_of, renamed, render, tokens};
 use crate::script::{Directive, Statement};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Index, Table};
 use std::collections::BTreeMap;
 
@@ -211,13 +211,11 @@ fn planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
     found.must_be_known("its rows are copied by its key")?;
     let is_there = |name: &&String| found.table.indexes.keys().any(|known| known.eq_ignore_ascii_case(name));
     if let Some(missing) = sequence.dropped.iter().find(|name| !is_there(name)) {
-        let reason = format!("there is no index `{missing}` on `{found}`, which is to be dropped with it");
-        return Err(Refusal::new(reason, "leave that DROP INDEX out, or write it before the new definition"));
+        return Err(refusal!(NoIndexOnOldTable(missing, found)));
     }
     // What points at the copy means the table.
     let body = renamed(&sequence.body, &sequence.interim, &found.name);
-    let mut becomes = read_table(&body, &sequence.options)
-        .ok_or_else(|| Refusal::new(format!("the new definition of `{found}` is not understood"), "correct it"))?;
+    let mut becomes = read_table(&body, &sequence.options).ok_or_else(|| refusal!(UnreadableTable(found)))?;
     for belonging in &sequence.belongings {
         if belonging.is_trigger {
             becomes.triggers.insert(belonging.name.clone(), belonging.sql.clone());
@@ -237,14 +235,12 @@ fn planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
     let touches = vec![found.name.clone(), sequence.interim.clone()];
     let as_written = cost(&found, true, true);
     rule.catalog.schema.tables.insert(found.name.clone(), redefinition.becomes);
-    let mut hazards = vec![format!("the {} statements from here on are taken together", sequence.length)];
+    let mut hazards = vec![hazard!(TakenTogether(sequence.length))];
     let becomes = &rule.catalog.schema.tables[&found.name];
     let triggers = found.table.triggers.keys().filter(|name| !has(&becomes.triggers, name));
     let indexes = found.table.indexes.keys().filter(|name| !has(&becomes.indexes, name));
     let lost = triggers.map(|name| format!("trigger {name}")).chain(indexes.map(|name| format!("index {name}")));
-    hazards.extend(lost.map(|what| {
-        format!("{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it")
-    }));
+    hazards.extend(lost.map(|what| hazard!(GoesWithOldTable(what))));
     Ok(drafts(steps, touches).instead_of(as_written).with_hazards(hazards))
 }
 
@@ -253,7 +249,7 @@ fn has<Value>(kept: &BTreeMap<String, Value>, name: &str) -> bool {
 }
 
 /// Which column gets what.
-fn values(sequence: &Sequence, old: &Table, new: &Table) -> Result<Vec<Value>, Refusal> {
+fn values(sequence: &Sequence, old: &Table, new: &Table) -> Result<Vec<Value>, Refused> {
     let names = |table: &Table| -> Vec<String> {
         let written = table.columns.iter().filter(|column| column.generated.is_none());
         written.map(|column| column.name.clone()).collect()
@@ -266,15 +262,7 @@ fn values(sequence: &Sequence, old: &Table, new: &Table) -> Result<Vec<Value>, R
         items(&sequence.selected).into_iter().map(expression).collect()
     };
     if columns.len() != expressions.len() {
-        return Err(Refusal::new(
-            format!(
-                "the copy of `{}` gives {} values to {} columns",
-                sequence.name,
-                expressions.len(),
-                columns.len()
-            ),
-            "name the columns in INSERT INTO and in SELECT",
-        ));
+        return Err(refusal!(ValueCount(sequence.name, expressions.len(), columns.len())));
     }
     let value = |(column, expression): (String, String)| {
         let name = expression.trim_matches(['"', '`', '[', ']']);
@@ -283,10 +271,7 @@ fn values(sequence: &Sequence, old: &Table, new: &Table) -> Result<Vec<Value>, R
         };
         let to = new.columns.iter().find(|known| known.name.eq_ignore_ascii_case(&column));
         if to.is_some_and(|to| is_number(&to.data_type) && !is_number(&from.data_type)) {
-            return Err(Refusal::new(
-                format!("`{column}` would keep no text that looks like a number as it is: '007' becomes 7"),
-                format!("if that is meant, say so in the SELECT: CAST({expression} AS NUMERIC)"),
-            ));
+            return Err(refusal!(NumericAffinity(column, expression)));
         }
         Ok(Value { column, expression: quote(&from.name) })
     };

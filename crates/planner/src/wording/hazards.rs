@@ -1,0 +1,192 @@
+//! What a person should know before a plan runs.
+
+use std::fmt::{self, Display};
+
+impl Display for Hazard {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.sentences().concat())
+    }
+}
+
+messages! {
+    /// A risk of a statement, or why nothing is done for it.
+    enum Hazard[1];
+
+    // Several engines.
+    Absent(kind, name): "there is no {kind} {name}: nothing is done";
+    AbsentMeanwhile(object, line):
+        "there is no {object} until line {line} has run: requests that need it fail, and what it does is not done";
+    AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
+         into a file of its own";
+    BackfillFiresTrigger(trigger, unless):
+        "{trigger} fires for every row that is filled, on a rollback too{unless}: the step waits for approval";
+    BothTypes(column, from, to): "clients that understand the change read and write {column} as {from} and as {to}";
+    BreaksClients(name): "as written every client that says {name} fails from that moment on";
+    ColumnExists(column): "{column} is there already: nothing is done";
+    HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
+    IfNotExistsIgnored(name): "IF NOT EXISTS is left out: a table {name} that is there already would not be this one";
+    Irreversible(step): "nothing undoes `{step}`: it waits for approval; `-- lockstep: revert STATEMENT` above the \
+         statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
+    IrreversibleAccepted(step): "nothing undoes `{step}`";
+    KeepsNewName(column): "the column is called {column} in the end, so that clients tell the two forms apart";
+    LongTransaction: "one transaction, as long as its query takes";
+    ManyRows(rows): "{rows} rows in one statement";
+    NoColumn(column): "there is no {column}: nothing is done";
+    Opaque: "the planner does not know what this statement locks, reads or writes";
+    RowsLost: "the last step cannot be taken back: the rows are gone";
+    TwoFormsBreakInsert(column): "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
+         columns fails: name the columns";
+    UnexpectedNull(column):
+        "clients of an older release may not expect NULL in {column}; rows with NULL stand in the way of a rollback";
+    ValuesLost: "the last step cannot be taken back: the values are gone";
+    WiderAfterSwap(column, data_type): "{column} takes values that do not fit {data_type} only after the swap, and \
+         once it has any, nothing can be rolled back";
+    WriteFiresTrigger(trigger, done): "{trigger} fires for every row that is {done}";
+    WritesAfterCopyLost(what, line): "what clients write to {what} after line {line} has copied it is lost: copy by a \
+         trigger, too, or drop it in a change of its own once they write elsewhere";
+
+    // PostgreSQL.
+    AbsentFrom(kind, name, table): "there is no {kind} {name} of {table}: nothing is done";
+    Already(name, state): "{name} is {state} already: nothing is done";
+    AlreadyGenerated(column, when): "{column} is generated {when} already: nothing is done";
+    AlreadyNullable(column): "{column} allows NULL already: nothing is done";
+    ArrayNeedsCast(name, after): "a client that gives an array of {name} to a column of {after} has to cast it";
+    ChangesNothing: "it changes nothing: nothing is done";
+    CheckedAtOtherTime(constraint):
+        "a client meets what breaks {constraint} earlier or later in its transaction from here on";
+    DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
+    DuplicatesFail: "from here on writes fail that would make two rows equal";
+    ExtensionFiles: "its files must be on every node";
+    ForeignServer: "its server must be there on every node; whether the rows there are as the columns say shows when \
+         they are read";
+    ForeignTableExists(name): "there is a table {name} already: nothing is done";
+    ForeignTableLost: "the last step cannot be taken back; `-- lockstep: revert CREATE FOREIGN TABLE ...` says how";
+    FunctionLosesTable(function, name): "{function} uses {name}, and will fail";
+    FunctionMayUseColumn(name, column): "{name} may use {column}: replace it before the old column goes";
+    FunctionUsesOldName(function, table): "{function} uses {table}: replace it before the old name goes";
+    HasValue(name, value): "type {name} has {value} already: nothing is done";
+    IdentityStartsOver(sequence): "the numbers begin where the statement says, and not behind those that are there: \
+         `SELECT setval('{sequence}', ...)` moves them on";
+    IndexIncomplete(index): "no query uses index {index} until one of each partition is attached to it";
+    JsonbNormalizes(column): "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
+         rollback does not bring them back into {column}";
+    LocksDeletedRows(because): "it runs in one transaction, which holds the locks of all rows that go: {because}";
+    NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
+    NoConstraint(table, name): "table {table} has no constraint {name}: nothing is done";
+    NoIdentity(column): "{column} has no identity: nothing is done";
+    NoLongerComputed(column): "between this step and the switch, rows are written without a value in {column}";
+    NoStatistics(name): "there are no statistics {name}: nothing is done";
+    NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
+         there: the two cannot be told apart";
+    ObjectLost: "the last step cannot be taken back";
+    OldNameIsView: "through a view TRUNCATE, COPY FROM, LOCK, system columns and ON CONFLICT ON CONSTRAINT do not work";
+    OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
+    OtherRowsVisible: "where row security is on, other rows may be seen from here on";
+    OverlapsFail: "from here on writes fail that would make two rows overlap";
+    PreparedResultType(column): "a client that prepared a statement that reads {column} gets `cached plan must not \
+         change result type` until it prepares it again: turn prepared statements off before (psycopg: \
+         `prepare_threshold=None`), or connect again right after";
+    PreparedSelectAll(table):
+        "a client that prepared `SELECT * FROM {table}` gets an error until it prepares it again: name the columns";
+    Present(kind, name): "{kind} {name} is there already: nothing is done";
+    PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
+         a replica identity";
+    RollbackDropsAttribute(attribute): "a rollback takes {attribute} away for good: where the change runs again, \
+         statements that were prepared for it before read NULL and write nothing, without an error; clients have to \
+         prepare them again";
+    RollbackDropsTypeName(name): "a rollback takes away what {name} meant in statements that clients have prepared \
+         since: they have to prepare them again";
+    RollbackKeepsComment: "a rollback leaves the comment: what it was before is not known";
+    RollbackKeepsSequence(sequence):
+        "a rollback leaves {sequence} where it stands; numbers that were given meanwhile may be given again";
+    RollbackNeedsValues(column, name): "rows that clients write without {column} have no value in it, and going back \
+         needs a value in each: `-- lockstep: backfill {name} = EXPRESSION` says which";
+    RollbackRecreatesView(name): "a rollback drops view {name} and makes it again: a view on it is in the way";
+    RollbackRewrites(table): "a rollback rewrites {table} under ACCESS EXCLUSIVE";
+    RollbackRewritesNarrower(table, data_type):
+        "a rollback rewrites {table} under ACCESS EXCLUSIVE, and fails when a value does not fit {data_type} any more";
+    RowNeedsAttribute(name): "clients that write a value of {name} as ROW(...) must leave no attribute out";
+    SequenceKeepsType(column, sequence, to): "the sequence of {column} keeps its own type and end: `ALTER SEQUENCE \
+         {sequence} AS {to}` gives it the column's";
+    SequenceRestarts(name): "sequence {name} may give numbers that are taken";
+    Skipped(reason): "{reason}: nothing is done";
+    SmallTable(rows): "one transaction: about {rows} rows here, on other nodes there may be more";
+    SubscribersMissRows: "rows that are written until a rollback do not reach subscribers";
+    TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";
+    TwoFormsMoveColumn(column): "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
+         column, where an INSERT without a list of columns writes its values elsewhere: name the columns";
+    ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";
+    ViolationsFail(name): "from here on writes fail that break {name}";
+
+    // MariaDB and MySQL.
+    AlreadyConverted(table, wanted): "{table} is in {wanted} already: nothing is done";
+    BreaksOmittingClients(column): "as written every client that leaves {column} out fails from that moment on";
+    CommentLost(old, old_sql, new_sql): "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
+         {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
+    CopyHasOtherType(what): "clients that understand the change read {what} in both forms; until the copy has the \
+         name, only the old form's values fit";
+    CopyIsIrreversible(name): "there is no way back once the copy has the name of {name}: it waits for approval";
+    CopyMissesTruncate(name):
+        "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name";
+    CopyReusesNumbers(name): "numbers of rows of {name} that were deleted last may be given again";
+    CopyTakesRoom(name): "a second {name} takes as much room again until the old form is gone, and each write is done \
+         in both until the copy takes the name";
+    DefinitionLost: "the last step cannot be taken back: nothing is known of what it was";
+    Exists(kind, name): "{kind} {name} already exists: nothing is done";
+    ExplicitNullLost(old, new): "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
+         default instead: set NULL by an UPDATE";
+    FilledValueGoesStale(column): "an UPDATE by a running release that changes what {column} is made of does not \
+         change {column}: compare before you drop the former";
+    ForeignKeyUnchecked(name): "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
+         plan does, before and after";
+    HasIndex(table, name): "{table} has an index {name} already: nothing is done";
+    ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
+         backfill {quoted} = ...` gives them another value";
+    LacksIndex(table, name): "{table} has no index {name}: nothing is done";
+    LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
+    NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
+    NoClauses: "it says nothing of the table: nothing is done";
+    OptionAlreadySet(name, table, value): "{name} of {table} is {value} already: nothing is done";
+    ParentComesLater(name, target):
+        "{name} points at {target}, which comes later: until then it takes no row that points there";
+    ReferencesIgnored(name): "MySQL reads REFERENCES behind column {name} and makes no foreign key";
+    RollbackCopies(table): "a rollback copies {table} while writes wait";
+    RollbackCopiesCharset(table):
+        "a rollback copies {table} while writes wait, and fails on characters that the old set does not have";
+    RollbackCopiesChecked(table, check):
+        "a rollback copies {table} while writes wait, and fails where a row breaks {check} by then";
+    RollbackCopiesKeyless(table): "a rollback copies {table} while writes wait: it has no primary key";
+    RollbackCopiesNarrower(table, data_type):
+        "a rollback copies {table} while writes wait, and fails when a value does not fit {data_type} any more";
+    RollbackDropsPartitions: "a rollback drops the new partitions with the rows that they have by then";
+    RollbackKeepsOption(name, table): "a rollback leaves the {name} of {table} as it is";
+    RollbackUnchecked(name): "a rollback brings {name} back without a look at rows that break it";
+    RowVersions(table, most, table_sql): "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
+         beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";
+    TableLacks(table, name): "table {table} has no {name}: nothing is done";
+    TimestampMoves(old, new):
+        "until {old} is gone, an UPDATE that sets {new} to what it is moves it to the present time all the same";
+    UpsertDuplicates(name): "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
+    WiderAfterDrop(column, data_type):
+        "{column} takes values that do not fit {data_type} only once the old form is gone";
+
+    // SQLite.
+    BatchesMissWrites: "rows that clients write while the batches run may be missed or met in their new form";
+    DuplicateFails: "a client that writes a duplicate fails from this step on";
+    GoesWithOldTable(what):
+        "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
+    IndexKept(name): "index `{name}` is there already: nothing is done, whatever its columns";
+    InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";
+    InsertsGetDefault(name): "rows that clients insert without `{name}` get its default, not the backfill's value";
+    NoObject(kind, name): "there is no {kind} `{name}`";
+    ObjectKept(what): "{what} is there already: nothing is done, whatever its text";
+    PragmaIgnored(sql): "`{sql}` is left out: it is about one connection only, and the executor has its own";
+    QueriesScan: "queries that used the index read the table";
+    StaleReturning(name):
+        "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
+    TableKept(name): "`{name}` is there already: nothing is done, whatever its columns";
+    TakenTogether(count): "the {count} statements from here on are taken together";
+    TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
+    UnknownEffect: "nothing is known of what it does, and later statements are planned without it";
+    UnknownUsers(name): "whether foreign keys, views or triggers name `{name}` is not known";
+}

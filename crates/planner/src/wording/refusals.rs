@@ -1,0 +1,543 @@
+//! Why a statement is refused, and what to do instead.
+
+use crate::plan::Finding;
+
+const GIVE_REVERT: &str = "say what undoes it with `-- lockstep: revert STATEMENT` above it, or accept that nothing \
+     does with `-- lockstep: irreversible`";
+const IN_A_WINDOW: &str = "in a window of its own with `-- lockstep: opaque` and `-- lockstep: revert ...`";
+const AS_OPAQUE: &str = "with `-- lockstep: opaque` and `-- lockstep: revert ...`";
+const CORRECT_NAME: &str = "correct the name, or plan against a database whose schema is up to date";
+const DROP_KEY_FIRST: &str = "drop the foreign key before, and add it after";
+const RECREATE: &str = "drop it before, and make it again after";
+
+impl Refused {
+    /// The object in the statement's way, when nothing else is wrong.
+    pub(crate) fn finding(&self) -> Option<Finding> {
+        match self {
+            Self::ColumnExists(_, name)
+            | Self::ConstraintExists(name, _)
+            | Self::MaterializedViewExists(name)
+            | Self::NeedsReplace(_, name)
+            | Self::NewNameExists(_, name)
+            | Self::ObjectExists(_, name)
+            | Self::TableExists(name)
+            | Self::TriggerExists(name, _) => Some(Finding::Exists(name.to_string())),
+            Self::NoColumn(_, name)
+            | Self::NoConstraint(_, name)
+            | Self::NoTable(name)
+            | Self::NoTrigger(name, _) => Some(Finding::Missing(name.to_string())),
+            _ => None,
+        }
+    }
+}
+
+messages! {
+    /// Its sentences are the reason and the remedy.
+    enum Refused[2];
+
+    // One of the table in `statements`.
+    Statement(head, reason, remedy): "{head}: {reason}", "{remedy}";
+
+    // Several engines.
+    ChangeUsed(user, name): "{user} uses {name}", "{RECREATE}";
+    ComputedColumn(column): "{column} is computed", "drop it, and add it again in its new form";
+    DropReferenced(key, child, column): "foreign key {key} of {child} points at {column}",
+        "drop it before, by its name";
+    DropUsed(user, name): "{user} uses {name}", "drop it before, by its name";
+    NeedsBackfill(column, quoted): "{column} is NOT NULL and has no default: rows that are there would have no value",
+        "give them one with a line above the statement: `-- lockstep: backfill {quoted} = ...`";
+    NewNameExists(shown, name): "{shown} already exists", "choose another name";
+    NoColumn(table, column): "table {table} has no column `{column}`", "{CORRECT_NAME}";
+    NoConstraint(table, name): "table {table} has no constraint {name}", "{CORRECT_NAME}";
+    NoTable(table): "there is no table {table}", "{CORRECT_NAME}";
+    SessionFunction(function):
+        "`{function}()` tells of a statement before this one, and each statement has a session of its own",
+        "say by its values which row is meant, e.g. (SELECT id FROM users WHERE name = 'admin')";
+    TableExists(name): "table {name} already exists", "choose another name";
+    UnknownFilledRows: "nothing tells the filled rows from those that had a value", "{GIVE_REVERT}";
+    UnknownPrevious(kind, name): "nothing is known of what {kind} {name} was before", "{GIVE_REVERT}";
+    UnknownRevert: "nothing is known of what undoes this statement", "{GIVE_REVERT}";
+    UnknownTable(table): "nothing is known of table {table}, and a safe plan depends on what it is like",
+        "plan against a cluster, or put the CREATE TABLE into a file of the schema that is read before";
+
+    // PostgreSQL.
+    AlterAttribute(name):
+        "an attribute of {name} gets no other type while a column uses it, and no client could read both",
+        "make another type, and a column of it";
+    AnalyzeAll: "ANALYZE of all tables", "name each table in a statement of its own";
+    AttachIndex(part, whole): "the server has no way to take {part} out of {whole} again",
+        "write `CREATE INDEX ... ON` the partitioned table without ONLY, and no statement for its partitions: each is \
+         built beside writes, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: \
+         irreversible`";
+    BadTableName(written): "`{written}` is no name of a schema and a table", "write it as `schema.table` or `table`";
+    CannotBeIdentity(column):
+        "{column} allows NULL or has a value of its own already, and then the server gives it no identity",
+        "write SET NOT NULL and DROP DEFAULT before, each in a statement of its own";
+    Cascade(name): "CASCADE would drop what depends on {name} without naming it",
+        "drop what depends on it before, by its name, and leave CASCADE out";
+    CascadeOfConstraint(name): "CASCADE would drop what depends on {name} without naming it",
+        "drop the foreign keys that point at it first, each by its name";
+    CascadeOfRights: "CASCADE would take away rights that others passed on, without naming them",
+        "revoke those first, by the name of who has them";
+    CascadeOfSchema(name): "CASCADE would drop all that is in schema {name} without naming it",
+        "drop what is in it first, by its name";
+    CastNeedsFormat(column, to, name, quoted):
+        "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
+        "say the form with a line above the statement: `-- lockstep: as {name} using to_char({quoted}, '...') back \
+         ...`";
+    CastNeedsZone(column, to, quoted):
+        "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
+        "say of which time zone the values are: `... TYPE {to} USING {quoted} AT TIME ZONE 'UTC'`";
+    CheckOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
+        "write NOT VALID behind it, so that it counts for what is written from here on, or add a CHECK to each table";
+    ColumnExists(column, name): "{column} already exists", "leave the statement out, or choose another name";
+    ColumnHasHeirs(column): "other tables inherit {column}, and no trigger would keep theirs in step",
+        "make the tables independent before (NO INHERIT)";
+    ComparedAsOldType(name, column, data_type, to):
+        "{name} compares {column} as {data_type}, and cannot do so with {to}",
+        "drop it before, and create it again after";
+    CompositeNotNull(column, data_type, quoted): "{column} is of the composite type {data_type}, and the server would \
+         read the whole table under a lock to prove NOT NULL",
+        "use a check instead: `CHECK ({quoted} IS DISTINCT FROM NULL)`";
+    ConstraintExists(name, table): "constraint {name} of {table} already exists", "choose another name";
+    DateNeedsZone(column, to, name, quoted):
+        "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
+        "say the time zone with a line above the statement: `-- lockstep: as {name} using ({quoted}::timestamp AT TIME \
+         ZONE 'UTC') back ({quoted} AT TIME ZONE 'UTC')::date`";
+    DefaultOnComputed(column): "{column} is computed, it has no default", "leave the statement out";
+    DeferrablePrimaryKey(column): "{column} is of a primary key that is checked late, and an index checks at once",
+        "make the primary key one that is NOT DEFERRABLE before";
+    DeleteFromJoin(table): "`{table}` is more than a table", "name the table after DELETE FROM, and others after USING";
+    DomainColumnRewrites(column):
+        "{column} is of a domain with constraints, and the server rewrites the whole table to prove them",
+        "give the column the type below the domain, and add the constraints as a CHECK";
+    DropKeyColumn(column): "{column} is of the primary key, and clients that leave it out could not write",
+        "make another primary key before";
+    DropReferencedTable(key, child, table, key_sql): "foreign key {key} of {child} points at {table}",
+        "drop it before: `ALTER TABLE {child} DROP CONSTRAINT {key_sql}`";
+    ExclusionBlocks(name, table): "the server has no way to build {name} of {table} beside writes",
+        "make a new table with the constraint and move the rows, have a trigger keep rows apart, or accept the \
+         statement with `-- lockstep: opaque` when the table is small";
+    ForeignKeyCannotCompare(key, from, to): "{key} compares {from} with its own column, and cannot do so with {to}",
+        "drop the foreign key before, change the columns on both sides, and add it after";
+    ForeignKeyOverPartitions(table):
+        "{table} is partitioned, and a foreign key over all partitions reads them while writes wait",
+        "add the foreign key to each partition instead";
+    ForeignKeyWithoutTable: "the foreign key points at no table", "name the table";
+    ForeignTable(name): "{name} is a foreign table: its rows are another server's, which no step can fill or prove",
+        "drop it and create it again, or accept the statement {AS_OPAQUE}";
+    FunctionOfTrigger(trigger, table, name): "trigger {trigger} of {table} calls {name}",
+        "drop it before, by its name, or write CASCADE";
+    IndexReferenced(key, child, index): "foreign key {key} of {child} relies on index {index}",
+        "drop it before, by its name";
+    IndexedOverPartitions(column):
+        "{column} has keys or indexes over all partitions, which cannot be built beside writes",
+        "make a new table with partitions of its own, and move the rows";
+    InheritedColumn(column, whole): "{column} comes from {whole}, and has its name and type from there",
+        "change the column of {whole}";
+    KeyOnExpression(expression): "`{expression}` is no column", "a constraint names columns; use a unique index";
+    KeyReferenced(key, child, name): "foreign key {key} of {child} relies on {name}", "drop it before, by its name";
+    KeyWithoutColumns(name): "{name} names no column", "name its columns";
+    LossyCast(to, from, column, name, fits, by):
+        "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
+        "say what becomes of every value with a line above the statement: `-- lockstep: as {name} using (CASE WHEN \
+         {fits} THEN {name}{by}::{to} ELSE ... END) back {name}{by}::{from}`";
+    MaterializedViewExists(name): "materialized view {name} already exists", "choose another name";
+    NameNotFound(text): "the name {text} is not found in the statement", "write it without comments inside";
+    NameOmitted: "a name is missing in this statement", "accept it as it is {AS_OPAQUE} above it";
+    NamedNotNull(name, quoted):
+        "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it",
+        "write `ALTER COLUMN {quoted} SET NOT NULL`: the server gives it a name";
+    NeedsReplace(kind, name): "{kind} {name} already exists", "write OR REPLACE";
+    NestedPartitions(nested, whole): "partition {nested} of {whole} is partitioned itself",
+        "make the same index or key on {nested} before, in a statement of its own";
+    NoConversionBack(column, to, name, using): "nothing says how {column} goes back from {to}",
+        "say how values go to and fro with a line above the statement: `-- lockstep: as {name} using {using} back ...`";
+    NoIdentity(column): "{column} has no identity", "correct the name, or leave the statement out";
+    NoImplicitCast(column, to, name, quoted): "values of {column} do not become {to} by themselves",
+        "say how values go to and fro with a line above the statement: `-- lockstep: as {name} using {quoted}::{to} \
+         back ...`";
+    NoIndexForKey(table, index): "table {table} has no index {index}",
+        "create it before, or write ADD CONSTRAINT with the columns";
+    NoRule: "there is no rule for this statement yet", "accept it as it is {AS_OPAQUE} above it";
+    NoTrigger(trigger, table): "there is no trigger {trigger} of {table}", "correct the name";
+    NoUniqueConstraint(table): "table {table} has no primary key by which its rows could be filled in batches",
+        "add a primary key first, or a unique constraint on columns that are NOT NULL";
+    NotAPartition(child): "{child} is no partition", "correct the name";
+    NotNullOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
+        "set NOT NULL on the column of each table instead";
+    NotUnderstood(reason): "the planner does not understand this statement ({reason})",
+        "accept it as it is {AS_OPAQUE} above it";
+    ObjectExists(kind, name): "{kind} {name} already exists", "choose another name, or leave it out";
+    OnlyOnPartitioned(name): "ONLY on the partitioned table {name} leaves its partitions as they are", "leave ONLY out";
+    PartOfIndex(index, name, whole): "{index} belongs to index {name} of {whole}",
+        "drop {name}, which drops it from all partitions";
+    PartitionLacksIndex(child, name, parent):
+        "{child} has nothing like {name} of {parent}: it would be built or checked while the table is locked",
+        "make the same index or constraint on {child} before";
+    PartitionedChild(key): "{key}, which is partitioned, cannot get a second one online", "{DROP_KEY_FIRST}";
+    RefreshBlocks(name): "without a unique index REFRESH locks {name} against readers while its query runs",
+        "create a unique index on it first";
+    ReindexMany: "REINDEX of more than one table", "name each index or table in a statement of its own";
+    ReindexPartitioned(table): "{table} is partitioned, and PostgreSQL 13 cannot rebuild it while clients write",
+        "write REINDEX INDEX or REINDEX TABLE for each partition";
+    RenameComputed(column): "{column} is computed",
+        "add a second one that is computed in the same way, and drop this one when no client reads it any more";
+    RenameEnumValue(from, name, to): "clients that say {from} of type {name} would fail from that moment on",
+        "add {to} as a value, move the rows with UPDATE, and leave {from} unused";
+    RenameViewColumn(name):
+        "clients could say neither the old nor the new name of a column of {name} until the change is through",
+        "make a view of another name with the new column, and drop this one in a change of its own";
+    ReplicaIdentity(index, table): "{index} is the replica identity of {table}",
+        "set another one before: `ALTER TABLE {table} REPLICA IDENTITY DEFAULT`";
+    Returning: "nobody reads what RETURNING gives", "leave RETURNING out";
+    RewritesTable(form): "{form}: it rewrites the whole table while nobody can use it",
+        "make a new table and move the rows, or accept it with `-- lockstep: opaque` in a window of its own";
+    RoleMembership: "a role as a member of another is a matter of the server", "do it by hand on every node";
+    RuleOnUsedTable(name, table): "rule {name} would make other statements of those of clients, and the triggers that \
+         keep two forms of {table} in step would not see what they wrote",
+        "write a trigger, or accept the rule with `-- lockstep: opaque` and `-- lockstep: revert DROP RULE ...`";
+    SchemaOfRole: "a schema of a role", "create the schema by its name, and give rights on it";
+    SecondPrimaryKey(table, name): "table {table} has a primary key already: {name}",
+        "write `DROP CONSTRAINT {name}` before it, in the same file";
+    SelfReference(key, column): "{key} has {column} on both sides", "{DROP_KEY_FIRST}";
+    ServerRights: "rights of this kind of object are a matter of the server", "do it by hand on every node";
+    SetExpression(column): "another expression of {column} rewrites the whole table while nobody can use it",
+        "add a column with the new expression, and drop this one in a change of its own";
+    ShadowOfDomain(column, data_type, what):
+        "{column} is of domain {data_type}, whose {what} a second column would have, too",
+        "take it from the domain before (`ALTER DOMAIN {data_type} DROP ...`), and give it to the column";
+    ShorterText(to, from, column, table, name, length):
+        "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
+        "keep the type, and limit the length by a check: `ALTER TABLE {table} ADD CHECK (length({name}) <= {length})`";
+    SourceOfComputed(computed, column, table_sql, computed_sql):
+        "{computed} is computed from {column}, and only rewriting the table could make it again",
+        "compute it in a trigger of your own before, and then: `ALTER TABLE {table_sql} ALTER COLUMN {computed_sql} \
+         DROP EXPRESSION`";
+    StoredColumnRewrites(column):
+        "adding {column} as a stored generated column rewrites the whole table while nobody can read it",
+        "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own";
+    TableOmitted(kind, form): "the {kind}'s table is missing", "write {form} ...";
+    Temporary(kind): "a temporary {kind} is gone with the session that made it", "leave the statement out";
+    TriggerExists(trigger, table): "trigger {trigger} of {table} already exists",
+        "drop it first, or choose another name";
+    TriggerFiresLast(trigger, trigger_sql, table_sql):
+        "trigger {trigger} fires after those that keep two columns equal, and could change one of them",
+        "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {trigger_sql} ON {table_sql} RENAME TO ...`";
+    TriggerMissesNewName(name, column):
+        "trigger {name} uses {column}, and would miss what clients write under the new name", "{RECREATE}";
+    TriggerNeedsColumn(table, name, column):
+        "a trigger of {table} calls {name}, which uses {column}: every write would fail without it",
+        "replace the function by one that does without it, in a change before";
+    TriggerNeedsName(table, function, column, new_text, old_text):
+        "a trigger of {table} calls {function}, which uses {column}: every write would fail without it",
+        "let the function take the value under both names, in a change before: `coalesce(to_jsonb(NEW) ->> {new_text}, \
+         to_jsonb(NEW) ->> {old_text})`";
+    TriggerNeedsTable(other, function, name):
+        "a trigger of {other} calls {function}, which uses {name}: every write there would fail",
+        "replace the function by one that does without it, in a change before";
+    TriggerNeedsTableName(other, function, from, to_text, to):
+        "a trigger of {other} calls {function}, which uses {from}: every write there would fail in the end",
+        "let the function do with either name, in a change before: `IF to_regclass({to_text}) IS NULL THEN ... {from} \
+         ... ELSE ... {to} ... END IF`";
+    TriggerWritesWholeRows(table, name):
+        "a trigger of {table} calls {name}, which writes whole rows: one more column does not fit",
+        "name the columns in the function, in a change before";
+    UnknownAlterTrigger: "there is no rule for this form of ALTER TRIGGER", "drop the trigger, and make it again";
+    UnknownColumnOption(option, column): "there is no rule for `{option}` of column `{column}`",
+        "leave it out, or accept the statement {AS_OPAQUE}";
+    UnknownConstraintKind(constraint): "there is no rule for `{constraint}`", "write it as a statement of its own";
+    UnknownDomain: "nothing is known of how the domain was before", "{GIVE_REVERT}";
+    UnknownDomainConstraint(constraint): "nothing is known of how {constraint} was written", "{GIVE_REVERT}";
+    UnknownIndex(index): "nothing is known of index {index}", "{GIVE_REVERT}";
+    UnknownOwner: "nothing is known of who owned it before", "{GIVE_REVERT}";
+    UnknownParentKey(target, table, foreign_table): "the key of {target} that {table} points at is not known",
+        "name its columns: `REFERENCES {foreign_table} (...)`";
+    UnknownPartitionIndex(partition, index): "nothing is known of the index of {partition} that belongs to {index}",
+        "say what makes it again with `-- lockstep: revert STATEMENT` and `-- lockstep: opaque`";
+    UnknownPartitions(whole): "not all partitions of {whole} are known",
+        "plan against a cluster, or write `CREATE INDEX ... ON ONLY`, one CREATE INDEX for each partition, and ALTER \
+         INDEX ... ATTACH PARTITION with `-- lockstep: opaque`";
+    UnknownPolicy: "nothing is known of how the policy was written before", "{GIVE_REVERT}";
+    UnknownPublication: "nothing is known of what the publication has", "{GIVE_REVERT}";
+    UnknownRule: "nothing is known of what the rule does", "{GIVE_REVERT}";
+    UnknownSequence(column): "nothing is known of the sequence of {column}", "accept the statement {AS_OPAQUE}";
+    UnknownSetting: "nothing is known of what was set before", "{GIVE_REVERT}";
+    UnknownStatistics: "nothing is known of what the statistics are", "{GIVE_REVERT}";
+    UnknownTypeUsers(name): "nothing is known of the tables that use {name}", "plan against a cluster";
+    UnnamedExclusion: "an exclusion constraint over an expression has no sure name", "give it a name";
+    UnnamedIndex: "the index has no name, and the form of its table is not known", "give it a name";
+    UnprintableQuotes(text):
+        "`{text}` has quotation marks side by side or behind a backslash, and would not be carried over as it is",
+        "write a text between dollar quotes ($$...$$), and give a name that has no such marks";
+    UnprovableBound(bound): "nothing is known of what proves that rows are within `{bound}`",
+        "attach the partition while it is empty, or accept the statement {AS_OPAQUE}";
+    UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
+    UnreadableExpression(sql): "`{sql}` cannot be read", "write it as one SQL expression";
+    UnreadablePrimaryKey(name): "the definition of {name} cannot be read", "make another primary key before";
+    UnreadableStatistics(name): "the definition of statistics {name} cannot be read", "drop them before";
+    UpdateNotBatchable: "this UPDATE cannot be done in batches of rows",
+        "write `SET column = expression` for each column, and what comes from other tables after FROM";
+    UpdateNotRowByRow(because): "this UPDATE cannot be done in batches of rows: {because}",
+        "write what the rows get into a new column or a table of this change first, and set it from there; or accept \
+         it in one transaction {AS_OPAQUE}";
+    UpdateOfJoin(table): "`{table}` is more than a table",
+        "name the table after UPDATE, and what is joined to it after FROM";
+    ValidateUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
+        "leave the constraint as it is: it counts for what is written; or add a CHECK to each table";
+    ViewUsed(user, name): "view {user} uses {name}", "drop it before, by its name, or write CASCADE";
+    VirtualColumn(column, version): "`{column}` is computed when it is read, which PostgreSQL can from {version} on",
+        "write STORED behind the expression, or compute it in a view";
+
+    // MariaDB and MySQL.
+    AlterRoutine(kind): "ALTER {kind}: what it was before is not said",
+        "write CREATE OR REPLACE {kind} as a whole, or accept it as it is {AS_OPAQUE} above it";
+    AutoIncrementCopies(column): "making {column} count copies the whole table while writes wait",
+        "do it {IN_A_WINDOW}";
+    CheckCopies(table): "adding a check to {table} copies the whole table while writes wait",
+        "accept that {IN_A_WINDOW}";
+    ColumnTaken(column): "{column} already exists", "leave the clause out, or choose another name";
+    ConvertCopies(table, table_sql): "converting {table} copies the whole table while writes wait",
+        "convert it column by column, `ALTER TABLE {table_sql} MODIFY ... CHARACTER SET ...`, then `DEFAULT CHARACTER \
+         SET` for the table; or accept it {IN_A_WINDOW}";
+    CopyAddsNotNull(column): "{column} becomes NOT NULL, and the table is copied for another change of it",
+        "make it NOT NULL in a statement of its own";
+    CopyAddsUniqueKey(columns): "a new unique key on {columns} would keep rows out of the copy",
+        "add it in a statement of its own";
+    CopyChangesForeignKey(column): "a foreign key needs {column} to be as what it points at",
+        "{DROP_KEY_FIRST} both sides have their new form";
+    CopyChangesReferenced(table, key, child, column):
+        "{table} would have to be copied, and foreign key {key} of {child} needs {column} as it is",
+        "{DROP_KEY_FIRST}";
+    CopyLosesKey(table, columns): "{table} would have no key on {columns} any more, by which its rows are copied",
+        "keep that key in this statement, and drop it in one after it";
+    CopyMergesKeys(column): "{column} is of a unique key, and other texts would be the same in the new form",
+        "drop the key before, and add it again after";
+    CopyOfOtherEngine(name): "{name} is not of InnoDB, and has no transactions in which a copy could be kept equal",
+        "do it {IN_A_WINDOW}";
+    CopyOfVersioned(name): "{name} is system-versioned, and a copy would have no history", "do it {IN_A_WINDOW}";
+    CopyWithCascade(name, key):
+        "{name} would have to be copied, and foreign key {key} writes it by itself: triggers do not see that",
+        "{DROP_KEY_FIRST}";
+    CopyWithChecks(name): "{name} would have to be copied, and its checks would get other names", "do it {IN_A_WINDOW}";
+    CopyWithTrigger(name, trigger):
+        "{name} would have to be copied, and trigger {trigger} would stay with the old table",
+        "drop the trigger before, and make it again after";
+    CreateTableSelect: "CREATE TABLE ... SELECT: the columns of the new table are not written",
+        "write CREATE TABLE with its columns, then INSERT ... SELECT";
+    DefaultClauseOnComputed(column): "{column} is computed, it has no default", "leave the clause out";
+    DefaultOfSeveralColumns(column, other): "{column} is made of {other} too, so a client that writes its default \
+         would be taken for somebody who left it out",
+        "leave the default out here, and set it in a change after this one";
+    DirectiveUsesCascade(key, column): "foreign key {key} writes {column} by itself, and triggers do not see that",
+        "use other columns in the directive, or drop the foreign key before and add it after";
+    DropClusteredIndex(table, name):
+        "rows of {table} may be in the order of {name}: dropping it copies the table while writes wait",
+        "add a primary key first";
+    DropParent(key, child, table, child_sql, key_sql): "foreign key {key} of {child} points at {table}",
+        "drop it before: `ALTER TABLE {child_sql} DROP FOREIGN KEY {key_sql}`";
+    DropPrimaryKeyAlone(table):
+        "without a primary key {table} is rewritten while writes wait, and its rows cannot be filled in batches",
+        "give it another primary key in the same statement: `DROP PRIMARY KEY, ADD PRIMARY KEY (...)`";
+    EngineCopies(table): "another engine for {table} copies the whole table while writes wait",
+        "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
+    ExistsWithoutReplace(kind, name): "{kind} {name} already exists", "drop it before, or write OR REPLACE";
+    ExpressionIndexBlocks(table): "an index of an expression is built while writes to {table} wait",
+        "add a column that is generated VIRTUAL from the expression, and an index of that column; or make the index \
+         together with its table";
+    ForeignKeyNeedsType(key, column, parent): "foreign key {key} needs {column} to be as {parent} is",
+        "{DROP_KEY_FIRST} both sides have their new form";
+    FulltextIndexBlocks(table): "a FULLTEXT or SPATIAL index on {table} is built while writes wait",
+        "make it together with its table, or accept that {IN_A_WINDOW}";
+    GeneratedColumnCopies(column, what): "adding {column} as {what} rewrites the whole table while writes wait",
+        "make it VIRTUAL, which is computed as it is read and can be indexed";
+    HasPrimaryKey(table): "{table} has a primary key already", "drop it in the same statement";
+    InCompositeIndex(index, table, column, table_sql, index_sql):
+        "index {index} of {table} is on {column} and other columns",
+        "say before what is to become of it, e.g. `ALTER TABLE {table_sql} DROP INDEX {index_sql}`";
+    InForeignKey(key, column, table_sql, key_sql): "foreign key {key} uses {column}",
+        "drop it before, by its name: `ALTER TABLE {table_sql} DROP FOREIGN KEY {key_sql}`";
+    InPrimaryKey(column): "{column} is of the primary key", "make another primary key before";
+    IndexExists(table, name): "{table} has an index {name} already", "choose another name";
+    IndexNeeded(key, name, table): "foreign key {key} needs index {name} of {table}",
+        "drop the foreign key before, or make another index on the same columns before";
+    IndexOnVirtualColumn(index, table, index_sql, table_sql):
+        "index {index} is of a virtual column, and the server would rewrite {table} while writes wait",
+        "drop the index before (`DROP INDEX {index_sql} ON {table_sql}`), and add it again after";
+    IndexRebuildBlocks(name, table): "index {name} of {table} could be built again only while writes wait",
+        "{RECREATE}";
+    LabelsInOtherCharset(column): "the server does not find the values of {column} again in another character set",
+        "make it a varchar before";
+    Limit: "which rows a LIMIT leaves out is not known", "say in WHERE which rows are meant";
+    LosesAutoIncrement(column):
+        "the statement takes AUTO_INCREMENT away from {column}: rows that are written without it would be refused",
+        "write AUTO_INCREMENT as well";
+    LosesDefault(column, default, table_sql, quoted):
+        "the statement takes the default away from {column}: rows that are written without it would be refused",
+        "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {table_sql} ALTER COLUMN {quoted} \
+         DROP DEFAULT`";
+    MayNotBeJson(column, table_sql, quoted):
+        "what running releases write into {column} need not be JSON, and would be refused",
+        "see that they write JSON only, and then: `ALTER TABLE {table_sql} ADD CHECK (json_valid({quoted}))`, which is \
+         all that `json` means";
+    NamesDatabase(database, table): "`{database}.{table}` names a database, and each agent has its own",
+        "write `{table}` alone";
+    NarrowerCharset(to, from, column):
+        "{to} does not have every character of {from}: values of {column} that running releases write could be refused",
+        "use utf8mb4";
+    NarrowerType(to, from, column, name):
+        "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
+        "keep the type, and limit the values by a check; or say what becomes of every value, and another name for the \
+         new form, with a line above the statement: `-- lockstep: as {name}_new using ... back ...`";
+    NewColumnCopies(column, what): "adding {column} as {what} rewrites the whole table while writes wait",
+        "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
+    NoIndexToDrop(table, name): "{table} has no index {name}", "{CORRECT_NAME}";
+    NoIndexToRename(table, name): "{table} has no index {name}", "correct the name";
+    NoParentTable(target): "there is no table {target} for the foreign key to point at", "create it before";
+    NoTableForTrigger(table): "there is no table {table}", "correct the name";
+    NoUniqueKey(table): "table {table} has no primary key by which its rows could be filled in batches",
+        "add a primary key first, or a unique key on columns that are NOT NULL";
+    NotInPrimaryKey(column): "{column} is not of the primary key", "write ADD PRIMARY KEY";
+    NullableKey(column): "{column} may be NULL, and is to be of the primary key",
+        "make it NOT NULL in a statement before";
+    OrderBy: "ORDER BY rewrites the whole table, and later rows come in any order", "leave it out";
+    PartitionLosesRows(clause): "{clause}: it takes the rows of a partition away at once, and nothing brings them back",
+        "use DELETE with `-- lockstep: irreversible`, which goes in batches; or accept it {IN_A_WINDOW}";
+    PartitionMaintenance(clause): "{clause}: it is maintenance of one server, not a change of the schema",
+        "run it by hand; or accept it {IN_A_WINDOW}";
+    PartitionMovesRows(clause): "{clause}: rows are moved between partitions while writes wait",
+        "make a new table and move the rows; or accept it {IN_A_WINDOW}";
+    RenameWithInvisible(table): "{table} has invisible columns, and a view cannot show them as the table does",
+        "rename it {IN_A_WINDOW}";
+    RenameWithNewDefault(column, table_sql, column_sql, change):
+        "{column} gets another name and another default in one statement, and clients of both names share one value",
+        "change the default in a statement before it: `ALTER TABLE {table_sql} ALTER COLUMN {column_sql} {change}`";
+    ReplaceTable: "CREATE OR REPLACE TABLE drops a table with its rows",
+        "drop the table in a statement before, or choose another name";
+    RewriteWithFulltext(table, definition): "{table} has {definition}, and would be rewritten while writes wait",
+        "leave it out, or accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: irreversible`";
+    SameNameForBothForms: "both forms of the column would have one name, and clients could not tell them apart",
+        "give the new form a name of its own in the directive";
+    ServerFiles(text): "`{text}` is about files of one server", "do it by hand on every node";
+    SessionTable: "a temporary table is gone with the session that made it",
+        "leave the statement out, or make a table of it";
+    ShadowOfAutoIncrement(column): "{column} counts, which a second column cannot do", "do it {IN_A_WINDOW}";
+    ShadowOfCascade(key, column): "foreign key {key} writes {column} by itself, and triggers do not see that",
+        "{DROP_KEY_FIRST}";
+    ShadowOfPrimaryKey(column): "{column} is of the primary key, and the server would copy the table while writes wait",
+        "do it {IN_A_WINDOW}";
+    ShadowOfReferenced(key, child, column): "foreign key {key} of {child} points at {column}", "{DROP_KEY_FIRST}";
+    SystemVersioning(text): "`{text}`: a table with a history cannot be changed in small steps that can be taken back",
+        "accept it as it is {AS_OPAQUE} above it";
+    TableCheckCopies(table): "adding a check to {table} copies the whole table while writes wait",
+        "write it as the check of a column, `ALTER TABLE ... MODIFY column ... CHECK (...)`, which copies nothing, or \
+         accept that {IN_A_WINDOW}";
+    TimestampDefault(column, table_sql, column_sql): "{column} has a moment as its default, which sessions of other \
+         time zones read as another one: whether a client gave the column could not be told",
+        "take the default away in a change before, and set it again in one after: `ALTER TABLE {table_sql} ALTER \
+         COLUMN {column_sql} DROP DEFAULT`";
+    TimestampNeedsZone(column, to, name, name_sql, zones, zones_back):
+        "what a value of {column} becomes as {to} depends on the time zone of the session that writes it",
+        "say the time zone, and another name for the new form, with a line above the statement: `-- lockstep: as \
+         {name}_new using CONVERT_TZ({name_sql}, {zones}) back CONVERT_TZ({name}_new, {zones_back})`; the server's \
+         time zone must have the same offset all year";
+    TimestampNotNull(column):
+        "the server makes the timestamp {column} NOT NULL only by copying the whole table while writes wait",
+        "let it be NULL, or make it a datetime; a new column takes NOT NULL with a DEFAULT at once";
+    TriggerTaken(name): "trigger {name} already exists", "drop it in the statement before: both are then done at once";
+    UnknownCharset(table): "nothing is known of the character set of {table}, so nothing would bring it back",
+        "plan against a cluster, or accept it {AS_OPAQUE}";
+    UnknownClause(text): "the planner does not understand `{text}`", "accept it as it is {AS_OPAQUE} above it";
+    UnknownStatement(beginning): "the planner does not understand this statement (`{beginning} ...`)",
+        "accept it as it is {AS_OPAQUE} above it";
+    UnknownTrigger(name): "nothing is known of trigger {name}", "{GIVE_REVERT}";
+    UnreadableIndex(name): "the definition of index {name} cannot be read", "{RECREATE}";
+
+    // SQLite.
+    AddMandatoryColumn(table, name, quoted): "`{table}.{name}` is NOT NULL without a default: rows that are there have \
+         no value for it, and old releases insert none",
+        "put `-- lockstep: backfill {quoted} = EXPRESSION` above it, or give it a constant DEFAULT";
+    AddStoredColumn: "SQLite cannot add a STORED generated column to a table with rows",
+        "make it VIRTUAL (an index on it keeps its values), or rebuild the table";
+    AddUniqueColumn(table, quoted): "SQLite cannot add a column that is UNIQUE or PRIMARY KEY",
+        "add it without, and then `CREATE UNIQUE INDEX ... ON {table} ({quoted})`";
+    Analyze: "ANALYZE reads all indexes under the write lock, and changes no schema",
+        "leave it out, and let the application run `PRAGMA optimize`";
+    Attach: "ATTACH and DETACH last for one connection only",
+        "leave it out; a change is about the one file of its node";
+    ColumnUsed(user, table, column): "{user} uses `{table}.{column}`",
+        "drop that one first, in the same file or in an earlier change";
+    CopyChangesKey(table, columns): "the key of `{table}` ({columns}) would not be the key of its copy",
+        "make a new table with the other key, move clients to it, and drop this one later";
+    CopyWithoutKey(table): "table `{table}` has no primary key, by which rows of a copy could be found",
+        "rename it in a maintenance window, and accept that with `-- lockstep: opaque`";
+    CreateTableAs: "CREATE TABLE AS copies all rows under the write lock, and its columns are whatever the query gives",
+        "write CREATE TABLE with its columns, then INSERT INTO it with the query";
+    DanglingForeignKey(child, name): "a foreign key of table `{child}` names `{name}`, which is not there: on the way \
+         back it would follow the rename",
+        "drop `{child}` before and make it again after; to give `{name}` another form write all of it in one file: \
+         CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
+    DropMandatoryColumn(table, name, quoted): "`{table}.{name}` is NOT NULL without a default: a release that does not \
+         know it any more inserts rows without it, and old releases must read something there",
+        "put `-- lockstep: backfill {quoted} = VALUE` above it: what they read";
+    DropUnknown(kind): "nothing is known that undoes a {kind} of which nothing is known",
+        "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted";
+    HasColumn(table, name): "`{table}` has a column `{name}`", "choose another name";
+    InConstraint(table, column, what): "`{table}.{column}` is part of {what}, which SQLite cannot drop",
+        "rebuild the table without it: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO";
+    NameTaken(name): "the name `{name}` is taken", "choose another name";
+    NoIndexOnOldTable(index, table): "there is no index `{index}` on `{table}`, which is to be dropped with it",
+        "leave that DROP INDEX out, or write it before the new definition";
+    NoObject(kind, name): "there is no {kind} `{name}`", "correct the name";
+    NoPrimaryKey(table): "table `{table}` has no primary key, by which batches could go through it",
+        "rebuild the table with a primary key first, or accept the statement with `-- lockstep: opaque`";
+    NotAColumn(table, column): "table `{table}` has no column `{column}`", "write the name of one of its columns";
+    NotATable(name, what): "table `{name}` {what}", "write the name of a table, or make it first";
+    NotAnIndex(name): "there is no index `{name}`", "write the name of an index";
+    NotInCatalog(what, why): "nothing is known of {what}, and {why}",
+        "plan against the cluster, or give the schema with the files that made it";
+    NumericAffinity(column, expression):
+        "`{column}` would keep no text that looks like a number as it is: '007' becomes 7",
+        "if that is meant, say so in the SELECT: CAST({expression} AS NUMERIC)";
+    ObjectNameTaken(name): "the name `{name}` is taken", "choose another name, or drop what has it first";
+    OpaqueWithoutRevert: "nothing is known that undoes a statement that the planner does not look into",
+        "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted";
+    Pragma(name): "PRAGMA {name} is a setting of the file or of a connection, not of the schema",
+        "leave it out, and set it where the application opens its connections";
+    Query: "a query changes nothing", "leave it out";
+    Reindex: "REINDEX rebuilds indexes under a lock that blocks all writes, and changes no schema",
+        "leave it out; to replace an index, CREATE the new one and DROP the old one";
+    RenameGenerated(name): "{name} is computed: it cannot be kept under two names by triggers",
+        "add a generated column of the new name, and drop the old one in a later change";
+    RenameKeyColumn(name): "{name} is part of the primary key: a row has one, under one name",
+        "keep the name, or make a new table with the other key and move to that";
+    RenameShownByView(view, name): "{view} shows {name}: its own column would change its name in one moment for all",
+        "drop the view before it and create it after it, each in a change of its own";
+    RenameWithTrigger(trigger, table):
+        "trigger `{trigger}` would fire for the copy that stands in for `{table}` meanwhile",
+        "drop the triggers of the table before it and create them after it, each in a change of its own";
+    RenameWithVolatileDefault(name):
+        "the default of {name} is another one for each row: which column was given could not be told",
+        "rebuild the table with a constant default first, in a change of its own";
+    TableNameTaken(name): "the name `{name}` is taken",
+        "choose another name, or drop what has it first, in a change of its own";
+    TableNamed(user, name): "{user} names `{name}`: its users would fail once `{name}` is gone",
+        "drop that one first, in the same file or in an earlier change; to give `{name}` another form write all of it \
+         in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
+    TemporaryObject: "what is temporary lives in one connection, and goes with it",
+        "leave it out, or make an ordinary table and drop it in the same file";
+    Transaction: "transactions are the executor's work: each step is one",
+        "leave it out; what must be one step is planned as one";
+    UnknownSyntax(beginning): "the planner does not understand `{beginning} ...`",
+        "correct it, or accept it as it is with `-- lockstep: opaque` and `-- lockstep: revert STATEMENT` above it";
+    UnreadableTable(table): "the new definition of `{table}` is not understood", "correct it";
+    Unwritable(what, why): "`{what}` would have to be rewritten, and the planner cannot write {why}",
+        "write the steps by hand in a plan file";
+    Vacuum: "VACUUM rewrites the whole file under a lock that blocks everybody",
+        "leave it out; `PRAGMA incremental_vacuum` or a VACUUM in a maintenance window is an operator's work";
+    ValueCount(table, values, columns): "the copy of `{table}` gives {values} values to {columns} columns",
+        "name the columns in INSERT INTO and in SELECT";
+    ViewNamed(user, name): "{user} names view `{name}`", "drop that one first";
+    With: "a statement that begins with WITH cannot be cut into batches",
+        "write it as UPDATE, DELETE or INSERT with subqueries, or accept it as it is with `-- lockstep: opaque`";
+}

@@ -1,0 +1,179 @@
+//! Statements that are always refused, by their first words.
+
+use crate::wording::{Refused, refusal};
+
+/// First words of statements, why they are refused, and what to do instead.
+type Entry = (&'static [&'static str], &'static str, &'static str);
+
+const BY_HAND: &str = "do it by hand on every node";
+
+/// The refusal for a statement; `begins` tells whether it begins with some words.
+pub(crate) fn refusal(table: &[Entry], begins: impl Fn(&str) -> bool) -> Option<Refused> {
+    let all =
+        table.iter().flat_map(|(heads, reason, remedy)| heads.iter().map(move |head| (head, reason, remedy)));
+    let (head, reason, remedy) = all.into_iter().find(|(head, ..)| begins(head))?;
+    Some(refusal!(Statement(head, reason, remedy)))
+}
+
+/// MariaDB and MySQL: CREATE, ALTER or DROP of what belongs to the server. `is_next` tells whether a word follows the verb.
+pub(crate) fn of_server(verb: &str, is_next: impl Fn(&str) -> bool) -> Option<Refused> {
+    const KINDS: [(&str, &str); 7] = [
+        ("DATABASE", "a database is"),
+        ("SCHEMA", "a database is"),
+        ("USER", "users are"),
+        ("ROLE", "roles are"),
+        ("TABLESPACE", "a tablespace is"),
+        ("SERVER", "it is"),
+        ("LOGFILE", "it is"),
+    ];
+    let (kind, subject) = KINDS.into_iter().find(|(kind, _)| is_next(kind))?;
+    let reason = format!("{subject} a matter of the server, not of a change");
+    Some(refusal!(Statement(format!("{verb} {kind}"), reason, BY_HAND)))
+}
+
+pub(crate) const POSTGRES: &[Entry] = &[
+    (
+        &["VACUUM FULL"],
+        "it rewrites the whole table while nobody can read it",
+        "use plain VACUUM by hand, or a tool that repacks online",
+    ),
+    (
+        &["VACUUM"],
+        "it is maintenance of one server, not a change of the schema",
+        "leave it to autovacuum, or run it by hand",
+    ),
+    (
+        &["CLUSTER"],
+        "it rewrites the whole table while nobody can read it",
+        "leave it out, or use a tool that repacks online",
+    ),
+    (
+        &["LOCK"],
+        "a lock on a table makes everybody wait",
+        "leave it out: each step takes the lock that it needs, shortly",
+    ),
+    (
+        &["TRUNCATE"],
+        "it takes all rows away at once, and nothing brings them back",
+        "use DELETE with `-- lockstep: irreversible`, which goes in batches; tables that the same file makes may be emptied",
+    ),
+    (
+        &["SELECT"],
+        "a query changes nothing, and what its functions do is not known",
+        "leave it out, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
+    ),
+    (
+        &["WITH"],
+        "what its functions and parts do is not known",
+        "write one INSERT, UPDATE or DELETE, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
+    ),
+    (
+        &["DO"],
+        "what its loops and conditions do is not known",
+        "write the statements themselves, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
+    ),
+    (&["COPY"], "it reads a file of the server", "load rows from a client"),
+    (
+        &["CREATE DATABASE", "DROP DATABASE", "ALTER DATABASE"],
+        "a database is a matter of the server, not of a change",
+        BY_HAND,
+    ),
+    (&["ALTER SYSTEM"], "settings are a matter of the server, not of a change", BY_HAND),
+    (
+        &["CREATE ROLE", "CREATE USER", "ALTER ROLE", "DROP ROLE"],
+        "roles are a matter of the server, not of a change",
+        BY_HAND,
+    ),
+    (&["CREATE TABLESPACE"], "a tablespace is a matter of the server, not of a change", BY_HAND),
+    (
+        &["CREATE EVENT TRIGGER"],
+        "it would run within every later step, and could stop it",
+        "do it by hand on every node, while no change is under way",
+    ),
+    (&["DROP EVENT TRIGGER"], "what fires at schema changes is a matter of the server, not of a change", BY_HAND),
+    (
+        &["CREATE SUBSCRIPTION", "CREATE SERVER"],
+        "it says where another server is, and each node would have its own",
+        BY_HAND,
+    ),
+    (
+        &["ALTER EXTENSION"],
+        "which versions are there is a matter of each server, and nothing brings the old one back",
+        "do it by hand on every node, while no change is under way",
+    ),
+    (
+        &["ALTER SUBSCRIPTION", "DROP SUBSCRIPTION", "ALTER SERVER", "DROP SERVER", "DROP USER MAPPING"],
+        "each node has its own",
+        BY_HAND,
+    ),
+    (
+        &["CREATE USER MAPPING", "ALTER USER MAPPING"],
+        "it holds a password, which would stand in the log of the cluster",
+        BY_HAND,
+    ),
+    (
+        &["CREATE FOREIGN DATA WRAPPER", "ALTER FOREIGN DATA WRAPPER", "DROP FOREIGN DATA WRAPPER"],
+        "what reads other servers is a matter of each node",
+        BY_HAND,
+    ),
+    (
+        &["IMPORT FOREIGN SCHEMA"],
+        "which tables it makes depends on what another server has",
+        "write CREATE FOREIGN TABLE for each",
+    ),
+    (
+        &["ALTER FOREIGN TABLE"],
+        "its rows are another server's, which no step can fill or prove",
+        "drop it and create it again, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
+    ),
+    (&["DROP OWNED"], "it drops objects without naming them", "drop each by its name"),
+    (&["REASSIGN OWNED"], "owners are a matter of the server, not of a change", BY_HAND),
+    (
+        &["BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT", "START TRANSACTION"],
+        "a step is a transaction already",
+        "leave it out",
+    ),
+];
+
+pub(crate) const MYSQL: &[Entry] = &[
+    (
+        &["TRUNCATE"],
+        "it takes all rows away at once, and nothing brings them back",
+        "use DELETE with `-- lockstep: irreversible`, which goes in batches; tables that the same file makes may be emptied",
+    ),
+    (
+        &["OPTIMIZE", "ANALYZE", "REPAIR", "CHECK TABLE", "FLUSH"],
+        "it is maintenance of one server, not a change of the schema",
+        "run it by hand, or leave it out",
+    ),
+    (
+        &["LOCK TABLE", "LOCK TABLES"],
+        "a lock on a table makes everybody wait",
+        "leave it out: each step takes the lock that it needs, shortly",
+    ),
+    (&["UNLOCK TABLES"], "a step holds no lock between its statements", "leave it out"),
+    (&["USE"], "each agent works in its own database", "leave it out"),
+    (&["SELECT", "DO"], "a query changes nothing, and what its functions do is not known", "leave it out"),
+    (&["WITH"], "what its parts do is not known", "write one INSERT, UPDATE or DELETE"),
+    (&["SHOW", "DESCRIBE"], "a query changes nothing", "leave it out"),
+    (&["LOAD"], "it reads a file of the server", "load rows from a client"),
+    (
+        &["CALL"],
+        "a procedure may commit in its middle, and could then take effect twice",
+        "write its statements out, each as a statement of the change",
+    ),
+    (
+        &["PREPARE", "EXECUTE", "DEALLOCATE"],
+        "what is run is known only when it runs",
+        "write the statement itself",
+    ),
+    (&["GRANT", "REVOKE"], "rights are a matter of the server, not of a change", BY_HAND),
+    (
+        &["SET"],
+        "it is a matter of the session or the server, and a session does not outlast a step",
+        "leave it out",
+    ),
+    (&["INSTALL"], "plugins are a matter of the server, not of a change", BY_HAND),
+    (&["KILL"], "it is a matter of the server, not of a change", BY_HAND),
+    (&["BEGIN", "COMMIT", "ROLLBACK"], "a step commits what it does", "leave it out"),
+];
