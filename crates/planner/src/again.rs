@@ -46,7 +46,7 @@ fn made(before: &[(&Statement, Drafts)], table: &str) -> Option<Made> {
     of_table.peek()?.1.1.steps.first().filter(|draft| draft.creates.as_deref() == Some(table))?;
     let mut made = Made::default();
     for (at, (_, drafts)) in of_table {
-        match drafts.touches.first() {
+        match drafts.subject() {
             Some(first) if first == table || first == EVERYTHING => made.add(drafts)?,
             // What another table had to do with it went with that one.
             Some(other) if later[at..].iter().any(|(_, drafts)| drops(drafts, other)) => {}

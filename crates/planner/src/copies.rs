@@ -42,7 +42,7 @@ impl Copies {
         if !is_copy {
             return;
         }
-        let written = drafts.touches.first();
+        let written = drafts.subject();
         let bare = |table: &str| table.rsplit('.').next().unwrap_or(table).trim_matches('"').to_lowercase();
         let is_read = |(table, column): &&(String, String)| {
             !catalog.is_created_here(table)

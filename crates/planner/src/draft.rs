@@ -477,6 +477,11 @@ impl Drafts {
         self
     }
 
+    /// The table that the statement itself names. Rules list it before those that it leads to.
+    pub(crate) fn subject(&self) -> Option<&String> {
+        self.touches.first()
+    }
+
     /// Adds tables that it touches.
     pub(crate) fn touching(mut self, tables: impl IntoIterator<Item: Display>) -> Self {
         self.touches.extend(tables.into_iter().map(|table| table.to_string()));

@@ -1,5 +1,8 @@
 //! A cursor over the tokens of a statement, for any engine's kind of token.
 
+use crate::name::joined;
+use crate::wording::Refused::{self, Unreadable};
+
 /// A token, as far as keywords, brackets and commas go.
 pub(crate) trait Lexeme {
     /// True for this bare word, in any case.
@@ -57,6 +60,16 @@ impl<'a, T: Lexeme> Reader<'a, T> {
         is_next && !self.take(words.len()).is_empty()
     }
 
+    /// Takes words that must be next.
+    pub(crate) fn expect(&mut self, words: &[&str]) -> Result<(), Refused> {
+        self.words(words).then_some(()).ok_or(Unreadable)
+    }
+
+    /// Nothing may be left.
+    pub(crate) fn expect_end(&self) -> Result<(), Refused> {
+        self.is_empty().then_some(()).ok_or(Unreadable)
+    }
+
     pub(crate) fn word(&mut self, word: &str) -> bool {
         self.words(&[word])
     }
@@ -111,4 +124,9 @@ pub(crate) fn items<T: Lexeme>(tokens: &[T]) -> Vec<&[T]> {
 /// Position of the first of these words outside of brackets.
 pub(crate) fn find_word<T: Lexeme>(tokens: &[T], words: &[&str]) -> Option<usize> {
     outside_brackets(tokens).find(|(_, token)| words.iter().any(|word| token.is_word(word))).map(|(at, _)| at)
+}
+
+/// The first words of a statement, for a message.
+pub(crate) fn beginning(sql: &str) -> String {
+    joined(sql.split_whitespace().take(4), " ", str::to_owned)
 }

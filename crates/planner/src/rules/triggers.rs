@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::trigger::{Event, Firing, State};
-use crate::draft::Drafts;
+use crate::draft::{Drafts, catalog_assertion};
 use crate::name;
 use crate::plan::Target;
 use crate::wording::hazard;
@@ -44,8 +44,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
     }
     fired.into_iter().for_each(|hazard| drafts.warn(hazard));
     if let Some(first) = drafts.steps.first_mut().filter(|_| are_silenced) {
-        *first =
-            first.clone().only_if_catalog("the agent may set session_replication_role", without_right(target));
+        first.require([catalog_assertion("the agent may set session_replication_role", without_right(target))]);
     }
 }
 

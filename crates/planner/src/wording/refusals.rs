@@ -35,6 +35,8 @@ messages! {
     /// Its sentences are the reason and the remedy.
     enum Refused[2];
 
+    // A rule does not know this form of its statement. The engine's dispatch tries another rule, or says more.
+    Unreadable: "the planner does not understand this statement", "accept it as it is {AS_OPAQUE} above it";
     // One of the table in `statements`.
     Statement(head, reason, remedy): "{head}: {reason}", "{remedy}";
 

@@ -103,7 +103,7 @@ pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Resu
         let indexes = found.table.indexes.iter();
         indexes
             .map(|(name, index)| (name, known::columns_of(index)))
-            .find(|(_, columns)| includes(&columns, &column.name))
+            .find(|(_, columns)| includes(columns, &column.name))
     };
     match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {
         None => Ok(()),

@@ -53,7 +53,7 @@ pub(crate) fn without_checks(engine: Engine, statement: String) -> Vec<String> {
 /// Indexes that the server may have made for a foreign key.
 pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<Item = (&'a String, &'a Index)> {
     let is_for = |columns: &[String]| {
-        columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(&columns, column))
+        columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(columns, column))
     };
     table.indexes.iter().filter(move |(_, index)| !index.unique && is_for(&known::columns_of(index)))
 }
@@ -88,17 +88,16 @@ pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
 
 pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignKey) -> Planned {
     check_target(rule, found, key)?;
-    let rows = found.rows;
-    let (name, index) = known::put_foreign_key(rule.table_mut(&found), &found.name, key);
+    let (name, index) = known::put_foreign_key(rule.table_mut(found), &found.name, key);
     // Without a name the server makes up those of the key and of its index.
     let clause = match &key.name {
         Some(name) => format!("ADD CONSTRAINT {} {}", q(name), key.definition()),
         None => format!("ADD {}", key.definition()),
     };
-    let mut revert = vec![rule.alter(&found, format!("DROP FOREIGN KEY {}", q(&name)), Algorithm::NoCopy)];
+    let mut revert = vec![rule.alter(found, format!("DROP FOREIGN KEY {}", q(&name)), Algorithm::NoCopy)];
     if let Some(index) = &index {
         let clause = format!("DROP INDEX {}", q(index));
-        revert.push(rule.alter(&found, clause, Algorithm::NoCopy));
+        revert.push(rule.alter(found, clause, Algorithm::NoCopy));
     }
     let orphans = orphans(&found.name, key);
     let mut added = step(
@@ -107,23 +106,22 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
         unchecked(rule, &found.name, &clause),
         revert,
     )
-    .holds(&found, Algorithm::NoCopy.mode())
+    .holds(found, Algorithm::NoCopy.mode())
     .makes("constraint", &name, Some(&found.name))
     .with_precondition(orphans.clone())
-    .goes_through(rows)
+    .goes_through(found.rows)
     .why(
         "Counts for new rows from here on; checking those that are there would copy the table while writes wait.",
     );
     if key.target != found.name {
         added = added.holds(&key.target, EXCLUSIVE);
     }
-    let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(rows)
+    let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(found.rows)
         .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
-    let mut drafts = on(&found, vec![added, proven]);
-    drafts.touches.push(key.target.clone());
-    drafts.as_written = Some(COPY.rewriting(&found, rows));
-    drafts.warn(hazard!(ForeignKeyUnchecked(name)));
-    Ok(drafts)
+    Ok(on(found, vec![added, proven])
+        .touching([key.target.clone()])
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazard(hazard!(ForeignKeyUnchecked(name))))
 }
 
 fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), Refused> {
@@ -142,27 +140,24 @@ pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, i
     let Some((name, known)) = known.map(|(name, known)| (name.clone(), known.clone())) else {
         return absent(found, name, if_exists);
     };
-    rule.table_mut(&found).constraints.remove(&name);
+    rule.table_mut(found).constraints.remove(&name);
     let clause = dropping(&name, known.kind);
     let key = ForeignKey::of(&name, &known.definition);
     let again = key.as_ref().map_or_else(|| adding(&name, &known), |key| adding_again(&found.table, &name, key));
     let revert = unchecked(rule, &found.name, &again);
     let target = key.map(|key| key.target);
-    let forward = vec![rule.alter(&found, clause, Algorithm::NoCopy)];
+    let forward = vec![rule.alter(found, clause, Algorithm::NoCopy)];
     let step = step(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
         .drops_object("constraint", &name, Some(&found.name))
-        .holds(&found, EXCLUSIVE)
+        .holds(found, EXCLUSIVE)
         .why("Less is checked from here on: no row is looked at.")
         .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
-    let mut drafts = on(&found, vec![step]);
-    drafts.touches.extend(target);
-    drafts.warn(hazard!(RollbackUnchecked(name)));
-    Ok(drafts)
+    Ok(on(found, vec![step]).touching(target).with_hazard(hazard!(RollbackUnchecked(name))))
 }
 
 fn absent(found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists {
-        return Ok(nothing(&found, hazard!(TableLacks(found, name))));
+        return Ok(nothing(found, hazard!(TableLacks(found, name))));
     }
     Err(refusal!(NoConstraint(found, name)))
 }
@@ -183,16 +178,14 @@ pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exis
         ConstraintKind::ForeignKey => drop_foreign_key(rule, found, known_name, if_exists),
         ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         _ => {
-            rule.table_mut(&found).constraints.remove(known_name);
+            rule.table_mut(found).constraints.remove(known_name);
             let forward =
                 rule.alter(found, dropping(known_name, known.kind), algorithm::catalog_only(rule.target));
-            let revert = vec![rule.alter(&found, adding(known_name, known), Algorithm::Copy)];
+            let revert = vec![rule.alter(found, adding(known_name, known), Algorithm::Copy)];
             let step = found
                 .ddl(format!("drop {known_name} of {found}"), Phase::Expand, forward, revert)
                 .why("Less is checked from here on: no row is looked at.");
-            let mut drafts = on(&found, vec![step]);
-            drafts.warn(hazard!(RollbackCopiesChecked(found, known_name)));
-            Ok(drafts)
+            Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked(found, known_name))))
         }
     }
 }

@@ -8,7 +8,8 @@ use crate::rules::mysql::known;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::text::{self, Kind, Reader, same};
 use crate::rules::rule;
-use crate::wording::{Refused, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use std::fmt::Display;
@@ -81,13 +82,13 @@ pub(crate) fn bare(written: &str) -> &str {
 }
 
 /// A table's name; its database's name before it is an error that says so.
-pub(crate) fn table_name(reader: &mut Reader<'_>) -> Option<Result<String, Refused>> {
-    let name = reader.name()?;
+pub(crate) fn table_name(reader: &mut Reader<'_>) -> Result<String, Refused> {
+    let name = reader.name().ok_or(Unreadable)?;
     if !reader.symbol(".") {
-        return Some(Ok(name));
+        return Ok(name);
     }
-    let table = reader.name()?;
-    Some(Err(refusal!(NamesDatabase(name, table))))
+    let table = reader.name().ok_or(Unreadable)?;
+    Err(refusal!(NamesDatabase(name, table)))
 }
 
 /// A step whose statements run one by one.

@@ -10,20 +10,18 @@ use crate::rules::mysql::text::{self, Kind, Reader};
 use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::row_writes;
-use crate::wording::{Hazard, Refused, hazard};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{Hazard, hazard};
 use lockstep_core::step::{Action, Phase, RowWrite};
 
-pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let replaces = reader.word("replace");
     let ignores = ["low_priority", "delayed", "high_priority", "ignore"].iter().fold(false, |ignores, word| {
         let given = reader.word(word);
         ignores || (given && *word == "ignore")
     });
     reader.word("into");
-    let table = match table_name(&mut reader)? {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let table = table_name(&mut reader)?;
     let columns = columns(&mut reader);
     let rows = rows(&reader);
     let reads_tables = reader.find(&["select"]).is_some() || reader.text().to_lowercase().contains("select ");
@@ -33,7 +31,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Plan
     let keys = key.zip(rows.as_ref()).and_then(|(key, rows)| row_writes::Keys::of(&found, key, columns, rows));
     let drafts =
         row_writes::insert(rule, &found, rule.statement.sql.clone(), rows.map_or(0, |rows| rows.len()), keys);
-    Some(Ok(drafts.with_hazards(reads_tables.then(|| Hazard::LongTransaction))))
+    Ok(drafts.with_hazards(reads_tables.then_some(Hazard::LongTransaction)))
 }
 
 fn columns(reader: &mut Reader<'_>) -> Option<Vec<String>> {
@@ -69,18 +67,18 @@ fn literal(item: &Reader<'_>) -> Option<String> {
     (matches!(one.kind, Kind::Text | Kind::Number) && one.value != "0").then(|| one.value.clone())
 }
 
-pub(crate) fn update(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn update(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     reader.word("low_priority");
     reader.word("ignore");
-    let set_at = reader.find(&["set"])?;
+    let set_at = reader.find(&["set"]).ok_or(Unreadable)?;
     let tables = reader.take(set_at);
     reader.skip();
     let Some(table) = alone(tables) else {
-        return Some(Ok(whole(rule, "update", &tables, SEVERAL, row_writes::revert(rule, false))));
+        return Ok(whole(rule, "update", &tables, SEVERAL, row_writes::revert(rule, false)));
     };
     let end = reader.find(&["where", "order", "limit"]).unwrap_or(reader.rest.len());
     let set = reader.take(end).text().to_owned();
-    Some(changed(rule, &tables, &table, Some(set), reader))
+    changed(rule, &tables, &table, Some(set), reader)
 }
 
 const SEVERAL: &str = "several tables at once cannot be gone through in batches";
@@ -97,9 +95,7 @@ fn whole(rule: &Rule<'_>, verb: &str, tables: &Reader<'_>, because: &str, revert
         .role(Role::RowWrite)
         .scans(names.iter().filter_map(|table| rule.rows(table)).max())
         .why(&format!("It runs at once, and its rows stay locked until it is through: {because}."));
-    let mut drafts = anywhere(vec![step]);
-    drafts.warn(hazard!(LocksAllRows(because)));
-    drafts
+    anywhere(vec![step]).with_hazard(hazard!(LocksAllRows(because)))
 }
 
 /// Why the statement cannot be cut into batches of rows; `assigned` is empty for a DELETE.
@@ -133,17 +129,17 @@ fn assigned(set: &str) -> Vec<String> {
     Reader::over(set, &tokens).items().into_iter().filter_map(column).collect()
 }
 
-pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     for word in ["low_priority", "quick", "ignore"] {
         reader.word(word);
     }
     let is_plain = reader.word("from");
     let end = reader.find(&["where", "order", "limit", "returning"]).unwrap_or(reader.rest.len());
     let tables = reader.take(end);
-    Some(match alone(tables).filter(|_| is_plain) {
+    match alone(tables).filter(|_| is_plain) {
         Some(table) => changed(rule, &tables, &table, None, reader),
         None => Ok(whole(rule, "delete from", &tables, SEVERAL, row_writes::revert(rule, false))),
-    })
+    }
 }
 
 /// Only of a table that this change made and that counts no rows. TRUNCATE cannot be repeated after a crash, DELETE can.
@@ -152,7 +148,7 @@ pub(crate) fn truncate(rule: &Rule<'_>, mut reader: Reader<'_>) -> Option<Drafts
         return None;
     }
     reader.word("table");
-    let name = table_name(&mut reader)?.ok()?;
+    let name = table_name(&mut reader).ok()?;
     let found = rule.found(&name).ok().filter(|found| found.is_new)?;
     if found.table.columns.iter().any(|column| Attributes::of(column).auto_increment) {
         return None;

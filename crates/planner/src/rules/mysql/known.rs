@@ -78,7 +78,7 @@ pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: 
     let made = new.in_catalog(engine, Options::of(table).collation);
     let Some(at) = table.columns.iter().position(|known| same(&known.name, &new.name)) else { return };
     // A column of the primary key is never NULL.
-    let is_key = primary_key(table).is_some_and(|key| includes(&key, &new.name));
+    let is_key = primary_key(table).is_some_and(|key| includes(key, &new.name));
     table.columns[at] = Column { nullable: made.nullable && !is_key, ..made };
     if new.position.is_some() {
         let column = table.columns.remove(at);

@@ -27,10 +27,12 @@ use crate::plan::Target;
 use crate::rules::mysql::dialect::Rule;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::mysql::text::Reader;
+use crate::rules::reader::beginning;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, Statement};
-use crate::wording::Refused;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
@@ -43,43 +45,38 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
     }
     let tokens = text::tokens(&rule.statement.sql);
     let reader = Reader::over(&rule.statement.sql, &tokens);
-    of_first_word(rule, reader).unwrap_or_else(|| refused::not_understood(&reader))
+    match of_first_word(rule, reader) {
+        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(reader.text())))),
+        planned => planned,
+    }
 }
 
-/// `None`: it is not understood.
-fn of_first_word(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
-    if reader.word("create") {
-        return create(rule, reader);
+/// The dispatch.
+fn of_first_word(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
+    let mut reader = whole;
+    match ["create", "alter", "drop", "rename", "insert", "update", "delete"]
+        .into_iter()
+        .find(|verb| reader.word(verb))
+    {
+        Some("create") => create(rule, reader),
+        Some("alter") => {
+            reader.word("online");
+            reader.word("ignore");
+            if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) }
+        }
+        Some("drop") => dropped(rule, reader),
+        Some("rename") if reader.word("table") || reader.word("tables") => rename_table::plan(rule, reader),
+        Some("insert") => dml::insert(rule, reader),
+        Some("update") => dml::update(rule, reader),
+        Some("delete") => dml::delete(rule, reader),
+        None if reader.is_word("replace") => dml::insert(rule, reader),
+        _ => dml::truncate(rule, whole).ok_or_else(|| refused::other(&whole)),
     }
-    if reader.word("alter") {
-        reader.word("online");
-        reader.word("ignore");
-        return if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) };
-    }
-    if reader.word("drop") {
-        return dropped(rule, reader);
-    }
-    if reader.words(&["rename", "table"]) || reader.words(&["rename", "tables"]) {
-        return rename_table::plan(rule, reader);
-    }
-    if reader.word("insert") || reader.is_word("replace") {
-        return dml::insert(rule, reader);
-    }
-    if reader.word("update") {
-        return dml::update(rule, reader);
-    }
-    if reader.word("delete") {
-        return dml::delete(rule, reader);
-    }
-    if let Some(truncated) = dml::truncate(rule, reader) {
-        return Some(Ok(truncated));
-    }
-    refused::other(&reader)
 }
 
-fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     if reader.word("temporary") {
-        return Some(Err(Refused::SessionTable));
+        return Err(Refused::SessionTable);
     }
     if reader.word("table") {
         return create_table::plan(rule, reader);
@@ -88,20 +85,20 @@ fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let _ = reader.words(&["or", "replace"]) || reader.word("online");
     let kind = index::kind(&mut reader);
     if let Some(kind) = kind {
-        let clause = index::create(reader, kind)?;
-        return Some(clause.and_then(|(table, clause)| alter_table::of_clauses(rule, &table, vec![clause])));
+        let (table, clause) = index::create(reader, kind)?;
+        return alter_table::of_clauses(rule, &table, vec![clause]);
     }
     object::create(rule, before)
 }
 
-fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     reader.word("temporary");
     if reader.word("table") || reader.word("tables") {
         return drop_table::plan(rule, reader);
     }
     if reader.word("index") {
-        let clause = index::drop(reader)?;
-        return Some(clause.and_then(|(table, clause)| alter_table::of_clauses(rule, &table, vec![clause])));
+        let (table, clause) = index::drop(reader)?;
+        return alter_table::of_clauses(rule, &table, vec![clause]);
     }
     object::dropped(rule, reader)
 }

@@ -1,6 +1,6 @@
 //! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over as it was written.
 
-use crate::name::{self, backquote as q};
+use crate::name::{self, backquote as q, joined};
 use crate::rules::reader::{self, Lexeme};
 use lockstep_core::Engine;
 use lockstep_sql::Piece;
@@ -96,7 +96,7 @@ pub(crate) fn literal(text: &str) -> String {
 
 /// Quoted names with commas between.
 pub(crate) fn q_list(names: &[String]) -> String {
-    names.iter().map(|name| q(name)).collect::<Vec<_>>().join(", ")
+    joined(names.iter(), ", ", |name| q(name))
 }
 
 /// Operators that the catalog's texts have in pieces.

@@ -286,14 +286,12 @@ pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
     };
     for table in tables.iter().filter(is_restricted) {
         if let Some(first) = drafts.steps.first_mut() {
-            *first = first.clone().only_if_catalog(
-                &format!("the agent sees every row of {table}"),
-                format!(
-                    "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
+            let query = format!(
+                "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
                      WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",
-                    literal(&table.sql())
-                ),
+                literal(&table.sql())
             );
+            first.require([catalog_assertion(format!("the agent sees every row of {table}"), query)]);
         }
     }
 }

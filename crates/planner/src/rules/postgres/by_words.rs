@@ -9,38 +9,39 @@ use crate::rules::postgres::refused;
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::Planned;
+use crate::wording::Refused::Unreadable;
 use crate::wording::refusal;
 
-/// Plans what follows the first words; `None` for a form that it does not know.
-type ByWords = fn(&mut Rule<'_>, Words) -> Option<Planned>;
+/// Plans what follows the first words; [`Unreadable`] for a form that it does not know.
+type ByWords = fn(&mut Rule<'_>, Words) -> Planned;
 
 /// First words, and the rules for what follows them. The first that knows the form counts.
-const RULES: [(&[&str], ByWords); 25] = [
-    (&["ALTER", "DEFAULT", "PRIVILEGES"], |rule, _| Some(rights::to_come(rule))),
+const RULES: &[(&[&str], ByWords)] = &[
+    (&["ALTER", "DEFAULT", "PRIVILEGES"], |rule, _| rights::to_come(rule)),
     (&["ALTER", "INDEX"], alter_index::by_words),
-    (&["ALTER", "POLICY"], |rule, words| Some(policy::alter(rule, words))),
+    (&["ALTER", "POLICY"], policy::alter),
     (&["ALTER", "PUBLICATION"], |rule, words| publication::alter(rule, words)),
-    (&["ALTER", "TABLE"], |rule, words| Some(alter_table_unparsed::plan(rule, words))),
+    (&["ALTER", "TABLE"], alter_table_unparsed::plan),
     (&["ALTER"], alter_object::plan),
     (&["ANALYZE"], analyze::each),
-    (&["COMMENT", "ON"], |rule, _| Some(simple::remark(rule, None))),
-    (&["CREATE", "FOREIGN", "TABLE"], |rule, words| Some(foreign_table::create(rule, words))),
-    (&["CREATE", "OR", "REPLACE", "RULE"], |rule, words| Some(rewriting::create(rule, words))),
-    (&["CREATE", "PUBLICATION"], |rule, words| Some(publication::create(rule, words))),
-    (&["CREATE", "RULE"], |rule, words| Some(rewriting::create(rule, words))),
-    (&["CREATE", "STATISTICS"], |rule, words| Some(statistics::create(rule, words))),
+    (&["COMMENT", "ON"], |rule, _| simple::remark(rule, None)),
+    (&["CREATE", "FOREIGN", "TABLE"], foreign_table::create),
+    (&["CREATE", "OR", "REPLACE", "RULE"], rewriting::create),
+    (&["CREATE", "PUBLICATION"], |rule, words| publication::create(rule, words)),
+    (&["CREATE", "RULE"], rewriting::create),
+    (&["CREATE", "STATISTICS"], statistics::create),
     (&["CREATE"], create_object::plan),
-    (&["DROP", "FOREIGN", "TABLE"], |rule, words| Some(foreign_table::drop(rule, words))),
+    (&["DROP", "FOREIGN", "TABLE"], foreign_table::drop),
     (&["DROP", "INDEX", "CONCURRENTLY"], drop_index),
     (&["DROP", "INDEX"], drop_index),
-    (&["DROP", "PUBLICATION"], |rule, words| Some(publication::drop(rule, words))),
-    (&["DROP", "RULE"], |rule, words| Some(rewriting::drop(rule, words))),
-    (&["DROP", "STATISTICS"], |rule, words| Some(statistics::drop(rule, words))),
-    (&["GRANT"], |rule, _| Some(rights::granted_by_words(rule))),
+    (&["DROP", "PUBLICATION"], publication::drop),
+    (&["DROP", "RULE"], rewriting::drop),
+    (&["DROP", "STATISTICS"], statistics::drop),
+    (&["GRANT"], |rule, _| rights::granted_by_words(rule)),
     (&["REFRESH", "MATERIALIZED", "VIEW", "CONCURRENTLY"], refresh),
     (&["REFRESH", "MATERIALIZED", "VIEW"], refresh),
-    (&["REINDEX"], |rule, words| Some(reindex::plan(rule, words))),
-    (&["REVOKE"], |rule, _| Some(rights::revoked_by_words(rule))),
+    (&["REINDEX"], |rule, words| reindex::plan(rule, words)),
+    (&["REVOKE"], |rule, _| rights::revoked_by_words(rule)),
 ];
 
 /// The plan for a statement that the parser does not know, or for which it has no rule; `reason` says which.
@@ -52,7 +53,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, reason: &str) -> Planned {
     for (first, plan) in RULES {
         let mut words = Words::new(&tokens);
         if words.words(first)
-            && let Some(planned) = plan(rule, words)
+            && let planned = plan(rule, words)
+            && planned != Err(Unreadable)
         {
             return planned;
         }
@@ -60,12 +62,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, reason: &str) -> Planned {
     Err(refusal!(NotUnderstood(reason)))
 }
 
-fn drop_index(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
+fn drop_index(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);
-    let name = words.name().ok()?;
-    words.is_empty().then(|| index::drop(rule, &[name.object()], if_exists))
+    let name = words.name().or(Err(Unreadable))?;
+    words.expect_end()?;
+    index::drop(rule, &[name.object()], if_exists)
 }
 
-fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
-    Some(words.name().and_then(|name| view::refresh(rule, &name)))
+fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    words.name().and_then(|name| view::refresh(rule, &name))
 }

@@ -25,5 +25,5 @@ pub(crate) fn refusal(sql: &str) -> Option<Refused> {
 
 /// What the parser knows, and no rule: refused, with what to do instead.
 pub(crate) fn without_rule(rule: &Rule<'_>) -> Planned {
-    Err(refusal(&rule.statement.sql).unwrap_or_else(|| Refused::NoRule))
+    Err(refusal(&rule.statement.sql).unwrap_or(Refused::NoRule))
 }

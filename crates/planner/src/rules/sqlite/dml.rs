@@ -11,6 +11,7 @@ use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, render};
 use crate::rules::strategy::row_writes;
 use crate::script::Directive;
 use crate::wording::Hazard;
+use crate::wording::Refused::Unreadable;
 use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// An UPDATE, taken apart.
@@ -49,19 +50,16 @@ impl Update<'_> {
     }
 }
 
-/// `UPDATE ...`. `None`: not understood.
-pub(crate) fn update(rule: &Rule<'_>, tokens: &[Token]) -> Option<Planned> {
+/// `UPDATE ...`.
+pub(crate) fn update(rule: &Rule<'_>, tokens: &[Token]) -> Planned {
     let Some(update) = read_update(tokens) else {
         let mut reader = Reader::new(&tokens[1..]);
         if reader.word("or") {
             reader.skip();
         }
-        return Some(table(rule, &reader.object()?).map(|found| whole(rule, &found, "update", tokens)));
+        return table(rule, &reader.object().ok_or(Unreadable)?)
+            .map(|found| whole(rule, &found, "update", tokens));
     };
-    Some(updated(rule, &update, tokens))
-}
-
-fn updated(rule: &Rule<'_>, update: &Update<'_>, tokens: &[Token]) -> Planned {
     let (found, columns) = (table(rule, &update.table)?, update.columns());
     if !is_row_by_row(rule, &found, &columns) || update.builds_on_itself() {
         return Ok(whole(rule, &found, "update", tokens));
@@ -102,24 +100,23 @@ fn whole(rule: &Rule<'_>, found: &Found, verb: &str, tokens: &[Token]) -> Drafts
 }
 
 /// `DELETE FROM ...`.
-pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>, tokens: &[Token]) -> Option<Planned> {
-    let name = reader.object()?;
+pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>, tokens: &[Token]) -> Planned {
+    let name = reader.object().ok_or(Unreadable)?;
     let condition = match reader.rest {
         [] => Some(None),
         [first, condition @ ..] => first.is_word("where").then_some(Some(condition)),
     };
     let is_plain = find_word(reader.rest, &["order", "limit", "returning"]).is_none();
-    Some(table(rule, &name).and_then(|found| {
-        let Some(condition) = condition.filter(|_| is_plain && is_row_by_row(rule, &found, &[])) else {
-            return Ok(whole(rule, &found, "delete from", tokens));
-        };
-        let drafts = in_batches(&found, RowWrite::Delete, condition, row_writes::revert(rule, false))?;
-        Ok(drafts.touching(touched(rule.catalog, tokens)))
-    }))
+    let found = table(rule, &name)?;
+    let Some(condition) = condition.filter(|_| is_plain && is_row_by_row(rule, &found, &[])) else {
+        return Ok(whole(rule, &found, "delete from", tokens));
+    };
+    let drafts = in_batches(&found, RowWrite::Delete, condition, row_writes::revert(rule, false))?;
+    Ok(drafts.touching(touched(rule.catalog, tokens)))
 }
 
 /// `INSERT ...` and `REPLACE ...`.
-pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
+pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Planned {
     let mut reader = Reader::new(tokens);
     let mut is_plain = reader.word("insert");
     if !is_plain {
@@ -129,11 +126,8 @@ pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
         is_plain = false;
         reader.skip();
     }
-    reader.word("into").then_some(())?;
-    let found = match table(rule, &reader.object()?) {
-        Ok(found) => found,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    reader.expect(&["into"])?;
+    let found = table(rule, &reader.object().ok_or(Unreadable)?)?;
     let columns = reader.bracketed().map(names_of);
     let rows = if reader.word("values") { literal_rows(reader) } else { None };
     let is_directed = rule.statement.directed_revert().is_some() || rule.statement.says(&Directive::Irreversible);
@@ -149,7 +143,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, tokens: &[Token]) -> Option<Planned> {
             }
         };
     let reads = tokens.iter().any(|token| token.is_word("select"));
-    Some(Ok(drafts.with_hazards(reads.then(|| Hazard::InsertMissesWrites))))
+    Ok(drafts.with_hazards(reads.then_some(Hazard::InsertMissesWrites)))
 }
 
 /// The rows after VALUES, if that is all there is.

@@ -8,32 +8,30 @@ use crate::rules::rule::{Planned, nothing_at_all};
 use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table};
 use crate::rules::sqlite::table::create_table::surely;
 use crate::rules::sqlite::text::{Reader, Token, definition_of, render};
+use crate::wording::Refused::Unreadable;
 use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
 
 /// `CREATE [UNIQUE] INDEX [IF NOT EXISTS] name ON table (...) [WHERE ...]`.
-pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) -> Option<Planned> {
+pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object()?;
-    reader.word("on").then_some(())?;
-    let on_table = reader.name()?;
-    let terms = reader.bracketed()?;
+    let name = reader.object().ok_or(Unreadable)?;
+    reader.expect(&["on"])?;
+    let on_table = reader.name().ok_or(Unreadable)?;
+    let terms = reader.bracketed().ok_or(Unreadable)?;
     let condition = if reader.word("where") { Some(reader.rest) } else { None };
     if condition.is_none() && !reader.is_empty() {
-        return None;
+        return Err(Unreadable);
     }
-    let found = match table(rule, &on_table) {
-        Ok(found) => found,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let found = table(rule, &on_table)?;
     if let Some((owner, _, _)) = find_index(rule.catalog, &name) {
         let is_same = if_not_exists && owner.eq_ignore_ascii_case(&found.name);
-        return Some(if is_same {
+        return if is_same {
             Ok(nothing_at_all(hazard!(IndexKept(name))))
         } else {
             Err(refusal!(NameTaken(name)))
-        });
+        };
     }
     let sql = surely(&rule.statement.sql, if_not_exists);
     if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
@@ -42,7 +40,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
     let (mut draft, restricts) = (build(&found, &name, sql), unique && !found.is_new);
     let distinct = format!("no two rows of {found} are equal in {}", render(terms).trim());
     draft.require(restricts.then(|| assertion(distinct, duplicates(&found.name, terms, condition))));
-    Some(Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then(|| Hazard::DuplicateFails))))
+    Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then_some(Hazard::DuplicateFails)))
 }
 
 /// Its table; and its name, which an index of another table may take next.

@@ -14,6 +14,7 @@ mod text;
 
 use crate::catalog::Catalog;
 use crate::plan::Target;
+use crate::rules::reader::beginning;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::dialect::Rule;
@@ -21,7 +22,8 @@ use crate::rules::sqlite::object::view_trigger;
 use crate::rules::sqlite::table::{create_table, drop_table, rename_table, sequence};
 use crate::rules::sqlite::text::Reader;
 use crate::script::{Directive, Statement};
-use crate::wording::{Refused, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
@@ -65,58 +67,53 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
         Some("delete") if reader.word("from") => dml::delete(rule, reader, &tokens),
         _ => refused::other(rule.statement, &tokens),
     };
-    planned.unwrap_or_else(|| Err(not_understood(rule.statement)))
+    match planned {
+        Err(Unreadable) => Err(refusal!(UnknownSyntax(beginning(&rule.statement.sql)))),
+        planned => planned,
+    }
 }
 
-fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let kinds = ["temp", "temporary", "table", "virtual", "index", "unique", "view", "trigger"];
-    match kinds.into_iter().find(|kind| reader.word(kind))? {
-        "temp" | "temporary" => Some(Err(Refused::TemporaryObject)),
+    match kinds.into_iter().find(|kind| reader.word(kind)).ok_or(Unreadable)? {
+        "temp" | "temporary" => Err(Refused::TemporaryObject),
         "table" => create_table::plan(rule, reader),
         "virtual" if reader.word("table") => create_table::plan_virtual(rule, reader),
         "index" => index::create(rule, reader, false),
         "unique" if reader.word("index") => index::create(rule, reader, true),
         "view" => view_trigger::create_view(rule, reader),
         "trigger" => view_trigger::create_trigger(rule, reader),
-        _ => None,
+        _ => Err(Unreadable),
     }
 }
 
-fn drop_object(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+fn drop_object(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let kind = ["table", "index", "view", "trigger"].into_iter().find(|kind| reader.word(kind));
     let if_exists = reader.words(&["if", "exists"]);
-    let name = reader.object().filter(|_| reader.is_empty())?;
-    Some(match kind? {
+    let name = reader.object().filter(|_| reader.is_empty()).ok_or(Unreadable)?;
+    match kind.ok_or(Unreadable)? {
         "table" => drop_table::plan(rule, &name, if_exists),
         "index" => index::drop_index(rule, &name, if_exists),
         "view" => view_trigger::drop_view(rule, &name, if_exists),
         _ => view_trigger::drop_trigger(rule, &name, if_exists),
-    })
+    }
 }
 
-fn alter_table(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
-    let table = match dialect::table(rule, &reader.object()?) {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+fn alter_table(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
+    let table = dialect::table(rule, &reader.object().ok_or(Unreadable)?)?;
     if reader.word("add") {
         let _ = reader.word("column");
         return add_column::plan(rule, table, reader);
     }
     if reader.word("drop") {
         let _ = reader.word("column");
-        let column = reader.name()?;
-        return reader.is_empty().then(|| drop_column::plan(rule, table, &column));
+        let column = reader.name().ok_or(Unreadable)?;
+        return reader.expect_end().and_then(|()| drop_column::plan(rule, table, &column));
     }
     if reader.words(&["rename", "to"]) {
-        let name = reader.name()?;
-        return reader.is_empty().then(|| rename_table::plan(rule, table, &name));
+        let name = reader.name().ok_or(Unreadable)?;
+        return reader.expect_end().and_then(|()| rename_table::plan(rule, table, &name));
     }
-    let (_, pair) = rename_column::read(rule.statement)?;
-    Some(rename_column::plan(rule, table, &[pair]))
-}
-
-fn not_understood(statement: &Statement) -> Refused {
-    let beginning: String = statement.sql.split_whitespace().take(4).collect::<Vec<_>>().join(" ");
-    refusal!(UnknownSyntax(beginning))
+    let (_, pair) = rename_column::read(rule.statement).ok_or(Unreadable)?;
+    rename_column::plan(rule, table, &[pair])
 }

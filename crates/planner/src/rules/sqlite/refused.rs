@@ -5,17 +5,18 @@ use crate::rules::rule::{Planned, nothing_at_all};
 use crate::rules::sqlite::dialect::{Rule, drafts, touched};
 use crate::rules::sqlite::text::{Reader, Token};
 use crate::script::Statement;
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::step::Phase;
 
-/// A statement that is none of those that have rules. `None`: the planner does not know it.
-pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Option<Planned> {
-    let first = match tokens.first()? {
+/// A statement that is none of those that have rules.
+pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Planned {
+    let first = match tokens.first().ok_or(Unreadable)? {
         Token::Word(word) => word.to_lowercase(),
-        _ => return None,
+        _ => return Err(Unreadable),
     };
-    Some(Err(match first.as_str() {
-        "pragma" => return Some(pragma(statement, tokens)),
+    Err(match first.as_str() {
+        "pragma" => return pragma(statement, tokens),
         "vacuum" => Refused::Vacuum,
         "attach" | "detach" => Refused::Attach,
         "begin" | "commit" | "end" | "rollback" | "savepoint" | "release" => Refused::Transaction,
@@ -23,8 +24,8 @@ pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Option<Planned> 
         "analyze" => Refused::Analyze,
         "select" | "values" | "explain" => Refused::Query,
         "with" => Refused::With,
-        _ => return None,
-    }))
+        _ => return Err(Unreadable),
+    })
 }
 
 /// Pragmas that matter to one connection only are left out; the executor's own has foreign keys off, and checks them.
@@ -43,8 +44,7 @@ fn pragma(statement: &Statement, tokens: &[Token]) -> Planned {
     let name = Reader::new(&tokens[1..]).object().unwrap_or_default().to_lowercase();
     if OF_THE_CONNECTION.contains(&name.as_str()) {
         let sql = &statement.sql;
-        let hazard = hazard!(PragmaIgnored(sql));
-        return Ok(nothing_at_all(hazard));
+        return Ok(nothing_at_all(hazard!(PragmaIgnored(sql))));
     }
     Err(refusal!(Pragma(name)))
 }

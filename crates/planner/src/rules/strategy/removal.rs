@@ -68,7 +68,7 @@ impl<D: Dialect> DropTable<D> {
         let is_lost = drop.step.revert.is_none();
         let drafts =
             of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
-        drafts.with_hazards(is_lost.then(|| Hazard::RowsLost))
+        drafts.with_hazards(is_lost.then_some(Hazard::RowsLost))
     }
 }
 
@@ -107,5 +107,5 @@ pub(crate) fn of_column<D: Dialect>(
     let is_own = rule.catalog.is_column_created_here(&found.to_string(), column);
     drafts.steps.iter_mut().for_each(|draft| draft.is_of_own = is_own);
     let is_lost = drafts.steps.iter().any(|draft| draft.step.revert.is_none());
-    drafts.with_hazards(is_lost.then(|| Hazard::ValuesLost)).of_columns(&[column])
+    drafts.with_hazards(is_lost.then_some(Hazard::ValuesLost)).of_columns(&[column])
 }

@@ -16,7 +16,7 @@ use lockstep_core::step::{Action, Phase};
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
     let shown = found.shown(&new.name);
     if if_not_exists && known::column(&found.table, &new.name).is_some() {
-        return Ok(nothing(&found, hazard!(ColumnExists(shown))));
+        return Ok(nothing(found, hazard!(ColumnExists(shown))));
     }
     refuse_taken(found, &new.name)?;
     refuse_copies(found, new)?;
@@ -27,8 +27,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
         return Err(constraint::add_check(rule.target, found));
     }
     let plain = New { unique: false, primary: false, references: None, ..new.clone() };
-    let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]);
-    drafts = drafts.with_hazards(algorithm::versions_hazard(rule.target, &found.name));
+    let mut drafts = base(rule, found, &plain)?
+        .of_columns(&[&new.name])
+        .with_hazards(algorithm::versions_hazard(rule.target, &found.name));
     apply::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
     if new.unique {
@@ -87,7 +88,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
 fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
     let name = format!("add {}", found.shown(&new.name));
     let clause = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-    let forward = rule.alter(&found, clause, algorithm::add_column(rule.target, new.position.is_some()));
+    let forward = rule.alter(found, clause, algorithm::add_column(rule.target, new.position.is_some()));
     let added = found.ddl(&name, Phase::Expand, forward, dropped(rule, found, &new.name));
     algorithm::with_room_for_versions(added, rule.target, &found.name)
 }
@@ -101,10 +102,10 @@ fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
     };
     let first = New { default: Some(value.clone()), ..new.clone() };
     let [drop, back] = [None, Some(&*value)].map(|default| rule.set_default(found, &new.name, default));
-    let mut strict = found
+    let strict = found
         .ddl(format!("no default for {shown}"), Phase::Contract, drop, back)
-        .why("No client is left that leaves the column out.");
-    strict = strict.restored_at_once();
+        .why("No client is left that leaves the column out.")
+        .restored_at_once();
     let steps = vec![
         added(rule, found, &first).why(
             "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.",
@@ -112,10 +113,10 @@ fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
         switch(Phase::SwitchWrites, format!("write {shown}")),
         strict,
     ];
-    let mut drafts = on(&found, steps).instead_of(EXCLUSIVE.on(&found));
-    drafts.warn(hazard!(BreaksOmittingClients(shown)));
-    drafts.warn(hazard!(ImplicitValue(value, q(&new.name))));
-    Ok(drafts)
+    Ok(on(found, steps)
+        .instead_of(EXCLUSIVE.on(found))
+        .with_hazard(hazard!(BreaksOmittingClients(shown)))
+        .with_hazard(hazard!(ImplicitValue(value, q(&new.name)))))
 }
 
 /// First without values; then they come in batches.
@@ -142,8 +143,8 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
         steps.push(fill::backfill(&with, &new.name, expression)?);
     }
-    let as_written = if new.default.is_some() { COPY.rewriting(&found, rows) } else { EXCLUSIVE.on(&found) };
-    Ok(on(&found, steps).instead_of(as_written).with_hazards(hazards))
+    let as_written = if new.default.is_some() { COPY.rewriting(found, rows) } else { EXCLUSIVE.on(found) };
+    Ok(on(found, steps).instead_of(as_written).with_hazards(hazards))
 }
 
 fn set_default(rule: &Rule<'_>, found: &Found, new: &New, default: &str) -> Draft {

@@ -173,7 +173,6 @@ fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algor
     let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
     let is_set_not_null = there.nullable && !made.nullable;
-    let rows = found.rows;
     if is_set_not_null && let Some(expression) = rule.backfill_of(&there.name).map(str::to_owned) {
         return filled(rule, found, there, new, &expression);
     }
@@ -191,10 +190,10 @@ fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algor
     }
     steps.push(step);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found), engine, &there.name, new);
-    let mut drafts = on(&found, steps);
+    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    let mut drafts = on(found, steps);
     if algorithm != Algorithm::Instant {
-        drafts.as_written = Some(COPY.rewriting(&found, rows)).filter(|_| is_set_not_null);
+        drafts.as_written = Some(COPY.rewriting(found, found.rows)).filter(|_| is_set_not_null);
     }
     if is_narrower(found, there, &made) {
         drafts.warn(hazard!(RollbackCopiesNarrower(found, shown_type(found, there, &made))));
@@ -240,7 +239,7 @@ fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: 
     let place = if new.position.is_some() { undo::place(&found.table, &there.name) } else { String::new() };
     let modify = |from: &str, to: &str, definition: &str, algorithm| {
         let head = if from == to { "MODIFY COLUMN".to_owned() } else { format!("CHANGE COLUMN {}", q(from)) };
-        vec![rule.alter(&found, format!("{head} {} {definition}", q(to)), algorithm)]
+        vec![rule.alter(found, format!("{head} {} {definition}", q(to)), algorithm)]
     };
     let is_narrower = is_narrower(found, there, &made);
     let back = if is_narrower || is_copied_back(rule.target, there, &made) { Algorithm::Copy } else { algorithm };
@@ -251,20 +250,17 @@ fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: 
         _ => "Done online.",
     };
     step(format!("change {shown}"), Phase::Expand, forward, revert)
-        .holds(&found, algorithm.mode())
+        .holds(found, algorithm.mode())
         .goes_through(if algorithm == Algorithm::Instant { None } else { found.rows })
         .why(why)
 }
 
 /// NOT NULL, with values for the rows that have none.
 fn filled(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, expression: &str) -> Planned {
-    let rows = found.rows;
     let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found), engine, &there.name, new);
-    let mut drafts = on(&found, steps);
-    drafts.as_written = Some(COPY.rewriting(&found, rows));
-    Ok(drafts)
+    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    Ok(on(found, steps).instead_of(COPY.rewriting(found, found.rows)))
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
@@ -275,7 +271,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
         return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     let forward = rule.set_default(found, &there.name, value);
     let revert = rule.alter(found, undo::default(&there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };
@@ -283,16 +279,16 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
         .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)
         .why("A default counts for rows to come: no row is looked at.");
     if value.is_some() || there.nullable || there.default.is_none() {
-        return Ok(on(&found, vec![changed]));
+        return Ok(on(found, vec![changed]));
     }
     // Clients that leave the column out would fail.
     changed.step.phase = Phase::Contract;
     changed.step.requires = ClientRequirement::Understands;
     let steps = vec![switch(Phase::SwitchWrites, format!("write {shown}")), changed];
-    let mut drafts = on(&found, steps);
-    drafts.as_written = Some(EXCLUSIVE.on(&found));
-    drafts.warn(hazard!(BreaksOmittingClients(shown)));
-    Ok(drafts.of_columns(&[&there.name]))
+    Ok(on(found, steps)
+        .instead_of(EXCLUSIVE.on(found))
+        .with_hazard(hazard!(BreaksOmittingClients(shown)))
+        .of_columns(&[&there.name]))
 }
 
 #[cfg(test)]

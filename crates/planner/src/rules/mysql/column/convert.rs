@@ -31,11 +31,9 @@ pub(crate) fn called(
     }
     refuse_taken(found, called)?;
     let named = New { name: called.to_owned(), ..new.clone() };
-    let mut drafts =
-        rename_column::beside(rule, found, there, &named, &format!("({using})"), &format!("({back})"))?;
-    drafts.as_written = Some(COPY.rewriting(&found, found.rows));
-    drafts.warn(hazard!(KeepsNewName(found.shown(called))));
-    Ok(drafts)
+    Ok(rename_column::beside(rule, found, there, &named, &format!("({using})"), &format!("({back})"))?
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazard(hazard!(KeepsNewName(found.shown(called)))))
 }
 
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
@@ -91,10 +89,9 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         moving: new_moves.then(|| there.name.clone()),
     };
     let (come, go) = (twin(&coming, "new", &carried), twin(&going, "old", &kept));
-    let rows = found.rows;
     let made = &new.data_type;
     let (what, differs) = differs(there, new, &other);
-    let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(rows);
+    let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(found.rows);
     let mut steps = twin::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
@@ -110,14 +107,14 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let holds_more = fits.is_some();
     steps.extend(fits);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found), engine, &there.name, new);
-    let mut drafts = on(&found, steps);
-    drafts.as_written = Some(COPY.rewriting(&found, rows));
-    drafts.warn(match holds_more {
-        true => hazard!(WiderAfterSwap(shown, there.data_type)),
-        false => hazard!(WiderAfterDrop(shown, there.data_type)),
-    });
-    drafts.warn(hazard!(BothTypes(shown, there.data_type, made)));
+    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    let mut drafts = on(found, steps)
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazard(match holds_more {
+            true => hazard!(WiderAfterSwap(shown, there.data_type)),
+            false => hazard!(WiderAfterDrop(shown, there.data_type)),
+        })
+        .with_hazard(hazard!(BothTypes(shown, there.data_type, made)));
     if !is_hidden {
         drafts.warn(hazard!(TwoFormsBreakInsert(shown)));
     }
@@ -155,7 +152,7 @@ fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: 
             leaves.definition(),
             stays.definition()
         );
-        vec![rule.alter(&found, clause, algorithm)]
+        vec![rule.alter(found, clause, algorithm)]
     };
     let is_catalog_only = !old.not_null && !new.not_null;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
@@ -169,7 +166,7 @@ fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: 
         change(new, going, new.place(), algorithm),
         change(old, coming, place, back),
     )
-    .holds(&found, algorithm.mode())
+    .holds(found, algorithm.mode())
     .goes_through(if is_catalog_only { None } else { found.rows })
     .why("Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.");
     if new.not_null {

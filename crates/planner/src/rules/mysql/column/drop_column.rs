@@ -17,7 +17,7 @@ use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists && known::column(&found.table, name).is_none() {
-        return Ok(nothing(&found, hazard!(NoColumn(found.shown(name)))));
+        return Ok(nothing(found, hazard!(NoColumn(found.shown(name)))));
     }
     let known = found.column(name)?.clone();
     refuse_dependents(rule, found, &known)?;

@@ -27,8 +27,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
         let step = found
             .ddl(&name, Phase::Expand, clause(&there.name, to), clause(to, &there.name))
             .why("Names of columns have no case: no client can tell.");
-        known::rename_column(rule.table_mut(&found), from, to);
-        return Ok(on(&found, vec![step]));
+        known::rename_column(rule.table_mut(found), from, to);
+        return Ok(on(found, vec![step]));
     }
     refuse_taken(found, to)?;
     let new = renamed_in(&New::of(&there), from, to);
@@ -91,7 +91,6 @@ pub(crate) fn beside(
     let mut go = twin(&both.old, &there.name, back, &kept, both.old.default.clone());
     go.moving = new.on_update.is_some().then(|| new.name.clone());
     let shown_new = found.shown(&new.name);
-    let rows = found.rows;
     let differs = format!("NOT ({} <=> {using})", q(&new.name));
     let same_values = format!("every row has the same in {} and {}", new.name, there.name);
     let mut built = twin::build(rule, &come)?;
@@ -106,17 +105,17 @@ pub(crate) fn beside(
         let query = format!("SELECT @@GLOBAL.time_zone AS time_zone FROM DUAL WHERE NOT ({winter} <=> {summer})");
         built.add.require([assertion("the server's time zone has the same offset all year", query)]);
     }
-    let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(rows);
+    let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(found.rows);
     let mut steps = built.introduce(compare, &shown_new);
     steps.extend(settled(rule, found, there, new, &both));
     steps.extend(twin::build(rule, &go)?.retire().steps());
     steps.extend(twin::renamed(rule, found, &carried, &kept));
     let (engine, position) = (rule.target.engine, None);
-    known::change_column(rule.table_mut(&found), engine, &there.name, &New { position, ..new.clone() });
-    let mut drafts = removal::of_name(found, found.shown(&there.name), steps);
-    drafts.warn(hazard!(TwoFormsBreakInsert(shown_new)));
-    drafts = drafts.with_hazards(untold(found, there, new, &both));
-    Ok(drafts.of_columns(&[&there.name, &new.name]))
+    known::change_column(rule.table_mut(found), engine, &there.name, &New { position, ..new.clone() });
+    Ok(removal::of_name(found, found.shown(&there.name), steps)
+        .with_hazard(hazard!(TwoFormsBreakInsert(shown_new)))
+        .with_hazards(untold(found, there, new, &both))
+        .of_columns(&[&there.name, &new.name]))
 }
 
 /// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
@@ -238,13 +237,13 @@ fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Bot
             q(&new.name),
             q(&there.name)
         );
-        vec![rule.alter(&found, clause, algorithm)]
+        vec![rule.alter(found, clause, algorithm)]
     };
     let is_catalog_only = !new.not_null && there.nullable;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
     let shown = found.shown(&new.name);
     let mut draft = step(format!("settle {shown}"), Phase::Contract, modify(&last.0, &last.1, algorithm), modify(&first.0, &first.1, algorithm))
-    .holds(&found, algorithm.mode())
+    .holds(found, algorithm.mode())
     .goes_through(if is_catalog_only { None } else { found.rows })
     .why("No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.");
     if new.not_null {

@@ -13,7 +13,8 @@ use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::text::{Reader, same};
 use crate::rules::mysql::{apply, constraint, known};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Index, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -34,40 +35,35 @@ pub(crate) fn kind(reader: &mut Reader<'_>) -> Option<KeyKind> {
 }
 
 /// CREATE INDEX as a clause of ALTER TABLE, and the table.
-pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Option<Result<(String, Clause), Refused>> {
+pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Result<(String, Clause), Refused> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.name()?;
-    let using = if reader.word("using") { format!("USING {} ", reader.name()?) } else { String::new() };
-    reader.word("on").then_some(())?;
-    let table = match table_name(&mut reader)? {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let name = reader.name().ok_or(Unreadable)?;
+    let using =
+        if reader.word("using") { format!("USING {} ", reader.name().ok_or(Unreadable)?) } else { String::new() };
+    reader.expect(&["on"])?;
+    let table = table_name(&mut reader)?;
     let end = reader.find(&["algorithm", "lock", "wait", "nowait"]).unwrap_or(reader.rest.len());
     let mut reader = reader.take(end);
-    let mut key = key::rest_of_key(&mut reader, kind, None)?;
+    let mut key = key::rest_of_key(&mut reader, kind, None).ok_or(Unreadable)?;
     key.options = format!("{using}{}", key.options).trim().to_owned();
     (key.name, key.if_not_exists) = (Some(name), if_not_exists);
-    Some(Ok((table, Clause::AddKey(key))))
+    Ok((table, Clause::AddKey(key)))
 }
 
 /// DROP INDEX name ON table.
-pub(crate) fn drop(mut reader: Reader<'_>) -> Option<Result<(String, Clause), Refused>> {
+pub(crate) fn drop(mut reader: Reader<'_>) -> Result<(String, Clause), Refused> {
     let if_exists = reader.words(&["if", "exists"]);
-    let name = reader.name()?;
-    reader.word("on").then_some(())?;
-    let table = match table_name(&mut reader)? {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    Some(Ok((table, Clause::DropIndex { name, if_exists })))
+    let name = reader.name().ok_or(Unreadable)?;
+    reader.expect(&["on"])?;
+    let table = table_name(&mut reader)?;
+    Ok((table, Clause::DropIndex { name, if_exists }))
 }
 
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     let name = known::name_of_key(&found.table, key);
     if known::index(&found.table, &name).is_some() {
         if key.if_not_exists {
-            return Ok(nothing(&found, hazard!(HasIndex(found, name))));
+            return Ok(nothing(found, hazard!(HasIndex(found, name))));
         }
         return Err(refusal!(IndexExists(found, name)));
     }
@@ -81,9 +77,9 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
         return Err(refusal!(ExpressionIndexBlocks(found)));
     }
     let named = Key { name: Some(name.clone()), ..key.clone() };
-    known::put_key(rule.table_mut(&found), &named);
+    known::put_key(rule.table_mut(found), &named);
     let orders = becomes_order(found, &named);
-    let mut drafts = on(&found, vec![built(rule, found, &named, &name, orders)]);
+    let mut drafts = on(found, vec![built(rule, found, &named, &name, orders)]);
     if orders {
         drafts.warn(hazard!(RollbackCopiesKeyless(found)));
     }
@@ -98,7 +94,7 @@ fn becomes_order(found: &Found, key: &Key) -> bool {
 }
 
 fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) -> Draft {
-    let alter = |clause: String, algorithm| vec![rule.alter(&found, clause, algorithm)];
+    let alter = |clause: String, algorithm| vec![rule.alter(found, clause, algorithm)];
     let (there, back) =
         if orders { (Algorithm::Inplace, Algorithm::Copy) } else { (Algorithm::NoCopy, Algorithm::NoCopy) };
     let parents = given_up(rule.target.engine, &found.table, key);
@@ -114,7 +110,7 @@ fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) ->
         alter(format!("ADD {}", key.written(name)), there),
         revert,
     )
-    .holds(&found, ONLINE)
+    .holds(found, ONLINE)
     .goes_through(found.rows)
     .why("Built online.");
     for (foreign, _) in parents.iter().filter(|(foreign, _)| foreign.target != found.name) {
@@ -173,7 +169,7 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
     let Some((name, known)) = known::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
     else {
         if if_exists {
-            return Ok(nothing(&found, hazard!(LacksIndex(found, name))));
+            return Ok(nothing(found, hazard!(LacksIndex(found, name))));
         }
         if same(name, known::PRIMARY) {
             return Err(refusal!(DropPrimaryKeyAlone(found)));
@@ -184,18 +180,14 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
     if known.unique && known::may_order_rows(&found.table, &known::columns_of(&known)) {
         return Err(refusal!(DropClusteredIndex(found, name)));
     }
-    rule.table_mut(&found).indexes.remove(&name);
+    rule.table_mut(found).indexes.remove(&name);
     let step = dropped(rule, found, &name, &known);
-    let mut drafts = on(&found, vec![step]);
-    if known.unique {
-        drafts.warn(hazard!(UpsertDuplicates(name)));
-    }
-    Ok(drafts)
+    Ok(on(found, vec![step]).with_hazards(known.unique.then(|| hazard!(UpsertDuplicates(name)))))
 }
 
 /// A step that drops an index, and builds it again when it is undone.
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index) -> Draft {
-    let alter = |clause: String, algorithm| vec![rule.alter(&found, clause, algorithm)];
+    let alter = |clause: String, algorithm| vec![rule.alter(found, clause, algorithm)];
     let mut step = found
         .ddl(
             format!("drop index {name} of {found}"),
@@ -245,13 +237,13 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
         return add(rule, found, key);
     }
     let old = known.definition.clone();
-    let table = rule.table_mut(&found);
+    let table = rule.table_mut(found);
     table.indexes.remove(&name);
     known::put_key(table, key);
     let back = building(rule, &known);
     let alter = |added: &str, algorithm| {
         let clause = format!("DROP INDEX {}, ADD {added}", q(&name));
-        vec![rule.alter(&found, clause, algorithm)]
+        vec![rule.alter(found, clause, algorithm)]
     };
     let mut step = step(
         format!("index {name} of {found} anew"),
@@ -259,12 +251,12 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
         alter(&key.written(&name), Algorithm::NoCopy),
         alter(&old, back),
     )
-    .holds(&found, ONLINE)
+    .holds(found, ONLINE)
     .goes_through(found.rows)
     .why("The new one is built online, and takes the place of the old one in the same moment.");
     let unique = key.plain_columns().filter(|_| key.kind == KeyKind::Unique);
     step.require(unique.map(|columns| constraint::duplicates(&found.name, &columns)));
-    Ok(on(&found, vec![step]))
+    Ok(on(found, vec![step]))
 }
 
 pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
@@ -272,7 +264,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -
         return Err(refusal!(NoIndexToRename(found, from)));
     }
     let clause = Clause::RenameIndex { from: from.to_owned(), to: to.to_owned() };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
     let name = format!("rename index {from} of {found}");
     let step = found

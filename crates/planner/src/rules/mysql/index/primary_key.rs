@@ -21,9 +21,8 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bo
             return Err(refusal!(NullableKey(found.shown(column))));
         }
     }
-    let rows = found.rows;
-    known::put_key(rule.table_mut(&found), key);
-    let alter = |clause: &str| vec![rule.alter(&found, clause, Algorithm::Inplace)];
+    known::put_key(rule.table_mut(found), key);
+    let alter = |clause: &str| vec![rule.alter(found, clause, Algorithm::Inplace)];
     let (new, exchange) = (format!("ADD {}", key.definition(known::PRIMARY)), "DROP PRIMARY KEY, ");
     let (forward, revert) = match &old {
         Some(old) => {
@@ -36,16 +35,14 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bo
     };
     let assertion = constraint::duplicates(&found.name, &columns);
     let step = step(format!("primary key of {found}"), Phase::Validate, forward, revert)
-        .holds(&found, ONLINE)
+        .holds(found, ONLINE)
         .with_precondition(assertion)
-        .goes_through(rows)
+        .goes_through(found.rows)
         .why("The table is rewritten online; the server stops where it meets two rows that are the same.");
-    let mut drafts = on(&found, vec![step]);
-    drafts.warn(match old {
+    Ok(on(found, vec![step]).with_hazard(match old {
         Some(_) => {
             hazard!(UpsertDuplicates("the old key"))
         }
         None => hazard!(RollbackCopies(found)),
-    });
-    Ok(drafts)
+    }))
 }

@@ -11,7 +11,8 @@ use crate::rules::mysql::refused;
 use crate::rules::mysql::text::{self, Reader};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 
@@ -28,22 +29,19 @@ struct Made<'a> {
     definition: String,
 }
 
-fn made<'a>(mut reader: Reader<'a>) -> Option<Result<Made<'a>, Refused>> {
+fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
     let or_replace = reader.words(&["or", "replace"]);
-    let at = reader.find(&KINDS)?;
+    let at = reader.find(&KINDS).ok_or(Unreadable)?;
     // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before it.
     let before = reader.take(at);
-    let kind = KINDS.into_iter().find(|kind| reader.is_word(kind))?;
+    let kind = KINDS.into_iter().find(|kind| reader.is_word(kind)).ok_or(Unreadable)?;
     reader.skip();
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let named = reader;
-    let name = match table_name(&mut reader)? {
-        Ok(name) => name,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let name = table_name(&mut reader)?;
     let head = options(&before);
     let definition = format!("{head}{} {}", kind.to_uppercase(), named.text());
-    Some(Ok(Made { kind, name, or_replace, if_not_exists, rest: reader, definition }))
+    Ok(Made { kind, name, or_replace, if_not_exists, rest: reader, definition })
 }
 
 /// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
@@ -64,16 +62,12 @@ fn options(before: &Reader<'_>) -> String {
     text
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned> {
-    let made = match made(reader) {
-        None => return refused::other_created(&reader),
-        Some(Err(refusal)) => return Some(Err(refusal)),
-        Some(Ok(made)) => made,
-    };
-    if made.kind == "trigger" {
-        return trigger(rule, &made);
+pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
+    match made(reader) {
+        Err(Unreadable) => refused::other_created(&reader),
+        Ok(made) if made.kind == "trigger" => trigger(rule, &made),
+        made => of_kind(rule, &made?),
     }
-    Some(of_kind(rule, &made))
 }
 
 fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
@@ -111,26 +105,16 @@ fn again(rule: &Rule<'_>, kind: &str, definition: &str) -> String {
     definition.to_owned()
 }
 
-fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Option<Planned> {
+fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let mut rest = made.rest;
-    let before = rest;
-    let timing = if rest.word("before") { "BEFORE" } else { rest.word("after").then_some("AFTER")? };
-    let event = ["insert", "update", "delete"].into_iter().find(|event| rest.word(event))?;
-    rest.word("on").then_some(())?;
-    let table = match table_name(&mut rest)? {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    rest.words(&["for", "each", "row"]).then_some(())?;
-    let body = rest.text();
-    Some(of_trigger(
-        rule,
-        made,
-        (&table, &format!("{timing} {} FOR EACH ROW {body}", event.to_uppercase()), before.text()),
-    ))
-}
-
-fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written): (&str, &str, &str)) -> Planned {
+    let timing =
+        if rest.word("before") { "BEFORE" } else { rest.word("after").then_some("AFTER").ok_or(Unreadable)? };
+    let event = ["insert", "update", "delete"].into_iter().find(|event| rest.word(event)).ok_or(Unreadable)?;
+    rest.expect(&["on"])?;
+    let table = &table_name(&mut rest)?;
+    rest.expect(&["for", "each", "row"])?;
+    let (definition, written) =
+        (format!("{timing} {} FOR EACH ROW {}", event.to_uppercase(), rest.text()), made.rest.text());
     let name = &made.name;
     let there = trigger_named(rule, name);
     if there.is_some() && made.if_not_exists {
@@ -143,7 +127,7 @@ fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written)
         return Err(refusal!(NoTableForTrigger(table)));
     }
     if let Known::Table(_) = rule.catalog.table(table) {
-        rule.table_mut(table).triggers.insert(name.clone(), definition.to_owned());
+        rule.table_mut(table).triggers.insert(name.clone(), definition);
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let draft = step(
@@ -165,24 +149,18 @@ fn trigger_named(rule: &Rule<'_>, name: &str) -> Option<(String, String)> {
 }
 
 /// What is dropped, behind DROP.
-pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let Some(kind) = KINDS.into_iter().find(|kind| reader.is_word(kind)) else {
-        return refused::other_dropped(&reader);
+        return refused::of_server(&reader, "DROP");
     };
     reader.skip();
     let if_exists = reader.words(&["if", "exists"]);
     let mut all = Drafts::default();
     loop {
-        let name = match table_name(&mut reader)? {
-            Ok(name) => name,
-            Err(refusal) => return Some(Err(refusal)),
-        };
-        match drop_one(rule, kind, &name, if_exists) {
-            Ok(drafts) => all.append(drafts),
-            Err(refusal) => return Some(Err(refusal)),
-        }
+        let name = table_name(&mut reader)?;
+        all.append(drop_one(rule, kind, &name, if_exists)?);
         if !reader.symbol(",") {
-            return Some(Ok(all));
+            return Ok(all);
         }
     }
 }
@@ -204,12 +182,9 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
     let forward = format!("DROP {} {}", kind.to_uppercase(), q(name));
     let dropped = step(format!("drop {kind} {name}"), Phase::Contract, forward, back)
         .why("No client is left that needs it.");
-    let mut drafts =
-        anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped]).drop_object(kind, name, None);
-    if is_lost {
-        drafts.warn(Hazard::DefinitionLost);
-    }
-    Ok(drafts)
+    Ok(anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped])
+        .drop_object(kind, name, None)
+        .with_hazards(is_lost.then_some(Hazard::DefinitionLost)))
 }
 
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
@@ -235,10 +210,10 @@ fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
 }
 
 /// ALTER VIEW is CREATE OR REPLACE VIEW; others are refused.
-pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
     match made(reader) {
-        Some(Ok(made)) if made.kind == "view" => Some(of_kind(rule, &Made { or_replace: true, ..made })),
-        Some(Err(refusal)) => Some(Err(refusal)),
-        _ => refused::other_altered(&reader),
+        Ok(made) if made.kind == "view" => of_kind(rule, &Made { or_replace: true, ..made }),
+        Ok(_) | Err(Unreadable) => refused::other_altered(&reader),
+        Err(refusal) => Err(refusal),
     }
 }

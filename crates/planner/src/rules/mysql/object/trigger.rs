@@ -87,11 +87,12 @@ pub(crate) fn named(table: &Table, name: &str, old: &str) -> Option<Draft> {
         forward.extend([drop(trigger.name), trigger.create(name), drop(&on_copy)]);
         revert.splice(0..0, [trigger.create_on_copy(name, name), drop(trigger.name), trigger.create(old)]);
     }
-    let mut named = (!forward.is_empty())
-        .then(|| step(format!("triggers of {name}"), Phase::Contract, forward, revert))?
-        .holds(name, EXCLUSIVE)
-        .why("They fired for the copy under other names from the moment on at which it had the name.");
-    named = named.restored_at_once();
-    named.joins = false;
-    Some(named)
+    Some(
+        (!forward.is_empty())
+            .then(|| step(format!("triggers of {name}"), Phase::Contract, forward, revert))?
+            .holds(name, EXCLUSIVE)
+            .why("They fired for the copy under other names from the moment on at which it had the name.")
+            .restored_at_once()
+            .unmerged(),
+    )
 }

@@ -16,24 +16,18 @@ use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);
-    let name = match table_name(&mut reader)? {
-        Ok(name) => name,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let name = table_name(&mut reader)?;
     if reader.word("wait") {
         reader.skip();
     }
     reader.word("nowait");
-    let clauses = match clause::read(rule.target.engine, &reader) {
-        Ok(clauses) => clauses,
-        Err(text) => return Some(Err(refused::clause(&text))),
-    };
+    let clauses = clause::read(rule.target.engine, &reader).map_err(|text| refused::clause(&text))?;
     if if_exists && rule.lacks_table(&name) {
-        return Some(Ok(nothing(&name, hazard!(Absent("table", name)))));
+        return Ok(nothing(&name, hazard!(Absent("table", name))));
     }
-    Some(of_clauses(rule, &name, clauses))
+    of_clauses(rule, &name, clauses)
 }
 
 /// Plans clauses for a table.
@@ -142,7 +136,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
         undone.splice(0..0, statements.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
         apply::clause(engine, &found.name, &mut table, clause);
     }
-    *rule.table_mut(&found) = table;
+    *rule.table_mut(found) = table;
     let mut touches = vec![found.name.clone()];
     for clause in clauses {
         if let Clause::RenameTable { to } = clause {
@@ -158,7 +152,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
     if undone.is_empty() {
         step.step.revert = Some(Action::Nothing);
     }
-    Ok(Drafts { touches, ..on(&found, vec![step]) })
+    Ok(Drafts { touches, ..on(found, vec![step]) })
 }
 
 /// What the statement is about must be there.

@@ -27,9 +27,8 @@ pub(crate) fn convert(
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
     let of = |column: &Column| Attributes::of(column).collation.map(str::to_owned).or_else(|| own.clone());
     if own.as_deref() == Some(&wanted) && texts.iter().all(|column| of(column).as_deref() == Some(&wanted)) {
-        return Ok(nothing(&found, hazard!(AlreadyConverted(found, wanted))));
+        return Ok(nothing(found, hazard!(AlreadyConverted(found, wanted))));
     }
-    let rows = found.rows;
     let is_free =
         |column: &&Column| of(column).as_deref() == Some(&wanted) || in_place(&found.table, column).is_some();
     let keeps = |column: &&Column| {
@@ -44,17 +43,14 @@ pub(crate) fn convert(
     let clause = Clause::Convert { charset: charset.map(str::to_owned), collation: collation.map(str::to_owned) };
     let back = back(&found.table).join(", ");
     let written = format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted));
-    let forward = vec![rule.alter(&found, written, Algorithm::NoCopy)];
-    let revert = vec![rule.alter(&found, back, Algorithm::Copy)];
+    let forward = vec![rule.alter(found, written, Algorithm::NoCopy)];
+    let revert = vec![rule.alter(found, back, Algorithm::Copy)];
     let step = step(format!("convert {found}"), Phase::Expand, forward, revert)
-        .holds(&found, Algorithm::NoCopy.mode())
-        .goes_through(rows)
+        .holds(found, Algorithm::NoCopy.mode())
+        .goes_through(found.rows)
         .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
-    let mut drafts = on(&found, vec![step]);
-    drafts.as_written = Some(lock::ONLINE.on(&found));
-    drafts.warn(hazard!(RollbackCopiesCharset(found)));
-    Ok(drafts)
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    Ok(on(found, vec![step]).instead_of(lock::ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
 }
 
 /// How MariaDB gives a column another collation: in place, and with a new index where the column is indexed. `None`: it copies the table,

@@ -9,7 +9,7 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, assertion};
-use crate::name::{backquote as q, own};
+use crate::name::{backquote as q, joined, own};
 use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::Found;
@@ -108,8 +108,7 @@ impl Copy<'_> {
         if Attributes::of(column).on_update.is_none() {
             return format!("NEW.{name}");
         }
-        let keys =
-            self.key.iter().map(|key| format!("one.{0} = NEW.{0}", q(key))).collect::<Vec<_>>().join(" AND ");
+        let keys = joined(&self.key, " AND ", |key| format!("one.{0} = NEW.{0}", q(key)));
         format!("(SELECT one.{name} FROM {} AS one WHERE {keys} LOCK IN SHARE MODE)", q(&self.from.name))
     }
 
@@ -217,7 +216,7 @@ impl Copy<'_> {
     /// That both tables hold the same.
     fn is_whole(&self) -> Vec<Assertion> {
         let (from, to) = (&self.from.name, &self.to);
-        let list = self.key.iter().map(|key| q(key)).collect::<Vec<_>>().join(", ");
+        let list = joined(&self.key, ", ", |key| q(key));
         let values: Vec<String> = self.shared().into_iter().filter_map(|pair| self.equal(pair)).collect();
         let values = values.iter().map(|equal| format!(" AND {equal}")).collect::<String>();
         let is_same = self.is_row("other.", "one");

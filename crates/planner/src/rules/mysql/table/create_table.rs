@@ -8,11 +8,12 @@ use crate::rules::mysql::column::{self, twin};
 use crate::rules::mysql::dialect::{Rule, step, table_name};
 use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
 use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::text::{self, Reader, Token, same};
+use crate::rules::mysql::text::{self, Reader, same};
 use crate::rules::mysql::{apply, constraint, known, refused};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -22,47 +23,21 @@ enum Element {
     Constraint(Constraint),
 }
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
-    let before = reader.rest;
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = match table_name(&mut reader)? {
-        Ok(name) => name,
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    let known = rule.catalog.table(&name);
+    let written = reader.rest.first().map_or("", |first| &reader.sql[first.start..]);
+    let name = &table_name(&mut reader)?;
+    let known = rule.catalog.table(name);
     if let Known::Table(_) = known {
-        return Some(if if_not_exists {
-            Ok(nothing(&name, hazard!(Exists("table", name))))
+        return if if_not_exists {
+            Ok(nothing(name, hazard!(Exists("table", name))))
         } else {
             Err(refusal!(TableExists(name)))
-        });
+        };
     }
-    let is_unknown = known == Known::Unknown;
-    let read =
-        if let Some(like) = like(reader) { of_like(rule, &like) } else { of_elements(rule, &name, reader)? };
-    let (table, foreign) = match read {
-        Ok(read) => read,
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    Some(drafts(
-        rule,
-        &name,
-        &before[if if_not_exists { 3 } else { 0 }..],
-        (table, foreign),
-        is_unknown && if_not_exists,
-    ))
-}
-
-fn drafts(
-    rule: &mut Rule<'_>,
-    name: &str,
-    rest: &[Token],
-    made: (Table, Vec<ForeignKey>),
-    may_be_there: bool,
-) -> Planned {
-    let (table, foreign) = made;
-    let sql = &rule.statement.sql;
-    let written = rest.first().map_or("", |first| &sql[first.start..]);
+    let may_be_there = known == Known::Unknown && if_not_exists;
+    let (table, foreign) =
+        if let Some(like) = like(reader) { of_like(rule, &like) } else { of_elements(rule, name, reader) }?;
     let mut targets: Vec<String> =
         foreign.into_iter().map(|key| key.target).filter(|target| target != name).collect();
     targets.sort();
@@ -85,13 +60,10 @@ fn drafts(
     let is_in_use = |target: &&String| !rule.catalog.is_created_here(target) && !to_come.contains(target);
     let create = create.holds_all(targets.iter().filter(is_in_use), EXCLUSIVE);
     rule.catalog.create_table(name, table);
-    let mut drafts = on(name, vec![create]);
-    drafts.touches.extend(targets);
-    drafts = drafts.with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater(name, target))));
-    if may_be_there {
-        drafts.warn(hazard!(IfNotExistsIgnored(name)));
-    }
-    Ok(drafts)
+    Ok(on(name, vec![create])
+        .touching(targets)
+        .with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater(name, target))))
+        .with_hazards(may_be_there.then(|| hazard!(IfNotExistsIgnored(name)))))
 }
 
 /// What a new table points at that is not there yet, as dumps write it with `foreign_key_checks = 0`.
@@ -129,22 +101,17 @@ fn of_like(rule: &Rule<'_>, other: &str) -> Result<(Table, Vec<ForeignKey>), Ref
 
 type Made = Result<(Table, Vec<ForeignKey>), Refused>;
 
-fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Option<Made> {
-    let Some(group) = reader.group() else { return Some(Err(Refused::CreateTableSelect)) };
+fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Made {
+    let Some(group) = reader.group() else { return Err(Refused::CreateTableSelect) };
     let mut table = Table::default();
     table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
-    if let Err(refusal) = options(reader, &mut table)? {
-        return Some(Err(refusal));
-    }
+    options(reader, &mut table)?;
     let mut elements = Vec::new();
     for mut item in group.items() {
         let text = item.text();
-        match element(rule, &mut item).filter(|_| item.is_empty()) {
-            Some(element) => elements.push(element),
-            None => return Some(Err(refused::clause(text))),
-        }
+        elements.push(element(rule, &mut item).filter(|_| item.is_empty()).ok_or_else(|| refused::clause(text))?);
     }
-    Some(Ok(filled(rule, name, table, elements)))
+    Ok(filled(rule, name, table, elements))
 }
 
 fn element(rule: &Rule<'_>, item: &mut Reader<'_>) -> Option<Element> {
@@ -157,7 +124,7 @@ fn element(rule: &Rule<'_>, item: &mut Reader<'_>) -> Option<Element> {
 }
 
 /// What stands behind the brackets.
-fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refused>> {
+fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
     let mut given = Vec::new();
     while !reader.is_empty() {
         reader.symbol(",");
@@ -166,18 +133,18 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refus
             || reader.is_word("ignore")
             || reader.is_word("replace")
         {
-            return Some(Err(Refused::CreateTableSelect));
+            return Err(Refused::CreateTableSelect);
         }
         if reader.words(&["partition", "by"]) {
             table.options.insert(PARTITION_BY.to_owned(), reader.take(reader.rest.len()).text().to_owned());
             break;
         }
-        match clause::table_option(&mut reader)? {
+        match clause::table_option(&mut reader).ok_or(Unreadable)? {
             Clause::Option { name, value } => given.push((name, value)),
             Clause::Other(text) if text.starts_with("with system") => {
                 table.options.insert("versioning".to_owned(), "system".to_owned());
             }
-            _ => return None,
+            _ => return Err(Unreadable),
         }
     }
     // A collation says more than its character set.
@@ -185,7 +152,7 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Option<Result<(), Refus
     for (name, value) in given {
         apply::option(table, &name, &value);
     }
-    Some(Ok(()))
+    Ok(())
 }
 
 /// Columns first, then keys, then foreign keys, which make an index only where none is there.

@@ -10,20 +10,16 @@ use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{hazard, refusal};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);
     let mut names = Vec::new();
-    loop {
-        match table_name(&mut reader)? {
-            Ok(name) => names.push(name),
-            Err(refusal) => return Some(Err(refusal)),
-        }
-        if !reader.symbol(",") {
-            break;
-        }
+    while names.is_empty() || reader.symbol(",") {
+        names.push(table_name(&mut reader)?);
     }
-    let is_read = reader.is_empty() || reader.word("cascade") || reader.word("restrict");
-    is_read.then(|| names.iter().map(|name| one(rule, name, &names, if_exists)).collect())
+    if !reader.word("cascade") && !reader.word("restrict") {
+        reader.expect_end()?;
+    }
+    names.iter().map(|name| one(rule, name, &names, if_exists)).collect()
 }
 
 fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {

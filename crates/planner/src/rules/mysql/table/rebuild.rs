@@ -122,12 +122,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     let mut hazards = hazards(name, &come);
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
     *rule.table_mut(name) = form.becomes;
-    let mut drafts = on(name, steps);
-    drafts.touches.extend(foreign.into_iter().map(|(_, key)| key.target));
-    drafts.touches.extend(children.into_iter().map(|child| child.table));
-    drafts.as_written = Some(COPY.rewriting(name, rows));
-    drafts = drafts.with_hazards(hazards);
-    Ok(drafts)
+    Ok(on(name, steps)
+        .touching(foreign.into_iter().map(|(_, key)| key.target))
+        .touching(children.into_iter().map(|child| child.table))
+        .instead_of(COPY.rewriting(name, rows))
+        .with_hazards(hazards))
 }
 
 fn hazards(name: &str, come: &Copy<'_>) -> Vec<Hazard> {
@@ -216,12 +215,11 @@ impl Child {
     }
 
     fn step(&self, names: &Names, name: &str, forward: Vec<String>, revert: Vec<String>) -> Draft {
-        let mut draft = step(name, Phase::Contract, forward, revert)
+        step(name, Phase::Contract, forward, revert)
             .holds(&self.table, EXCLUSIVE)
-            .holds(&names.table, EXCLUSIVE);
-        draft = draft.restored_at_once();
-        draft.joins = false;
-        draft
+            .holds(&names.table, EXCLUSIVE)
+            .restored_at_once()
+            .unmerged()
     }
 }
 
@@ -400,12 +398,10 @@ impl Names {
     fn noted(&self) -> Draft {
         let make = vec![format!("CREATE TABLE {} (id int)", q(&self.since))];
         let drop = vec![format!("DROP TABLE {}", q(&self.since))];
-        let mut draft =
-            step(format!("note that the copy of {} is whole", self.table), Phase::Contract, make, drop)
-                .why("Transactions that are older than this table would not see all rows of the copy.");
-        draft = draft.restored_at_once();
-        draft.joins = false;
-        draft
+        step(format!("note that the copy of {} is whole", self.table), Phase::Contract, make, drop)
+            .why("Transactions that are older than this table would not see all rows of the copy.")
+            .restored_at_once()
+            .unmerged()
     }
 
     fn swap(&self, come: &Copy<'_>) -> Draft {
@@ -440,8 +436,6 @@ impl Names {
     }
 
     fn for_good(&self, name: &str, statement: String, why: &str) -> Draft {
-        let mut draft = step(name, Phase::Contract, statement, None).holds(&self.table, EXCLUSIVE).why(why);
-        draft.joins = false;
-        draft
+        step(name, Phase::Contract, statement, None).holds(&self.table, EXCLUSIVE).why(why).unmerged()
     }
 }

@@ -19,29 +19,20 @@ use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);
     let mut pairs = Vec::new();
-    loop {
-        let from = table_name(&mut reader)?;
-        reader.word("to").then_some(())?;
-        let to = table_name(&mut reader)?;
-        match (from, to) {
-            (Ok(from), Ok(to)) => pairs.push((from, to)),
-            (Err(refusal), _) | (_, Err(refusal)) => return Some(Err(refusal)),
-        }
-        if !reader.symbol(",") {
-            break;
-        }
+    while pairs.is_empty() || reader.symbol(",") {
+        let from = table_name(&mut reader);
+        reader.expect(&["to"])?;
+        pairs.push((from?, table_name(&mut reader)?));
     }
-    if !reader.is_empty() {
-        return None;
-    }
+    reader.expect_end()?;
     let rename = |(from, to): &(String, String)| match if_exists && rule.lacks_table(from) {
         true => Ok(nothing(from, hazard!(Absent("table", from)))),
         false => one(rule, from, to),
     };
-    Some(pairs.iter().map(rename).collect())
+    pairs.iter().map(rename).collect()
 }
 
 pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
@@ -95,14 +86,12 @@ fn both_names(found: &Found, to: &str) -> Planned {
         drop(&aside),
     ];
     let forward = vec![format!("RENAME TABLE {} TO {}, {} TO {}", q(to), q(&aside), q(from), q(to)), drop(&aside)];
-    let mut renamed = step(format!("rename {from}"), Phase::Contract, forward, back)
+    let renamed = step(format!("rename {from}"), Phase::Contract, forward, back)
         .holds(from, EXCLUSIVE)
-        .why("One statement: the table takes the view's place. No client is left that says the old name.");
-    renamed.joins = false;
+        .why("One statement: the table takes the view's place. No client is left that says the old name.")
+        .unmerged();
     let steps = vec![introduced, switch(Phase::SwitchReads, format!("say {to}")), renamed];
-    let mut drafts = removal::of_name(found, from, steps);
-    drafts.warn(Hazard::NewNameIsView);
-    Ok(drafts)
+    Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
 }
 
 fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {

@@ -31,16 +31,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
         }
         _ => return Err(refused::clause(&format!("{name} = {value}"))),
     };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found), &clause);
+    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     match planned {
         Some(draft) => {
-            let mut drafts = on(&found, vec![draft]);
+            let mut drafts = on(found, vec![draft]);
             if matches!(name, "comment" | "auto_increment") {
                 drafts.warn(hazard!(RollbackKeepsOption(name, found)));
             }
             Ok(drafts)
         }
-        None => Ok(nothing(&found, hazard!(OptionAlreadySet(name, found, value)))),
+        None => Ok(nothing(found, hazard!(OptionAlreadySet(name, found, value)))),
     }
 }
 
@@ -51,18 +51,18 @@ pub(crate) fn rebuilt(rule: &Rule<'_>, found: &Found) -> Planned {
     if let Some(index) = found.table.indexes.values().find(is_words) {
         return Err(refusal!(RewriteWithFulltext(found, index.definition)));
     }
-    let forward = vec![rule.alter(&found, "FORCE", Algorithm::Inplace)];
-    let mut draft = step(format!("rewrite {found}"), Phase::Expand, forward, None)
-        .holds(&found, ONLINE)
+    let forward = vec![rule.alter(found, "FORCE", Algorithm::Inplace)];
+    let draft = step(format!("rewrite {found}"), Phase::Expand, forward, None)
+        .holds(found, ONLINE)
         .goes_through(found.rows)
-        .why("The table is rewritten online; it holds the same as before.");
-    draft.step.revert = Some(Action::Nothing);
-    Ok(on(&found, vec![draft]))
+        .why("The table is rewritten online; it holds the same as before.")
+        .reverted_by(Action::Nothing);
+    Ok(on(found, vec![draft]))
 }
 
 /// A change of the catalog only. `back` undoes it; without one nothing is to be undone.
 fn noted(rule: &Rule<'_>, found: &Found, clause: &str, back: Option<&str>) -> Option<Draft> {
-    let alter = |clause: &str| vec![rule.alter(&found, clause, algorithm::catalog_only(rule.target))];
+    let alter = |clause: &str| vec![rule.alter(found, clause, algorithm::catalog_only(rule.target))];
     let mut draft = found
         .ddl(format!("options of {found}"), Phase::Expand, alter(clause), back.map(alter))
         .why("Changes the server's catalog only.");
@@ -108,14 +108,12 @@ pub(crate) fn partition(found: &Found, text: &str) -> Planned {
         }
         let table = found.sql();
         let forward = vec![format!("ALTER TABLE {table} {text}")];
-        let dropped = names.iter().map(|name| q(name)).collect::<Vec<_>>().join(", ");
+        let dropped = joined(names.iter(), ", ", |name| q(name));
         let revert = vec![format!("ALTER TABLE {table} DROP PARTITION {dropped}")];
         let added = found
             .ddl(format!("partition {} of {found}", names.join(", ")), Phase::Expand, forward, revert)
             .why("A new partition is empty: no row is moved.");
-        let mut drafts = on(&found, vec![added]);
-        drafts.warn(Hazard::RollbackDropsPartitions);
-        return Ok(drafts);
+        return Ok(on(found, vec![added]).with_hazard(Hazard::RollbackDropsPartitions));
     }
     let clause = joined(words.iter().take(2), " ", |word| word.to_uppercase());
     Err(match words[..] {

@@ -19,8 +19,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     let shown = found.shown(&new.name);
     if found.table.columns.iter().any(|known| known.name == new.name) {
         if if_not_exists {
-            let hazard = hazard!(ColumnExists(shown));
-            return Ok(nothing(&found, hazard));
+            return Ok(nothing(found, hazard!(ColumnExists(shown))));
         }
         return Err(refusal!(ColumnExists(shown, new.name)));
     }
@@ -99,7 +98,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, new: &New, written: &ColumnDef) -
     }
     let forward = found.name.alter(format!("ADD COLUMN {qualified}"));
     let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
-    Ok(on(&found, vec![step]))
+    Ok(on(found, vec![step]))
 }
 
 /// The column, its values and its NOT NULL.
@@ -175,7 +174,6 @@ fn numbered(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Ref
 
 /// What the statement would have cost as it stands; `None` when it is run just so.
 fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
-    let rows = found.rows;
     let is_volatile =
         new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default));
     let builds_index = new
@@ -183,10 +181,10 @@ fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
         .iter()
         .any(|made| matches!(made, TableConstraint::Unique(_) | TableConstraint::PrimaryKey(_)));
     if is_volatile {
-        return Some(ACCESS_EXCLUSIVE.rewriting(&found, rows));
+        return Some(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     }
     let fills = rule.statement.backfill_of(&new.name).is_some();
-    (builds_index || fills || !new.constraints.is_empty()).then(|| ACCESS_EXCLUSIVE.scanning(&found, rows))
+    (builds_index || fills || !new.constraints.is_empty()).then(|| ACCESS_EXCLUSIVE.scanning(found, found.rows))
 }
 
 /// Puts the column into the catalog.

@@ -68,31 +68,29 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
         .ddl(format!("{verb} {shown}"), phase, forward, change(known.default))
         .why("A default counts for rows to come: no row is looked at.");
     if !is_missed {
-        return Ok(on(&found, vec![step]));
+        return Ok(on(found, vec![step]));
     }
     // Whoever leaves the column out fails from then on.
     step = step.restored_at_once();
-    Ok(on(&found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step]))
+    Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step]))
 }
 
 fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?.clone();
     if !known.nullable {
-        let hazard = hazard!(Already(found.shown(column), "NOT NULL"));
-        return Ok(nothing(&found, hazard));
+        return Ok(nothing(found, hazard!(Already(found.shown(column), "NOT NULL"))));
     }
     rule.edit_column(found, column, |mine| mine.nullable = false);
     if found.is_new {
-        return Ok(on(&found, vec![at_once(found, column)]));
+        return Ok(on(found, vec![at_once(found, column)]));
     }
     attached::refuse_composite(rule, found, &known)?;
-    let rows = found.rows;
     let steps = match rule.statement.backfill_of(column) {
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
     };
-    let as_written = Some(ACCESS_EXCLUSIVE.scanning(&found, rows));
-    Ok(on(&found, steps).instead_of(as_written))
+    let as_written = Some(ACCESS_EXCLUSIVE.scanning(found, found.rows));
+    Ok(on(found, steps).instead_of(as_written))
 }
 
 fn at_once(found: &Found, column: &str) -> Draft {
@@ -105,11 +103,8 @@ fn at_once(found: &Found, column: &str) -> Draft {
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?;
     if known.nullable {
-        let hazard = hazard!(AlreadyNullable(found.shown(column)));
-        return Ok(nothing(&found, hazard));
+        return Ok(nothing(found, hazard!(AlreadyNullable(found.shown(column)))));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
-    let mut drafts = on(&found, vec![not_null::drop(found, column)]);
-    drafts.warn(hazard!(UnexpectedNull(found.shown(column))));
-    Ok(drafts)
+    Ok(on(found, vec![not_null::drop(found, column)]).with_hazard(hazard!(UnexpectedNull(found.shown(column)))))
 }

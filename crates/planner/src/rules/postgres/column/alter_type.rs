@@ -1,10 +1,10 @@
 //! ALTER COLUMN TYPE: at once where the server only notes it; otherwise a second column, kept in step, that takes the name over.
 
 use crate::draft::{Draft, Drafts, assertion, step};
-use crate::name::{self, quote as q};
+use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::handover::{self, Sides};
 use crate::rules::postgres::column::rename_column::{self, two_forms};
-use crate::rules::postgres::column::twin::{self, Twin};
+use crate::rules::postgres::column::twin::{self, Misfit, Twin};
 use crate::rules::postgres::column::widening::{is_assignable, is_citext, is_widening};
 use crate::rules::postgres::column::{conversion, numbering, replace_column, types};
 use crate::rules::postgres::constraint::{self, foreign_key};
@@ -178,7 +178,7 @@ pub(crate) fn plan(
         return Ok((at_once(rule, change), false));
     }
     if using.is_none() && there.data_type == to {
-        return Ok((nothing(&found, hazard!(Already(shown, to))), false));
+        return Ok((nothing(found, hazard!(Already(shown, to))), false));
     }
     twin::refuse_used(rule, found, column)?;
     if using.is_none() && is_widening(&there.data_type, &to) {
@@ -246,10 +246,9 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let again = Some(again).filter(|_| !there.default.as_ref().is_some_and(is_moment));
     let mut fits = twin::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
-    let mut drafts = on(&found, vec![step, fits]);
-    drafts.warn(hazard!(RollbackRewritesNarrower(found, there.data_type)));
-    drafts.warn(hazard!(PreparedResultType(shown)));
-    drafts
+    on(found, vec![step, fits])
+        .with_hazard(hazard!(RollbackRewritesNarrower(found, there.data_type)))
+        .with_hazard(hazard!(PreparedResultType(shown)))
 }
 
 fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<Ways, Refused> {
@@ -330,9 +329,9 @@ fn renamed(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let Retyping { found, there, to, default, .. } = change;
     let default = default_after(there, to, default);
     let new = Column { name: ways.called.clone(), data_type: to.to_owned(), default, ..there.clone() };
-    let mut drafts = replace_column::plan(rule, found, there, new.clone(), &ways.using, &ways.back)?;
-    drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
-    drafts.warn(hazard!(KeepsNewName(found.shown(&ways.called))));
+    let drafts = replace_column::plan(rule, found, there, new.clone(), &ways.using, &ways.back)?
+        .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
+        .with_hazard(hazard!(KeepsNewName(found.shown(&ways.called))));
     rename_column::rename_in_catalog(rule.catalog, &found.name, &there.name, &new.name);
     rule.edit_column(found, &new.name, |mine| to.clone_into(&mut mine.data_type));
     Ok(drafts)
@@ -371,9 +370,27 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     // One that is another for every row stands on one of the two only.
     let old_default = there.default.clone().filter(|_| is_stable && (new.default.is_some() || !is_kept));
     let old = Column { name: going.clone(), default: old_default, ..there.clone() };
-    let before_swap = twin::trigger(found, there, &new, &ways.using, &with(&ways.back, &coming)?, &there.name);
-    let after_swap = twin::trigger(found, &old, &after, &with(&ways.using, &going)?, &ways.back, &there.name);
-    let lenient = twin::lenient(found, &old, &after, &with(&ways.using, &going)?, &ways.back, &there.name);
+    let before_swap = twin::trigger(
+        found,
+        [there, &new],
+        [&ways.using, &with(&ways.back, &coming)?],
+        &there.name,
+        Misfit::Fails,
+    );
+    let after_swap = twin::trigger(
+        found,
+        [&old, &after],
+        [&with(&ways.using, &going)?, &ways.back],
+        &there.name,
+        Misfit::Fails,
+    );
+    let lenient = twin::trigger(
+        found,
+        [&old, &after],
+        [&with(&ways.using, &going)?, &ways.back],
+        &there.name,
+        Misfit::BecomesNull,
+    );
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let [carried, kept] = twin::both(rule, found, key.as_ref(), &there.name, [&coming, &going])?;
     let shown = found.shown(&there.name);
@@ -440,8 +457,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         to.clone_into(&mut mine.data_type);
         mine.default = after_default;
     });
-    let mut drafts = on(&found, steps);
-    drafts.as_written = Some(ACCESS_EXCLUSIVE.rewriting(&found, found.rows));
+    let mut drafts = on(found, steps).instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     if holds_more {
         drafts.warn(hazard!(WiderAfterSwap(shown, there.data_type)));
     }
@@ -502,8 +518,7 @@ fn tell_before_fewer_are_unique(found: &Found, there: &Column, to: &str, built: 
             true => format!("{}::{to}", q(column)),
             false => q(column),
         });
-        let filled =
-            columns.iter().map(|column| format!("{} IS NOT NULL", q(column))).collect::<Vec<_>>().join(" AND ");
+        let filled = joined(columns.iter(), " AND ", |column| format!("{} IS NOT NULL", q(column)));
         let query = format!(
             "SELECT {0}, count(*) FROM {1} WHERE {filled} GROUP BY {0} HAVING count(*) > 1",
             values.collect::<Vec<_>>().join(", "),

@@ -26,8 +26,7 @@ pub(crate) fn plan(
 ) -> Planned {
     let name = name::meant(written);
     if if_exists && found.column(&name).is_err() {
-        let hazard = hazard!(NoColumn(found.shown(&name)));
-        return Ok(nothing(&found, hazard));
+        return Ok(nothing(found, hazard!(NoColumn(found.shown(&name)))));
     }
     let known = found.column(&name)?.clone();
     if found.is_new {
@@ -135,7 +134,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
 
 /// The catalog without the column, and without what goes with it.
 fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
-    let table = rule.table_mut(&found);
+    let table = rule.table_mut(found);
     table.columns.retain(|known| known.name != column);
     table.constraints.retain(|_, constraint| {
         let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);

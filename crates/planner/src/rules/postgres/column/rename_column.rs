@@ -6,7 +6,7 @@ use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::column::twin::{self, Carried, Twin};
+use crate::rules::postgres::column::twin::{self, Carried, Misfit, Twin};
 use crate::rules::postgres::column::{handover, pointing};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{Found, Rule};
@@ -52,8 +52,8 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (coming, going) = (second(to), second(from));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger = twin::trigger(found, &before, &coming, &q(from), &q(to), from);
-    let exchanged = twin::trigger(found, &after, &going, &q(to), &q(from), from);
+    let trigger = twin::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Misfit::Fails);
+    let exchanged = twin::trigger(found, [&after, &going], [&q(to), &q(from)], from, Misfit::Fails);
     let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Twin<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
         Ok(Twin { found, there, new, shown, using: q(using), trigger, carried })

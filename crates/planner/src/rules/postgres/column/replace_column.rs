@@ -4,7 +4,7 @@ use crate::draft::Draft;
 use crate::name::quote as q;
 use crate::rules::postgres::column::handover::{self, Sides};
 use crate::rules::postgres::column::rename_column::two_forms;
-use crate::rules::postgres::column::twin::{self, Twin};
+use crate::rules::postgres::column::twin::{self, Misfit, Twin};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{attached, sync};
@@ -35,7 +35,7 @@ pub(crate) fn plan(
         new.default = None;
         old.default = None;
     }
-    let trigger = twin::trigger(found, there, &new, using, back, &there.name);
+    let trigger = twin::trigger(found, [there, &new], [using, back], &there.name, Misfit::Fails);
     let [carried, kept] = twin::both(rule, found, key.as_ref(), &there.name, [&to, &there.name])?;
     let after = Column { nullable: there.nullable, ..new.clone() };
     let moves_default = new.default.is_none();
@@ -77,7 +77,7 @@ pub(crate) fn plan(
 
 /// A default that is another for every row can stand on one of the two columns only.
 fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> Draft {
-    let set = |column: &str, default: &str| found.name.set_default(column, &default);
+    let set = |column: &str, default: &str| found.name.set_default(column, default);
     let drop = |column: &str| found.name.alter_column(column, "DROP DEFAULT");
     let what = if default.is_some() { "default" } else { "key and numbers" };
     found.ddl(format!("{what} of {}", found.shown(to)), Phase::Contract, default.map_or_else(Vec::new, |default| vec![set(to, default), drop(from)]), default.map_or_else(Vec::new, |default| vec![drop(to), set(from, default)]))

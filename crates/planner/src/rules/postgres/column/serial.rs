@@ -126,5 +126,5 @@ fn changed(
     rule.edit_column(found, &known.name, |mine| mine.default = None);
     rule.catalog.drop_object("sequence", &sequence.key());
     identity_change::note(rule, found, known, identity.generation);
-    on(&found, steps)
+    on(found, steps)
 }

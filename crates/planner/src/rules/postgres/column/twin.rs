@@ -221,7 +221,7 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
     let collation = Attributes::of(new).collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
     let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
     if let Some(default) = &new.default {
-        make.push(table.set_default(&new.name, &default));
+        make.push(table.set_default(&new.name, default));
     }
     make.extend(twin.trigger.create());
     make.push(copy_of_grants(table, &there.name, &new.name));
@@ -263,7 +263,7 @@ fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Dra
     }
     let forward = drop_constraint::back(found, name, constraint);
     let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, forward, revert)
-        .holds(&found, ACCESS_EXCLUSIVE)
+        .holds(found, ACCESS_EXCLUSIVE)
         .why("What holds of the old form holds of the new one; proven online.");
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
     step.holds_all(foreign_key::target_of(constraint), ACCESS_EXCLUSIVE)
@@ -350,7 +350,7 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
         return None;
     }
     let draft = step(format!("names of what is on {found}"), Phase::Contract, forward, revert)
-        .holds(&found, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
+        .holds(found, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
         .why("Indexes and constraints get the names that the statement leaves them.");
     let others = wanted.pointing.iter().filter(|key| key.of != found.name);
     Some(draft.holds_all(others.map(|key| &key.of), ACCESS_EXCLUSIVE).restored_at_once())
@@ -381,23 +381,22 @@ fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
     sync::do_block(&body)
 }
 
-/// The trigger between two columns. `initial` is the default that `new` has; `using` and `back` are over the columns of the row.
-pub(crate) fn trigger(found: &Found, there: &Column, new: &Column, using: &str, back: &str, of: &str) -> Trigger {
-    synchronising(found, there, new, [using, back], of, false)
+/// What a trigger does with a value that the old column cannot hold.
+#[derive(Clone, Copy)]
+pub(crate) enum Misfit {
+    /// The client's write fails.
+    Fails,
+    /// The old column is only kept for a rollback, and gets NULL.
+    BecomesNull,
 }
 
-/// As [`trigger`], for an old column that is only kept for a rollback: it gets NULL for a value that it cannot hold.
-pub(crate) fn lenient(found: &Found, there: &Column, new: &Column, using: &str, back: &str, of: &str) -> Trigger {
-    synchronising(found, there, new, [using, back], of, true)
-}
-
-fn synchronising(
+/// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
+pub(crate) fn trigger(
     found: &Found,
-    there: &Column,
-    new: &Column,
-    [using, back]: [&str; 2],
+    [there, new]: [&Column; 2],
+    ways: [&str; 2],
     of: &str,
-    is_lenient: bool,
+    misfit: Misfit,
 ) -> Trigger {
     let (old_form, new_form) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&new.name)));
     let over = |expression: &str| match found
@@ -410,7 +409,7 @@ fn synchronising(
         Some(_) => format!("NEW.{expression}"),
         None => sync::over_new(&found.name, expression),
     };
-    let (using, back) = (over(using), over(back));
+    let [using, back] = ways.map(over);
     let declarations = match &new.default {
         Some(default) => format!("  lockstep_initial {} := {default};\n", new.data_type),
         None => format!("  lockstep_initial {};\n", new.data_type),
@@ -423,12 +422,12 @@ fn synchronising(
         // A value may be what becomes of NULL.
         is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
     }
-    let set_old = match is_lenient {
-        true => format!(
+    let set_old = match misfit {
+        Misfit::BecomesNull => format!(
             "BEGIN\n        {old_form} := {back};\n      EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN\n        \
              {old_form} := NULL;\n      END"
         ),
-        false => format!("{old_form} := {back}"),
+        Misfit::Fails => format!("{old_form} := {back}"),
     };
     // Not every json is one for jsonb. What is missing is found before clients are told to switch.
     let make = match there.data_type == "json" && new.data_type == "jsonb" {

@@ -30,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint
             _ => None,
         };
         if let Some(name) = name
-            && let Some(mine) = rule.table_mut(&found).constraints.get_mut(&name::meant(&name))
+            && let Some(mine) = rule.table_mut(found).constraints.get_mut(&name::meant(&name))
         {
             mine.definition.push_str(" NOT VALID");
         }
@@ -50,7 +50,7 @@ pub(crate) fn steps(
         return Err(refusal!(ConstraintExists(new.name, found)));
     }
     let drafts = if found.is_new { on(found, vec![at_once(found, &new)]) } else { split(rule, found, &new)? };
-    let table = rule.table_mut(&found);
+    let table = rule.table_mut(found);
     table.constraints.insert(new.name.clone(), new.in_catalog());
     if new.kind == ConstraintKind::PrimaryKey {
         let mine = |known: &&mut lockstep_core::schema::Column| new.columns.contains(&known.name);
@@ -133,7 +133,7 @@ fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
     let not_valid = found.name.add_constraint(constraint, format!("{definition} NOT VALID"));
     let revert = vec![found.name.alter_part("DROP CONSTRAINT", constraint), not_valid];
     let mut step = step(format!("validate {constraint}"), Phase::Validate, forward, revert)
-        .holds(&found, SHARE_UPDATE_EXCLUSIVE)
+        .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
         .role(Role::Validation)
         .why("Reads every row online.");
@@ -148,13 +148,13 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -
     let name = name::meant(constraint);
     let known = found.constraint(&name)?;
     let Checking { is_valid: false, validated, .. } = Checking::of(&known.definition) else {
-        return Ok(nothing(&found, hazard!(Already(name, "valid"))));
+        return Ok(nothing(found, hazard!(Already(name, "valid"))));
     };
     let step = validation(found, &name, validated);
-    if let Some(mine) = rule.table_mut(&found).constraints.get_mut(&name) {
+    if let Some(mine) = rule.table_mut(found).constraints.get_mut(&name) {
         validated.clone_into(&mut mine.definition);
     }
-    Ok(on(&found, vec![step]))
+    Ok(on(found, vec![step]))
 }
 
 fn key(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
@@ -180,8 +180,8 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
     } else {
         by_index(found, new)?
     });
-    Ok(on(&found, steps)
-        .instead_of(ACCESS_EXCLUSIVE.scanning(&found, found.rows))
+    Ok(on(found, steps)
+        .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
         .with_hazard(Hazard::DuplicatesFail))
 }
 
@@ -195,7 +195,7 @@ fn by_index(found: &Found, new: &New) -> Result<Draft, Refused> {
         format!("DROP INDEX CONCURRENTLY IF EXISTS {index}"),
     ];
     Ok(Draft::autocommit(format!("add {} of {found}", new.name), Phase::Validate, vec![build, attach], revert)
-        .holds(&found, ACCESS_EXCLUSIVE)
+        .holds(found, ACCESS_EXCLUSIVE)
         .with_precondition(proof_of_key(found, new)?)
         .makes("constraint", &new.name, Some(&found.name.key()))
         .why("The index is built concurrently, beside writes; then the constraint takes it over, which looks at no row."))
@@ -233,17 +233,17 @@ fn using_index(
     let revert = vec![found.name.alter_part("DROP CONSTRAINT", &name), build::concurrently(&known.definition)];
     steps.push(
         Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, forward, revert)
-            .holds(&found, ACCESS_EXCLUSIVE)
+            .holds(found, ACCESS_EXCLUSIVE)
             .why("The constraint takes the index over, which looks at no row."),
     );
     let kind = if is_primary { ConstraintKind::PrimaryKey } else { ConstraintKind::Unique };
     let head = if is_primary { "PRIMARY KEY" } else { "UNIQUE" };
     let definition = format!("{head} ({})", constraint::list(&columns));
-    let table = rule.table_mut(&found);
+    let table = rule.table_mut(found);
     table.indexes.remove(&index);
     for column in table.columns.iter_mut().filter(|column| is_primary && columns.contains(&column.name)) {
         column.nullable = false;
     }
     table.constraints.insert(name, lockstep_core::schema::Constraint { kind, columns, definition });
-    Ok(on(&found, steps))
+    Ok(on(found, steps))
 }

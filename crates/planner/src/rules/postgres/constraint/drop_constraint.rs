@@ -30,17 +30,14 @@ pub(crate) fn plan(
         return Err(refusal!(CascadeOfConstraint(name)));
     }
     attached::refuse_identity(&found.name, &found.table, &name)?;
-    rule.table_mut(&found).constraints.remove(&name);
+    rule.table_mut(found).constraints.remove(&name);
     let is_key = matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
     if let Some((other, key)) = pointing_by(rule, found, &known) {
         return Err(refusal!(KeyReferenced(key, other, name)));
     }
-    let mut drafts = on(&found, vec![dropped(found, &name, &known)]);
-    drafts.warn(hazard!(ViolationsBlockRollback(name)));
-    if is_key {
-        drafts.warn(hazard!(OnConflictFails(name)));
-    }
-    Ok(drafts)
+    Ok(on(found, vec![dropped(found, &name, &known)])
+        .with_hazard(hazard!(ViolationsBlockRollback(name)))
+        .with_hazards(is_key.then(|| hazard!(OnConflictFails(name)))))
 }
 
 /// A foreign key that needs this key to be there, as no other one has its columns.

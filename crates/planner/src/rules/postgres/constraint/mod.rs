@@ -6,7 +6,7 @@ pub(crate) mod foreign_key;
 
 use crate::catalog::postgres::Checking;
 use crate::catalog::{Catalog, Known};
-use crate::name::{self, quote as q};
+use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{naming, rewrite};
@@ -166,7 +166,7 @@ fn plain_columns(columns: &[IndexColumn]) -> Result<Vec<String>, Refused> {
 
 /// `a, "B"`, as the server prints it.
 pub(crate) fn list(columns: &[String]) -> String {
-    columns.iter().map(|column| as_printed(column)).collect::<Vec<_>>().join(", ")
+    joined(columns.iter(), ", ", |column| as_printed(column))
 }
 
 fn including(columns: &[Ident]) -> String {

@@ -35,9 +35,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
             let TableObject::TableName(table) = &insert.table else { return refused() };
             // Its other parts may write elsewhere: emptying a new table would not revert it.
             let found = Found::unknown(Name::of(table)?);
-            let mut drafts = anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None).steps);
-            drafts.warn(Hazard::LongTransaction);
-            Ok(drafts)
+            Ok(anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None).steps)
+                .with_hazard(Hazard::LongTransaction))
         }
         SetExpr::Update(Statement::Update(update)) => {
             small(rule, dml::Target::of(&update.table), "update").map_or_else(refused, Ok)
@@ -70,7 +69,5 @@ fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> Drafts {
     };
     let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.statement.sql.clone()))
         .why("The numbers that come are counted from here on.");
-    let mut drafts = anywhere(vec![step]);
-    drafts.warn(hazard!(RollbackKeepsSequence(shown)));
-    drafts
+    anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence(shown)))
 }

@@ -11,6 +11,7 @@ use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::wording::Refused::Unreadable;
 use crate::wording::hazard;
 use sqlparser::ast::{AlterIndexOperation, ObjectName};
 
@@ -47,17 +48,17 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
 }
 
 /// SET and RESET of what an index is kept with, and indexes of partitions.
-pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
+pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     words.words(&["IF", "EXISTS"]);
-    let name = words.name().ok()?;
+    let name = words.name().or(Err(Unreadable))?;
     let change = words.text();
     if words.words(&["ATTACH", "PARTITION"]) {
-        return Some(words.name().and_then(|part| partition_index::attach(rule, &name, &part)));
+        return words.name().and_then(|part| partition_index::attach(rule, &name, &part));
     }
     if !(words.word("SET") || words.word("RESET")) || words.bracketed().is_none() {
-        return None;
+        return Err(Unreadable);
     }
-    Some(settings(rule, &name, &change))
+    settings(rule, &name, &change)
 }
 
 fn settings(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {

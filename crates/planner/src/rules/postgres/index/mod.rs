@@ -8,7 +8,7 @@ pub(crate) mod reindex;
 use crate::catalog::Known;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, step};
-use crate::name;
+use crate::name::{self, joined};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::index::build::{build, concurrently, duplicates_of, find};
@@ -44,8 +44,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         return Ok(rebuilt(rule, found, &index, known));
     }
     if create.if_not_exists && is_taken(&index.name) {
-        let hazard = hazard!(Present("index", index));
-        return Ok(nothing(&found, hazard));
+        return Ok(nothing(found, hazard!(Present("index", index))));
     }
     let mut written = create.clone();
     written.name = Some(ObjectName(vec![ObjectNamePart::Identifier(quoted(&index.name))]));
@@ -63,20 +62,20 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         drafts(found, &partitions, (&index, &made), &mut written)?
     };
     partition_index::put(rule, &partitions, &made, &columns_in_name(create));
-    rule.table_mut(&found).indexes.insert(index.name, made);
+    rule.table_mut(found).indexes.insert(index.name, made);
     Ok(drafts)
 }
 
 /// An index whose build did not finish: the server does not use it, and keeps no two rows apart by it.
 fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Drafts {
-    rule.table_mut(&found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
+    rule.table_mut(found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
     let forward = format!("REINDEX INDEX CONCURRENTLY {}", index.sql());
-    let mut step = Draft::autocommit(format!("rebuild index {index}"), Phase::Expand, forward, None)
-        .holds(&found, SHARE_UPDATE_EXCLUSIVE)
+    let step = Draft::autocommit(format!("rebuild index {index}"), Phase::Expand, forward, None)
+        .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
-        .why("The index exists, but its build did not finish. It is built again online.");
-    step.step.revert = Some(Action::Nothing);
-    on(&found, vec![step])
+        .why("The index exists, but its build did not finish. It is built again online.")
+        .reverted_by(Action::Nothing);
+    on(found, vec![step])
 }
 
 fn drafts(
@@ -91,11 +90,11 @@ fn drafts(
         written.concurrently = false;
         let revert = vec![format!("DROP INDEX {}", index.sql())];
         let step = step(&name, Phase::Expand, written.to_string(), revert)
-            .holds(&found, SHARE)
+            .holds(found, SHARE)
             .why("The table is new: nobody waits for it.");
-        return Ok(on(&found, vec![step]));
+        return Ok(on(found, vec![step]));
     }
-    let as_written = (!written.concurrently).then(|| SHARE.scanning(&found, found.rows));
+    let as_written = (!written.concurrently).then(|| SHARE.scanning(found, found.rows));
     written.concurrently = true;
     let mut step = if partitions.is_empty() {
         build( &found.name, written.to_string(), index).scans(found.rows).why("Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.")
@@ -107,11 +106,11 @@ fn drafts(
     {
         step = step.only_if(&format!("no two rows are equal by {index}"), query);
     }
-    let mut drafts = on(&found, vec![step]).instead_of(as_written);
+    let mut drafts = on(found, vec![step]).instead_of(as_written);
     if written.unique {
         drafts.warn(Hazard::DuplicatesFail);
     }
-    drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
+    drafts.touches.extend(partitions.iter().map(ToString::to_string));
     Ok(drafts.of_columns(&[]))
 }
 
@@ -190,7 +189,7 @@ fn drop_known(rule: &Rule<'_>, found: &Found, partitions: &[Found], index: &Name
     if known.unique {
         drafts.warn(hazard!(OnConflictFails(index)));
     }
-    drafts.touches.extend(partitions.iter().map(|partition| partition.name.key()));
+    drafts.touches.extend(partitions.iter().map(ToString::to_string));
     Ok(drafts)
 }
 
@@ -253,9 +252,8 @@ fn body(create: &CreateIndex) -> String {
         }
         text
     };
-    let columns = create.columns.iter().map(column).collect::<Vec<_>>().join(", ");
-    let including =
-        create.include.iter().map(|ident| as_printed(&name::meant(ident))).collect::<Vec<_>>().join(", ");
+    let columns = joined(&create.columns, ", ", column);
+    let including = joined(&create.include, ", ", |ident| as_printed(&name::meant(ident)));
     let including = if including.is_empty() { including } else { format!(" INCLUDE ({including})") };
     let nulls = if create.nulls_distinct == Some(false) { " NULLS NOT DISTINCT" } else { "" };
     let condition = create.predicate.as_ref().map(|predicate| format!(" WHERE ({predicate})")).unwrap_or_default();

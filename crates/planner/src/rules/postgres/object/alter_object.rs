@@ -8,26 +8,24 @@ use crate::rules::postgres::object::{self, alter_user_type, expand};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
+use std::collections::BTreeMap;
 
-/// The words behind ALTER. `None`: there is no rule for it.
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
+/// The words behind ALTER.
+pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     if words.word("TRIGGER") {
-        return Some(trigger(rule, words));
+        return trigger(rule, words);
     }
     let kinds = ["sequence", "materialized view", "view", "function", "procedure", "domain", "schema", "type"];
-    let kind = kinds.into_iter().find(|kind| words.words(&name::words_in(kind)))?;
-    named(rule, kind, words).transpose()
-}
-
-fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Drafts>, Refused> {
+    let kind = kinds.into_iter().find(|kind| words.words(&name::words_in(kind))).ok_or(Unreadable)?;
     let if_exists = words.words(&["IF", "EXISTS"]);
     let name = if kind == "schema" { Name::new(&words.ident()?, "") } else { words.name()? };
     let key = if kind == "schema" { as_printed(&name.schema) } else { name.key() };
     let is_known = rule.object(kind, &key).is_some();
     if if_exists && !is_known && rule.catalog.is_complete && !kind.ends_with("view") {
-        return Ok(Some(nothing_at_all(hazard!(Absent(kind, key)))));
+        return Ok(nothing_at_all(hazard!(Absent(kind, key))));
     }
     let arguments = words.arguments();
     let sql = if kind == "schema" { q(&name.schema) } else { format!("{}{arguments}", name.sql()) };
@@ -41,23 +39,17 @@ fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Dra
             revert,
             "The server notes it in its catalog.",
         );
-        return Ok(Some(anywhere(vec![step])));
+        return Ok(anywhere(vec![step]));
     }
     if words.words(&["RENAME", "TO"]) {
         let to = words.ident()?;
-        return Ok(Some(renamed(rule, kind, &name, &to, &arguments)));
+        return Ok(renamed(rule, kind, &name, &to, &arguments));
     }
     if words.words(&["SET", "SCHEMA"])
         && matches!(kind, "function" | "procedure" | "sequence" | "type" | "domain" | "view")
     {
         let to = words.ident()?;
-        return Ok(Some(moved(rule, kind, &name, &to, &arguments)));
-    }
-    if kind == "domain" {
-        return alter_user_type::domain(rule, &name, words);
-    }
-    if kind == "type" {
-        return alter_user_type::composite(rule, &name, words);
+        return Ok(moved(rule, kind, &name, &to, &arguments));
     }
     if kind == "function"
         && let Some(again) =
@@ -69,31 +61,31 @@ fn named(rule: &mut Rule<'_>, kind: &str, mut words: Words) -> Result<Option<Dra
             again,
             "The server notes it in its catalog. A rollback puts the function in its place that was there.",
         );
-        return Ok(Some(anywhere(vec![step])));
+        return Ok(anywhere(vec![step]));
     }
-    if kind == "view" {
-        return of_view(rule, &key, &sql, words);
+    match kind {
+        "domain" => alter_user_type::domain(rule, &name, words),
+        "type" => alter_user_type::composite(rule, &name, words),
+        "view" => of_view(rule, &key, &sql, words),
+        "sequence" => sequence(rule, &name, &words.text()),
+        _ => Err(Unreadable),
     }
-    if kind == "sequence" {
-        return Ok(Some(sequence(rule, &name, &words.text())?));
-    }
-    Ok(None)
 }
 
 /// Defaults of columns that are written through a view, and its options.
-fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Result<Option<Drafts>, Refused> {
+fn of_view(rule: &Rule<'_>, key: &str, sql: &str, mut words: Words) -> Planned {
     let change = words.text();
     if words.word("RENAME") {
         return Err(refusal!(RenameViewColumn(key)));
     }
     let is_default = words.word("ALTER");
     if !is_default && !words.word("SET") && !words.word("RESET") {
-        return Ok(None);
+        return Err(Unreadable);
     }
     let revert = rule.statement.revert_or(Refused::UnknownSetting)?;
     let why = "The server notes it in its catalog. It counts for what is written through the view from here on.";
     let step = expand(format!("settings of view {key}"), format!("ALTER VIEW {sql} {change}"), revert, why);
-    Ok(Some(anywhere(vec![step])))
+    Ok(anywhere(vec![step]))
 }
 
 fn renamed(rule: &mut Rule<'_>, kind: &str, name: &Name, to: &str, arguments: &str) -> Drafts {
@@ -110,18 +102,12 @@ fn renamed(rule: &mut Rule<'_>, kind: &str, name: &Name, to: &str, arguments: &s
     let drafts = object::renaming(rule, kind, &from_key, &to_key, forward, back);
     let is_new = rule.catalog.is_object_created_here(kind, &from_key);
     if let Some(objects) = rule.catalog.schema.objects.get_mut(kind) {
-        let moved: Vec<String> = objects
-            .keys()
-            .filter(|known| {
-                **known == from_key || (kind == "function" && known.starts_with(&format!("{from_key}(")))
-            })
-            .cloned()
-            .collect();
-        for known in moved {
-            if let Some(definition) = objects.remove(&known) {
-                objects.insert(known.replacen(&from_key, &to_key, 1), definition);
-            }
-        }
+        let is_meant =
+            |known: &str| known == from_key || (kind == "function" && known.starts_with(&format!("{from_key}(")));
+        let (moved, kept): (BTreeMap<_, _>, _) =
+            std::mem::take(objects).into_iter().partition(|(known, _)| is_meant(known));
+        *objects = kept;
+        objects.extend(moved.into_iter().map(|(known, text)| (known.replacen(&from_key, &to_key, 1), text)));
     }
     if is_new {
         rule.catalog.create_object(kind, &to_key);
@@ -202,7 +188,5 @@ fn trigger(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         step(format!("rename trigger {from} of {found}"), Phase::Expand, rename(&from, &to), rename(&to, &from))
             .holds(&found, if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
             .why("No client says a trigger's name. Triggers fire in the order of their names.");
-    let mut drafts = anywhere(vec![step]);
-    drafts.touches.push(found.name.key());
-    Ok(drafts)
+    Ok(anywhere(vec![step]).touching([&found]))
 }

@@ -10,7 +10,8 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 const NOTES: &str = "The server notes it in its catalog only.";
@@ -37,49 +38,49 @@ fn one(name: &str, forward: String, revert: Option<Vec<String>>) -> Drafts {
     anywhere(vec![expand(name, forward, revert, NOTES)])
 }
 
-/// The words behind ALTER DOMAIN and its name. `None`: another rule knows them.
-pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refused> {
+/// The words behind ALTER DOMAIN and its name.
+pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     let key = name.key();
     let alter = |change: &str| format!("ALTER DOMAIN {} {change}", name.sql());
     let not_null = |verb: &str| alter(&format!("{verb} NOT NULL"));
     let step = format!("domain {key}");
     if words.words(&["ADD", "CONSTRAINT"]) {
-        return added(rule, name, words).map(Some);
+        return added(rule, name, words);
     }
     if words.words(&["DROP", "CONSTRAINT"]) {
         words.words(&["IF", "EXISTS"]);
         let constraint = words.ident()?;
         let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
-        return Ok(Some(one(&step, alter(&format!("DROP CONSTRAINT {}", q(&constraint))), back)));
+        return Ok(one(&step, alter(&format!("DROP CONSTRAINT {}", q(&constraint))), back));
     }
     if words.words(&["RENAME", "CONSTRAINT"]) {
         let from = words.ident()?;
         words.word("TO");
         let to = words.ident()?;
         let rename = |from: &str, to: &str| alter(&format!("RENAME CONSTRAINT {} TO {}", q(from), q(to)));
-        return Ok(Some(one(&step, rename(&from, &to), Some(vec![rename(&to, &from)]))));
+        return Ok(one(&step, rename(&from, &to), Some(vec![rename(&to, &from)])));
     }
     if words.words(&["VALIDATE", "CONSTRAINT"]) {
         refuse_used(rule, name, |user| refusal!(ValidateUsedDomain(user, name)))?;
         let constraint = words.ident()?;
         let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
-        return Ok(Some(one(&step, alter(&format!("VALIDATE CONSTRAINT {}", q(&constraint))), back)));
+        return Ok(one(&step, alter(&format!("VALIDATE CONSTRAINT {}", q(&constraint))), back));
     }
     if words.words(&["SET", "NOT", "NULL"]) {
         refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain(user, name)))?;
-        return Ok(Some(one(&step, not_null("SET"), Some(vec![not_null("DROP")]))));
+        return Ok(one(&step, not_null("SET"), Some(vec![not_null("DROP")])));
     }
     let is_drop = words.words(&["DROP", "NOT", "NULL"]);
     if is_drop && rule.catalog.is_complete && user(rule, name).is_none() {
-        return Ok(Some(one(&step, not_null("DROP"), Some(vec![not_null("SET")]))));
+        return Ok(one(&step, not_null("DROP"), Some(vec![not_null("SET")])));
     }
     let rest = if is_drop { "DROP NOT NULL".to_owned() } else { words.text() };
     let upper = rest.to_uppercase();
     if is_drop || upper.starts_with("SET DEFAULT ") || upper == "DROP DEFAULT" {
         let back = rule.statement.revert_or(Refused::UnknownDomain)?;
-        return Ok(Some(one(&step, alter(&rest), back)));
+        return Ok(one(&step, alter(&rest), back));
     }
-    Ok(None)
+    Err(Unreadable)
 }
 
 fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
@@ -94,54 +95,50 @@ fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     }
     let alter = |change: &str| format!("ALTER DOMAIN {} {change} CONSTRAINT {}", name.sql(), q(&constraint));
     let forward = format!("{} {definition}", alter("ADD"));
-    let mut drafts = one(&format!("{constraint} of domain {name}"), forward, Some(vec![alter("DROP")]));
-    if is_not_valid {
-        drafts.warn(hazard!(ViolationsFail(constraint)));
-    }
-    Ok(drafts)
+    Ok(one(&format!("{constraint} of domain {name}"), forward, Some(vec![alter("DROP")]))
+        .with_hazards(is_not_valid.then(|| hazard!(ViolationsFail(constraint)))))
 }
 
-/// The words behind ALTER TYPE and its name. `None`: another rule knows them.
-pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Result<Option<Drafts>, Refused> {
+/// The words behind ALTER TYPE and its name.
+pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     let key = name.key();
     let alter = |change: &str| format!("ALTER TYPE {} {change}", name.sql());
     if words.words(&["ADD", "ATTRIBUTE"]) {
         let attribute = words.ident()?;
         let definition = words.text();
         if definition.contains(',') && !definition.contains('(') {
-            return Ok(None);
+            return Err(Unreadable);
         }
         let forward = alter(&format!("ADD ATTRIBUTE {} {definition}", q(&attribute)));
         let back = vec![alter(&format!("DROP ATTRIBUTE {}", q(&attribute)))];
-        let mut drafts = one(&format!("attribute {attribute} of {key}"), forward, Some(back));
-        drafts.warn(hazard!(RowNeedsAttribute(key)));
-        drafts.warn(hazard!(RollbackDropsAttribute(attribute)));
-        return Ok(Some(drafts));
+        return Ok(one(&format!("attribute {attribute} of {key}"), forward, Some(back))
+            .with_hazard(hazard!(RowNeedsAttribute(key)))
+            .with_hazard(hazard!(RollbackDropsAttribute(attribute))));
     }
     if words.words(&["RENAME", "ATTRIBUTE"]) {
         let from = words.ident()?;
         words.word("TO");
         let to = words.ident()?;
         let rename = |from: &str, to: &str| alter(&format!("RENAME ATTRIBUTE {} TO {}", q(from), q(to)));
-        let mut step = step(
+        let step = step(
             format!("rename attribute {from} of {key}"),
             Phase::Contract,
             rename(&from, &to),
             rename(&to, &from),
         )
-        .why("No client is left that says the old name.");
-        step = step.restored_at_once();
+        .why("No client is left that says the old name.")
+        .restored_at_once();
         let told = removal::do_without(format!("attribute {from} of {key}"));
-        return Ok(Some(anywhere(vec![told, step])));
+        return Ok(anywhere(vec![told, step]));
     }
     if words.words(&["DROP", "ATTRIBUTE"]) {
         words.words(&["IF", "EXISTS"]);
         let attribute = words.ident()?;
         let forward = alter(&format!("DROP ATTRIBUTE {}", q(&attribute)));
-        return Ok(Some(object::dropping(rule, &format!("attribute {attribute} of {key}"), forward, None)));
+        return Ok(object::dropping(rule, &format!("attribute {attribute} of {key}"), forward, None));
     }
     if words.words(&["ALTER", "ATTRIBUTE"]) {
         return Err(refusal!(AlterAttribute(key)));
     }
-    Ok(None)
+    Err(Unreadable)
 }

@@ -7,7 +7,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
-use crate::wording::Refused;
+use crate::wording::Refused::{self, Unreadable};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Analyze;
 
@@ -25,20 +25,17 @@ pub(crate) fn plan(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
 }
 
 /// ANALYZE of several tables, each in a statement of its own.
-pub(crate) fn each(rule: &mut Rule<'_>, mut words: Words) -> Option<Planned> {
+pub(crate) fn each(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     words.word("VERBOSE");
     let parts = words.parts();
     if parts.len() < 2 || parts.iter().any(|part| part.clone().name().is_err()) {
-        return None;
+        return Err(Unreadable);
     }
     let mut all = Drafts::default();
     for part in parts {
         let sql = format!("ANALYZE {}", part.text());
-        let kind = Kind::Parsed(parsed(&sql)?.into());
-        match rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() }) {
-            Ok(drafts) => all.append(drafts),
-            Err(refusal) => return Some(Err(refusal)),
-        }
+        let kind = Kind::Parsed(parsed(&sql).ok_or(Unreadable)?.into());
+        all.append(rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })?);
     }
-    Some(Ok(all))
+    Ok(all)
 }

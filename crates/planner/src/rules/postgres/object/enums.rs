@@ -61,9 +61,9 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
                 // Where it stands among the others does not matter to any rule.
                 object::put(rule, "type", &key, format!("{old}, {value}"));
             }
-            let mut step = Draft::autocommit(format!("value {value} of {key}"), Phase::Expand, sql, None)
-                .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.");
-            step.step.revert = reverts.map(together);
+            let step = Draft::autocommit(format!("value {value} of {key}"), Phase::Expand, sql, None)
+                .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.")
+                .reverted_by(reverts.map(together));
             Ok(anywhere(vec![step]))
         }
         AlterTypeOperation::RenameValue(rename) if rule.catalog.is_object_created_here("type", &key) => {
@@ -103,12 +103,11 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
         vec![unmake.clone(), back],
         "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.",
     );
-    let mut dropped = step(format!("drop the old name of type {key}"), Phase::Contract, unmake, make)
-        .why("No client is left that says the old name.");
-    dropped = dropped.restored_at_once();
-    let mut drafts = anywhere(vec![both, switch(Phase::SwitchReads, format!("say type {after}")), dropped]);
-    drafts = drafts.with_hazards([hazard!(ArrayNeedsCast(key, after)), hazard!(RollbackDropsTypeName(key))]);
-    Ok(drafts)
+    let dropped = step(format!("drop the old name of type {key}"), Phase::Contract, unmake, make)
+        .why("No client is left that says the old name.")
+        .restored_at_once();
+    Ok(anywhere(vec![both, switch(Phase::SwitchReads, format!("say type {after}")), dropped])
+        .with_hazards([hazard!(ArrayNeedsCast(key, after)), hazard!(RollbackDropsTypeName(key))]))
 }
 
 fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {

@@ -124,9 +124,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Pla
     )
     .holds(&found, SHARE_ROW_EXCLUSIVE)
     .makes("trigger", &trigger, Some(&found.name.key()));
-    let mut drafts = anywhere(vec![step]);
-    drafts.touches.push(found.name.key());
-    Ok(drafts)
+    Ok(anywhere(vec![step]).touching([&found]))
 }
 
 pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planned {
@@ -146,7 +144,7 @@ pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planne
 
 /// Takes away a trigger that is known.
 fn without_trigger(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Drafts {
-    let old = rule.table_mut(&found).triggers.remove(trigger);
+    let old = rule.table_mut(found).triggers.remove(trigger);
     let forward = vec![format!("DROP TRIGGER {} ON {}", q(trigger), found.sql())];
     let name = format!("drop trigger {trigger} of {found}");
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
@@ -155,7 +153,5 @@ fn without_trigger(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Drafts 
         .drops_object("trigger", trigger, Some(&found.name.key()))
         .why("From here on it fires for nobody: what it did, clients must do themselves.");
     step.step.needs_approval = !found.is_new;
-    let mut drafts = anywhere(vec![step]);
-    drafts.touches.push(found.name.key());
-    drafts
+    anywhere(vec![step]).touching([&found])
 }

@@ -70,7 +70,7 @@ pub(crate) fn dropping_by(what: &str, forward: Vec<String>, back: Option<Vec<Str
     let is_lost = back.is_none();
     let dropped =
         step(format!("drop {what}"), Phase::Contract, forward, back).why("No client is left that needs it.");
-    anywhere(vec![removal::do_without(what), dropped]).with_hazards(is_lost.then(|| Hazard::ObjectLost))
+    anywhere(vec![removal::do_without(what), dropped]).with_hazards(is_lost.then_some(Hazard::ObjectLost))
 }
 
 /// As [`dropping`]; what this change itself made goes at once.
@@ -108,15 +108,14 @@ pub(crate) fn renaming(
 ) -> Drafts {
     let what = format!("{kind} {from}");
     let mut renamed = step(format!("rename {what}"), Phase::Contract, forward, back)
-        .why("No client is left that says the old name.");
-    renamed = renamed.restored_at_once();
+        .why("No client is left that says the old name.")
+        .restored_at_once();
     if rule.catalog.is_object_created_here(kind, from) {
         at_once(&mut renamed);
         return anywhere(vec![renamed]);
     }
-    let mut drafts = anywhere(vec![removal::do_without(format!("the name of {what}")), renamed]);
-    drafts.warn(hazard!(NeitherName(from, to)));
-    drafts
+    anywhere(vec![removal::do_without(format!("the name of {what}")), renamed])
+        .with_hazard(hazard!(NeitherName(from, to)))
 }
 
 /// Notes an object.

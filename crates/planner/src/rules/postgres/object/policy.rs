@@ -18,9 +18,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
     let step = expand(format!("policy {policy} of {found}"), sql, revert, "The server notes it in its catalog.")
         .holds(&found, ACCESS_EXCLUSIVE)
         .makes("policy", &policy, Some(&found.name.key()));
-    let mut drafts = anywhere(vec![step]);
-    drafts.warn(Hazard::OtherRowsVisible);
-    Ok(drafts)
+    Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
@@ -56,7 +54,5 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     };
     let why = "The server notes it in its catalog.";
     let step = expand(format!("policy {policy} of {found}"), forward, revert, why).holds(&found, ACCESS_EXCLUSIVE);
-    let mut drafts = anywhere(vec![step]);
-    drafts.warn(Hazard::OtherRowsVisible);
-    Ok(drafts)
+    Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }

@@ -7,7 +7,8 @@ use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere};
-use crate::wording::{Hazard, Refused};
+use crate::wording::Hazard;
+use crate::wording::Refused::{self, Unreadable};
 
 /// The tables of a list, which may say TABLE before each.
 fn tables(list: &str) -> Vec<Name> {
@@ -36,15 +37,15 @@ pub(crate) fn create(rule: &Rule<'_>, mut words: Words) -> Planned {
         format!("DROP PUBLICATION {}", q(&name)),
         "Nobody subscribes to what was not there.",
     );
-    let mut drafts = anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]);
-    drafts.warn(Hazard::PublishedWithoutKey);
-    Ok(drafts)
+    Ok(anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]).with_hazard(Hazard::PublishedWithoutKey))
 }
 
-pub(crate) fn alter(rule: &Rule<'_>, mut words: Words) -> Option<Planned> {
-    let name = words.ident().ok()?;
-    let (verb, back) =
-        [("ADD", "DROP"), ("DROP", "ADD")].into_iter().find(|(verb, _)| words.words(&[verb, "TABLE"]))?;
+pub(crate) fn alter(rule: &Rule<'_>, mut words: Words) -> Planned {
+    let name = words.ident().or(Err(Unreadable))?;
+    let (verb, back) = [("ADD", "DROP"), ("DROP", "ADD")]
+        .into_iter()
+        .find(|(verb, _)| words.words(&[verb, "TABLE"]))
+        .ok_or(Unreadable)?;
     let list = words.text();
     // Which rows and columns of a table were published is not known.
     let is_plain = !list.contains('(');
@@ -56,7 +57,7 @@ pub(crate) fn alter(rule: &Rule<'_>, mut words: Words) -> Option<Planned> {
     if verb == "DROP" {
         drafts.warn(Hazard::SubscribersMissRows);
     }
-    Some(Ok(drafts))
+    Ok(drafts)
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {

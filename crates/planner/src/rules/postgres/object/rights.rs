@@ -50,9 +50,7 @@ pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
     let (forward, revert) = notes::rights(rule, &statement);
     let why = "It counts for objects to come: nobody has them yet.";
     let name = format!("rights of {whom} on what is made from here on");
-    let mut drafts = anywhere(vec![expand(&name, forward, revert, why)]);
-    drafts.warn(Hazard::DefaultRightsOfAgent);
-    Ok(drafts)
+    Ok(anywhere(vec![expand(&name, forward, revert, why)]).with_hazard(Hazard::DefaultRightsOfAgent))
 }
 
 fn given(rule: &mut Rule<'_>, statement: &str) -> Planned {
@@ -73,7 +71,7 @@ fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
 /// What is behind ON. Of large objects, table spaces and settings no notes are kept.
 fn on_what(statement: &str) -> Result<&str, Refused> {
     let at = statement.to_uppercase().find(" ON ");
-    let at = at.ok_or_else(|| Refused::RoleMembership)?;
+    let at = at.ok_or(Refused::RoleMembership)?;
     let objects = &statement[at + " ON ".len()..];
     let tokens = significant(objects);
     let mut words = Words::new(&tokens);

@@ -92,9 +92,7 @@ pub(crate) fn create_extension(rule: &mut Rule<'_>, create: &CreateExtension) ->
     let mut plain = create.clone();
     plain.if_not_exists = false;
     object::put(rule, "extension", &name, schema);
-    let mut drafts = object::creating("extension", &name, &q(&name), plain.to_string());
-    drafts.warn(Hazard::ExtensionFiles);
-    Ok(drafts)
+    Ok(object::creating("extension", &name, &q(&name), plain.to_string()).with_hazard(Hazard::ExtensionFiles))
 }
 
 pub(crate) fn drop_extension(rule: &mut Rule<'_>, dropped: &DropExtension) -> Planned {
@@ -136,9 +134,6 @@ pub(crate) fn remark(rule: &mut Rule<'_>, table: Option<Name>) -> Planned {
     let mut step =
         step("comment", Phase::Expand, forward, revert).why("A remark for people: it changes nothing else.");
     step.step.revert.get_or_insert(Action::Nothing);
-    let mut drafts = anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)]);
-    if is_left {
-        drafts.warn(Hazard::RollbackKeepsComment);
-    }
-    Ok(drafts)
+    Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)])
+        .with_hazards(is_left.then_some(Hazard::RollbackKeepsComment)))
 }

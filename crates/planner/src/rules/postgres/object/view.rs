@@ -74,9 +74,8 @@ fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: Stri
     rule.catalog.create_table(&key, table);
     let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let mut drafts = anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)]);
-    drafts.warn(Hazard::LongTransaction);
-    Ok(drafts)
+    Ok(anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)])
+        .with_hazard(Hazard::LongTransaction))
 }
 
 pub(crate) fn drop(

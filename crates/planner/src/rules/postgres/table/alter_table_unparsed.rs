@@ -22,8 +22,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let only = if words.word("ONLY") { "ONLY " } else { "" };
     let name = words.name()?;
     if if_exists && rule.lacks_table(&name) {
-        let hazard = hazard!(Absent("table", name));
-        return Ok(nothing(&name, hazard));
+        return Ok(nothing(&name, hazard!(Absent("table", name))));
     }
     let reason = match &rule.statement.kind {
         Kind::Opaque(reason) => reason.as_str(),
@@ -57,7 +56,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, mut words: Words, reason: &str) -> Plan
     if words.words(&["CLUSTER", "ON"]) || words.words(&["SET", "WITHOUT", "CLUSTER"]) {
         let found = rule.found_named(name.clone())?;
         let revert = rule.statement.revert_or(Refused::UnknownSetting)?;
-        let forward = vec![found.name.alter(format!("{whole}"))];
+        let forward = vec![found.name.alter(whole.to_string())];
         let step = step(format!("settings of {found}"), Phase::Expand, forward, revert)
             .holds(&found, SHARE_UPDATE_EXCLUSIVE)
             .why("The server notes it in its catalog.");
@@ -115,12 +114,10 @@ fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
         .ddl(format!("when {constraint} is checked"), Phase::Expand, say(&after), say(&known.definition))
         .why("The server notes it in its catalog: no row is looked at.")
         .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
-    if let Some(mine) = rule.table_mut(&found).constraints.get_mut(&constraint) {
+    if let Some(mine) = rule.table_mut(found).constraints.get_mut(&constraint) {
         mine.definition = after;
     }
-    let mut drafts = on(&found, vec![step]);
-    drafts.warn(hazard!(CheckedAtOtherTime(constraint)));
-    Ok(drafts)
+    Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime(constraint))))
 }
 
 fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words, reason: &str) -> Planned {
@@ -187,7 +184,7 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> P
         mine.data_type = printed.unwrap_or_default();
         set_collation(mine, Some(&format!("pg_catalog.{collation}")));
     });
-    Ok(on(&found, vec![step]))
+    Ok(on(found, vec![step]))
 }
 
 /// DROP EXPRESSION: the values stay as they are, and clients write them.
@@ -199,9 +196,8 @@ fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &str) -> Plann
     let told = switch(Phase::SwitchWrites, format!("write {shown}"))
         .why("From here on clients compute the value; until then they must not write it.");
     let step = found.ddl(format!("compute {shown} no longer"), Phase::Contract, forward, revert);
-    let mut drafts = on(found, vec![step.why("The values stay as they are."), told]);
-    drafts.warn(hazard!(NoLongerComputed(shown)));
-    Ok(drafts)
+    Ok(on(found, vec![step.why("The values stay as they are."), told])
+        .with_hazard(hazard!(NoLongerComputed(shown))))
 }
 
 /// `SET (...)` and `RESET (...)`.

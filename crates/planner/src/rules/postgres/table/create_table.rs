@@ -56,19 +56,14 @@ fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refused>
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
 pub(crate) fn formless(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
-    if rule.has_table(&name) {
+    if rule.has_table(name) {
         return Err(refusal!(TableExists(name)));
     }
     let mut step = creating(name, rule.statement.sql.clone());
     // Beside the lock of another step, its query would hold others up.
     step.impact.scans = reads;
     rule.catalog.create_formless_table(&name.key());
-    let mut drafts = on(name, vec![step]);
-    drafts.touches.push(EVERYTHING.to_owned());
-    if reads {
-        drafts.warn(Hazard::LongTransaction);
-    }
-    Ok(drafts)
+    Ok(on(name, vec![step]).touching([EVERYTHING]).with_hazards(reads.then_some(Hazard::LongTransaction)))
 }
 
 /// The table as it will be. Constraints are named as the server names them.

@@ -18,7 +18,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, c
 }
 
 fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cascade: bool) -> Planned {
-    if if_exists && rule.lacks_table(&name) {
+    if if_exists && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let found = match rule.catalog.table(&name.key()) {

@@ -28,9 +28,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let forward = vec![format!("CREATE FOREIGN TABLE {} {}", name.sql(), words.text())];
     let revert = Some(vec![format!("DROP FOREIGN TABLE {}", name.sql())]);
     let why = "Nobody uses a table that was not there; no row is read.";
-    let mut drafts = on(&name, vec![object::expand(format!("create {key}"), forward, revert, why).creates(&key)]);
-    drafts.warn(Hazard::ForeignServer);
-    Ok(drafts)
+    Ok(on(&name, vec![object::expand(format!("create {key}"), forward, revert, why).creates(&key)])
+        .with_hazard(Hazard::ForeignServer))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
@@ -67,9 +66,5 @@ fn dropped(rule: &mut Rule<'_>, name: &Name) -> Drafts {
     let is_lost = reverts.is_none();
     let step = step(what, Phase::Contract, forward, reverts)
         .why("No client is left that needs it. The rows stay on the other server.");
-    let mut drafts = on(name, vec![removal::do_without(&key), step]);
-    if is_lost {
-        drafts.warn(Hazard::ForeignTableLost);
-    }
-    drafts
+    on(name, vec![removal::do_without(&key), step]).with_hazards(is_lost.then_some(Hazard::ForeignTableLost))
 }

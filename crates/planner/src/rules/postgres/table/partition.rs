@@ -46,9 +46,7 @@ pub(crate) fn attach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let table = rule.table_mut(&child.name);
     table.options.insert(PARTITION_FOR.to_owned(), bound);
     table.options.insert(INHERITS.to_owned(), found.name.key());
-    let mut drafts = on(&found, vec![step]);
-    drafts.touches.push(child.name.key());
-    Ok(drafts)
+    Ok(on(&found, vec![step]).touching([&child]))
 }
 
 fn attaching(child: &Found, forward: Vec<String>, revert: Vec<String>) -> Draft {
@@ -146,9 +144,9 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let Some(bound) = Options::of(&child.table).bound else {
         return Err(refusal!(NotAPartition(child)));
     };
-    let back = match condition(&found, &bound) {
-        Ok(condition) => proven(&found, &child, &bound, &condition),
-        Err(_) => vec![attached(&found, &child, &bound)],
+    let back = match condition(&found, bound) {
+        Ok(condition) => proven(&found, &child, bound, &condition),
+        Err(_) => vec![attached(&found, &child, bound)],
     };
     // Concurrently from PostgreSQL 14 on, unless there is a default partition; it leaves a check of the bounds behind.
     let is_concurrent = rule.target.version >= 14 && default_of(rule, &found).is_none();
@@ -173,7 +171,5 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     table.options.remove(PARTITION_FOR);
     table.options.remove(INHERITS);
     let told = removal::do_without(format!("{child} in {found}"));
-    let mut drafts = on(&found, vec![told, step]);
-    drafts.touches.push(child.name.key());
-    Ok(drafts)
+    Ok(on(&found, vec![told, step]).touching([&child]))
 }

@@ -15,7 +15,7 @@ use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
-    if rule.has_table(&to) {
+    if rule.has_table(to) {
         return Err(refusal!(TableExists(to)));
     }
     let (forward, back) = (moves(from, to), moves(to, from));
@@ -66,10 +66,9 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .drops_object("view", &from.key(), None)
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
-    let mut drafts = removal::of_name(found, from, steps);
-    drafts = drafts.with_hazards(functions.iter().map(|(name, _)| hazard!(FunctionUsesOldName(name, from))));
-    drafts.warn(Hazard::OldNameIsView);
-    Ok(drafts)
+    Ok(removal::of_name(found, from, steps)
+        .with_hazards(functions.iter().map(|(name, _)| hazard!(FunctionUsesOldName(name, from))))
+        .with_hazard(Hazard::OldNameIsView))
 }
 
 /// Owner and rights of a table, for the view under its old name: they stand in the server's catalog only. What the agent's role gives others by

@@ -20,16 +20,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
     match operation {
         AlterTableOperation::RenameConstraint { old_name, new_name } => {
             let (from, to) = (name::meant(old_name), name::meant(new_name));
-            let constraints = &mut rule.table_mut(&found).constraints;
+            let constraints = &mut rule.table_mut(found).constraints;
             if let Some(constraint) = constraints.remove(&from) {
                 constraints.insert(to.clone(), constraint);
             }
             let rename =
                 |from: &str, to: &str| format!("ALTER TABLE {table} RENAME CONSTRAINT {} TO {}", q(from), q(to));
             let step = step(&format!("name {to}"), rename(&from, &to), Some(vec![rename(&to, &from)]))
-                .holds(&found, ACCESS_EXCLUSIVE)
+                .holds(found, ACCESS_EXCLUSIVE)
                 .why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.");
-            Ok(on(&found, vec![step]))
+            Ok(on(found, vec![step]))
         }
         AlterTableOperation::EnableTrigger { name } | AlterTableOperation::DisableTrigger { name } => {
             let enable = matches!(operation, AlterTableOperation::EnableTrigger { .. });
@@ -37,7 +37,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 format!("ALTER TABLE {table} {} TRIGGER {name}", if enable { "ENABLE" } else { "DISABLE" })
             };
             let step = step(&format!("trigger {name}"), say(enable), Some(vec![say(!enable)]))
-                .holds(&found, SHARE_ROW_EXCLUSIVE)
+                .holds(found, SHARE_ROW_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
             let (trigger, of_table) = (name::meant(name), found.name.key());
             let step = if enable {
@@ -45,7 +45,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             } else {
                 step.drops_object("trigger", &trigger, Some(&of_table))
             };
-            Ok(on(&found, vec![step]))
+            Ok(on(found, vec![step]))
         }
         AlterTableOperation::EnableAlwaysTrigger { name } | AlterTableOperation::EnableReplicaTrigger { name } => {
             let always = matches!(operation, AlterTableOperation::EnableAlwaysTrigger { .. });
@@ -59,9 +59,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             let say = |how: &str| format!("ALTER TABLE {table} {how} TRIGGER {name}");
             let after = if always { "ENABLE ALWAYS" } else { "ENABLE REPLICA" };
             let step = step(&format!("trigger {name}"), say(after), Some(vec![say(before)]))
-                .holds(&found, SHARE_ROW_EXCLUSIVE)
+                .holds(found, SHARE_ROW_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
-            Ok(on(&found, vec![step]))
+            Ok(on(found, vec![step]))
         }
         AlterTableOperation::EnableRowLevelSecurity
         | AlterTableOperation::DisableRowLevelSecurity
@@ -70,9 +70,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         AlterTableOperation::OwnerTo { new_owner } => {
             let revert = rule.statement.revert_or(Refused::UnknownOwner)?;
             let step = step("owner", format!("ALTER TABLE {table} OWNER TO {new_owner}"), revert)
-                .holds(&found, ACCESS_EXCLUSIVE)
+                .holds(found, ACCESS_EXCLUSIVE)
                 .why("The server notes it in its catalog.");
-            Ok(on(&found, vec![step]))
+            Ok(on(found, vec![step]))
         }
         AlterTableOperation::SetOptionsParens { .. } => Ok(settings(rule, found, &operation.to_string())),
         AlterTableOperation::ReplicaIdentity { identity } => {
@@ -82,7 +82,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 ReplicaIdentity::Nothing => Some("nothing".to_owned()),
                 ReplicaIdentity::Index(index) => Some(format!("index {}", name::meant(index))),
             };
-            let options = &mut rule.table_mut(&found).options;
+            let options = &mut rule.table_mut(found).options;
             options.remove(REPLICA_IDENTITY);
             options.extend(known.map(|known| (REPLICA_IDENTITY.to_owned(), known)));
             let before = match Options::of(&found.table).replica_identity {
@@ -94,11 +94,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             let before = vec![format!("ALTER TABLE {table} REPLICA IDENTITY {before}")];
             let revert = Some(rule.statement.directed_revert().unwrap_or(before));
             let step = step("replica identity", format!("ALTER TABLE {table} {operation}"), revert)
-                .holds(&found, ACCESS_EXCLUSIVE)
+                .holds(found, ACCESS_EXCLUSIVE)
                 .why(
                     "It counts for what is written to the log from here on; subscribers must be able to read it.",
                 );
-            Ok(on(&found, vec![step]))
+            Ok(on(found, vec![step]))
         }
         _ => refused::without_rule(rule),
     }
@@ -112,7 +112,7 @@ pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &Alter
         ForceRowLevelSecurity => ("FORCE", "NO FORCE", Some("forced")),
         _ => ("NO FORCE", "FORCE", Some("enabled")),
     };
-    let options = &mut rule.table_mut(&found).options;
+    let options = &mut rule.table_mut(found).options;
     match option {
         Some(option) => options.insert(ROW_SECURITY.to_owned(), option.to_owned()),
         None => options.remove(ROW_SECURITY),
@@ -128,7 +128,7 @@ pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &Alter
     } else {
         vec![switch(Phase::SwitchReads, format!("see only allowed rows of {found}")), change]
     };
-    on(&found, steps)
+    on(found, steps)
 }
 
 /// `SET (...)` and `RESET (...)`.

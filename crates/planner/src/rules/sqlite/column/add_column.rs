@@ -12,7 +12,8 @@ use crate::rules::sqlite::table::definition::{
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::Reader;
 use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 
@@ -21,13 +22,10 @@ pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refuse
     Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, false, &[])?))
 }
 
-/// `ALTER TABLE table ADD [COLUMN] ...`. `None`: not understood.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Option<Planned> {
-    let read = read_column(reader.rest)?;
-    Some(check(&found, &read, rule.statement).and_then(|()| planned(rule, &found, read)))
-}
-
-fn planned(rule: &mut Rule<'_>, found: &Found, read: ColumnRead) -> Planned {
+/// `ALTER TABLE table ADD [COLUMN] ...`.
+pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Planned {
+    let read = read_column(reader.rest).ok_or(Unreadable)?;
+    check(&found, &read, rule.statement)?;
     let is_volatile = read.column.default.as_deref().is_some_and(|default| !is_constant(default));
     if !found.is_new && (is_volatile || is_mandatory(&read.column)) {
         return through_a_copy(rule, found.clone(), read);
@@ -46,7 +44,7 @@ fn planned(rule: &mut Rule<'_>, found: &Found, read: ColumnRead) -> Planned {
     let mut steps = vec![add];
     let mut hazards = Vec::new();
     if let Some(expression) = backfill_of(rule.statement, &name) {
-        steps.push(fill(found, &read.column, expression)?);
+        steps.push(fill(&found, &read.column, expression)?);
         hazards.push(hazard!(InsertsGetDefault(name)));
     }
     if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
@@ -54,7 +52,7 @@ fn planned(rule: &mut Rule<'_>, found: &Found, read: ColumnRead) -> Planned {
         known.constraints.extend(read.constraints.into_iter().map(|c| (c.describe(), c)));
     }
     rule.catalog.create_column(&found.name, &name.to_lowercase());
-    let as_written = if is_tested { cost(found, true, false) } else { None };
+    let as_written = if is_tested { cost(&found, true, false) } else { None };
     Ok(drafts(steps, vec![found.name.clone()]).instead_of(as_written).with_hazards(hazards))
 }
 

@@ -98,7 +98,7 @@ fn is_own(constraint: &Constraint, column: &str) -> bool {
 
 /// What SQLite refuses to drop, said before it is tried, with what to do.
 fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refused> {
-    let names = |columns: &[String]| includes(&columns, column);
+    let names = |columns: &[String]| includes(columns, column);
     for constraint in found.table.constraints.values() {
         let what = match constraint.kind {
             ConstraintKind::PrimaryKey if names(&constraint.columns) => "the primary key",

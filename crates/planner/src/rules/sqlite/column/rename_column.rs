@@ -51,7 +51,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
     let touches = vec![found.name.clone()];
     // Only the spelling changes, which SQLite does not tell apart; or nobody uses the table.
     if found.is_new || renamed.iter().all(|(column, to)| column.name.eq_ignore_ascii_case(to)) {
-        let draft = found.step(&rename.title(), Phase::Expand, rename.forth_by_name(), rename.back_by_name());
+        let draft = found.step(rename.title(), Phase::Expand, rename.forth_by_name(), rename.back_by_name());
         rename.move_on(rule.catalog);
         return Ok(drafts(vec![draft.why("Only the definition is written.")], touches));
     }
@@ -272,7 +272,7 @@ impl<'a> Rename<'a> {
         revert.extend(rename_silently(&[(&self.both, name)]));
         revert.extend(self.back(name, &self.aside, key).triggers());
         revert.extend(self.make_equalizers(key));
-        Ok(without_orphans(step(&self.title(), Phase::Contract, forward, revert)).holds(name, LOCK).why(
+        Ok(without_orphans(step(self.title(), Phase::Contract, forward, revert)).holds(name, LOCK).why(
             "Nobody uses the old name any more: the table itself comes back, which held every write meanwhile, and is renamed.",
         ))
     }

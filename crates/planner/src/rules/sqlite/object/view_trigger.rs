@@ -9,21 +9,22 @@ use crate::rules::sqlite::dialect::{self, LOCK, Rule, User, drafts, object, touc
 use crate::rules::sqlite::table::create_table::surely;
 use crate::rules::sqlite::text::{Reader, definition_of, tokens};
 use crate::rules::strategy::removal;
+use crate::wording::Refused::Unreadable;
 use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 /// `CREATE VIEW [IF NOT EXISTS] name [(...)] AS ...`.
-pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object()?;
+    let name = reader.object().ok_or(Unreadable)?;
     let _ = reader.bracketed();
-    reader.word("as").then_some(())?;
+    reader.expect(&["as"])?;
     let is_view = object(rule.catalog, "view", &name).is_some();
     if is_view && if_not_exists {
-        return Some(Ok(there_already(&format!("view `{name}`"))));
+        return Ok(there_already(&format!("view `{name}`")));
     }
     if is_view || dialect::is_table(rule.catalog, &name) {
-        return Some(Err(refusal!(ObjectNameTaken(name))));
+        return Err(refusal!(ObjectNameTaken(name)));
     }
     let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
     touches.push(name.clone());
@@ -33,7 +34,7 @@ pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option
     let draft = step(format!("create view {name}"), Phase::Expand, sql, revert)
         .makes("view", &name, None)
         .why("A view is a definition only; nobody uses it yet.");
-    Some(Ok(drafts(vec![draft], touches)))
+    Ok(drafts(vec![draft], touches))
 }
 
 fn there_already(what: &str) -> Drafts {
@@ -94,18 +95,18 @@ fn forget(catalog: &mut Catalog, kind: &str, name: &str) {
 }
 
 /// `CREATE TRIGGER [IF NOT EXISTS] name ... ON table ... BEGIN ... END`.
-pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object()?;
-    let position = find_word(reader.rest, &["on"])?;
+    let name = reader.object().ok_or(Unreadable)?;
+    let position = find_word(reader.rest, &["on"]).ok_or(Unreadable)?;
     reader.rest = &reader.rest[position + 1..];
-    let table = reader.object()?;
+    let table = reader.object().ok_or(Unreadable)?;
     if find_trigger(rule.catalog, &name).is_some() {
-        return Some(if if_not_exists {
+        return if if_not_exists {
             Ok(there_already(&format!("trigger `{name}`")))
         } else {
             Err(refusal!(ObjectNameTaken(name)))
-        });
+        };
     }
     let sql = surely(&rule.statement.sql, if_not_exists);
     let touches = touched(rule.catalog, &tokens(&sql));
@@ -115,10 +116,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Opt
         rule.catalog.put_object("trigger", &name, sql.clone());
         step(title, Phase::Expand, sql, revert)
     } else {
-        let found = match dialect::table(rule, &table) {
-            Ok(found) => found,
-            Err(refusal) => return Some(Err(refusal)),
-        };
+        let found = dialect::table(rule, &table)?;
         if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
             known.triggers.insert(name.clone(), sql.clone());
         }
@@ -126,7 +124,7 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Opt
     };
     let hazards = vec![hazard!(TriggerFiresForAll(table))];
     let draft = draft.makes("trigger", &name, Some(&table)).why("A trigger is a definition only.");
-    Some(Ok(drafts(vec![draft], touches).with_hazards(hazards)))
+    Ok(drafts(vec![draft], touches).with_hazards(hazards))
 }
 
 /// Where a trigger is (a table, or a view), and its text.

@@ -66,7 +66,7 @@ impl Copy {
     }
 
     fn columns(&self) -> String {
-        self.values.iter().map(|value| quote(&value.column)).collect::<Vec<_>>().join(", ")
+        joined(&self.values, ", ", |value| quote(&value.column))
     }
 
     /// Copies the rows that the condition selects.
@@ -288,7 +288,7 @@ impl Copy {
 /// Columns of a key that can hold NULL: SQLite allows it in every primary key but an `INTEGER PRIMARY KEY`.
 pub(crate) fn may_be_null(table: &Table, key: &[String]) -> Vec<String> {
     let is_row_id = |column: &Column| key.len() == 1 && column.data_type == "integer";
-    let is_open = |column: &&Column| includes(&key, &column.name) && column.nullable && !is_row_id(column);
+    let is_open = |column: &&Column| includes(key, &column.name) && column.nullable && !is_row_id(column);
     table.columns.iter().filter(is_open).map(|column| column.name.clone()).collect()
 }
 
@@ -378,7 +378,7 @@ pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> 
 /// Indexes for a copy, under names of their own; `column` renamed in them if given.
 pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]) -> Vec<String> {
     let mut statements = Vec::new();
-    let to = renamed.iter().map(|(_, to)| *to).collect::<Vec<_>>().join(",");
+    let to = joined(renamed.iter(), ",", |(_, to)| (*to).to_owned());
     for (name, index) in &found.table.indexes {
         let Some(rest) = after_table(&index.definition) else { continue };
         if !renamed.is_empty() && !renamed.iter().any(|(from, _)| text::mentions(&rest, from)) {

@@ -7,29 +7,30 @@ use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{self, Rule, drafts, object, touched};
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::text::{Reader, render, tokens};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
 /// `CREATE TABLE [IF NOT EXISTS] name (...)`.
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object()?;
+    let name = reader.object().ok_or(Unreadable)?;
     if reader.word("as") {
-        return Some(Err(Refused::CreateTableAs));
+        return Err(Refused::CreateTableAs);
     }
-    let body = reader.bracketed()?;
-    let table = read_table(body, reader.rest)?;
-    Some(added(rule, &name, table, if_not_exists))
+    let body = reader.bracketed().ok_or(Unreadable)?;
+    let table = read_table(body, reader.rest).ok_or(Unreadable)?;
+    added(rule, &name, table, if_not_exists)
 }
 
 /// `CREATE VIRTUAL TABLE [IF NOT EXISTS] name USING module (...)`.
-pub(crate) fn plan_virtual(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn plan_virtual(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object()?;
+    let name = reader.object().ok_or(Unreadable)?;
     let mut table = Table::default();
     table.options.insert("virtual".to_owned(), rule.statement.sql.clone());
-    Some(added(rule, &name, table, if_not_exists))
+    added(rule, &name, table, if_not_exists)
 }
 
 fn added(rule: &mut Rule<'_>, name: &str, table: Table, if_not_exists: bool) -> Planned {

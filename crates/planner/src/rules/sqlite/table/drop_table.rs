@@ -51,7 +51,7 @@ fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refused> {
 }
 
 fn leave(name: &str) -> Draft {
-    removal::do_without(&name).why("Clients stop reading and writing it before it goes.")
+    removal::do_without(name).why("Clients stop reading and writing it before it goes.")
 }
 
 fn hide(name: &str, hidden: &str) -> Draft {
