@@ -3,16 +3,16 @@
 //! Pure: text and a [`Catalog`] in, a [`Plan`] out. [`plan()`] takes plain DDL; a [`plan_file`] has the steps written by hand.
 //! Deliberately absent: reading files, and any knowledge of a running cluster.
 
-mod again;
 pub mod catalog;
 mod change;
-mod copies;
 pub mod draft;
-mod exchange;
 mod footprint;
+mod lost_writes;
 pub mod name;
 pub mod plan;
 pub mod plan_file;
+mod recreate_table;
+mod replace_object;
 mod replay;
 mod rules;
 pub mod script;

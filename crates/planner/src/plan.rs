@@ -1,11 +1,11 @@
 //! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
 
 use crate::catalog::Catalog;
-use crate::copies::Copies;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact};
+use crate::lost_writes::Copies;
 use crate::script::{self, Directive, LeftOut, Script, Statement};
 use crate::wording::{Hazard, hazard};
-use crate::{again, exchange, footprint, rules};
+use crate::{footprint, recreate_table, replace_object, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_core::schema::Table;
@@ -219,14 +219,14 @@ fn draft<'a>(
         drafts.makes_names = !now.is_subset(&names);
         names.retain(|(table, _)| !drafts.touches.contains(table));
         names.extend(now);
-        again::bring_back(&drafted, &mut drafts);
+        recreate_table::bring_back(&drafted, &mut drafts);
         ask_before_what_nothing_undoes(statement, &mut drafts);
         drafts.extend_scaffolding();
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    exchange::join(target.engine, &mut drafted);
+    replace_object::join(target.engine, &mut drafted);
     catalog.end_change();
     Ok(drafted)
 }

@@ -22,7 +22,7 @@ pub(crate) fn create(root: &Path, engine: &str, about: &str, name: &str) -> anyh
     fs::write(&golden, "CREATE TABLE users (id INT PRIMARY KEY, email TEXT);\n-- change\n")?;
     let shown = |file: &Path| file.strip_prefix(root).unwrap_or(file).display().to_string();
     println!("1. write the statement behind `-- change` in {}", shown(&golden));
-    println!("2. write its steps in {}", shown(&rule));
+    println!("2. write its steps in {}, and its refusals and hazards in crates/planner/src/wording", shown(&rule));
     println!("3. call the rule from crates/planner/src/rules/{engine}/mod.rs");
     Ok(())
 }
@@ -43,23 +43,10 @@ fn declare(file: &Path, name: &str) -> anyhow::Result<()> {
 }
 
 fn skeleton(engine: &str) -> String {
-    let (uses, head, statement) = if engine == "sqlite" {
-        (
-            "use crate::catalog::Catalog;\nuse crate::draft::Drafts;\nuse crate::plan::Refusal;\nuse crate::script::Statement;",
-            "pub(crate) fn plan(statement: &Statement, _catalog: &mut Catalog) -> Result<Drafts, Refusal> {",
-            "statement",
-        )
-    } else {
-        (
-            &*format!("use crate::plan::Refusal;\nuse crate::rules::{engine}::rule::{{Planned, Rule}};"),
-            "pub(crate) fn plan(rule: &mut Rule<'_>) -> Planned {",
-            "rule.statement",
-        )
-    };
     format!(
-        "//! What the statement would do to clients, and the steps that avoid it.\n\n{uses}\n\n/// The steps for the statement.\n\
-         {head}\n    let reason = format!(\"`{{}}` has no steps yet\", {statement}.sql);\n    \
-         Err(Refusal::new(reason, \"leave it out\"))\n}}\n"
+        "//! What the statement would do to clients, and the steps that avoid it.\n\n\
+         use crate::rules::{engine}::dialect::Rule;\nuse crate::rules::rule::Planned;\nuse crate::wording::Refused;\n\n\
+         /// The steps for the statement.\npub(crate) fn plan(_rule: &mut Rule<'_>) -> Planned {{\n    Err(Refused::NoRule)\n}}\n"
     )
 }
 

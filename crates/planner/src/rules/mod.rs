@@ -1,11 +1,11 @@
 //! The rule book: one folder an engine, one file a kind of DDL. What engines do alike is in [`strategy`], written once over a
 //! [`dialect::Dialect`].
 
+mod batchable;
 mod dialect;
 mod mysql;
 mod postgres;
 mod reader;
-mod row_by_row;
 mod rule;
 mod sqlite;
 mod strategy;

@@ -7,7 +7,7 @@ use crate::plan::Target;
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::text::includes;
-use crate::rules::mysql::{known, lock};
+use crate::rules::mysql::{lock, schema};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
@@ -102,7 +102,7 @@ pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Resu
     let index = |column: &Column| {
         let indexes = found.table.indexes.iter();
         indexes
-            .map(|(name, index)| (name, known::columns_of(index)))
+            .map(|(name, index)| (name, schema::columns_of(index)))
             .find(|(_, columns)| includes(columns, &column.name))
     };
     match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {

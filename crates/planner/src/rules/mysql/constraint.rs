@@ -7,8 +7,8 @@ use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::ForeignKey;
-use crate::rules::mysql::known;
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{includes, q_list, same};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Refused, hazard, refusal};
@@ -55,7 +55,7 @@ pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<
     let is_for = |columns: &[String]| {
         columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(columns, column))
     };
-    table.indexes.iter().filter(move |(_, index)| !index.unique && is_for(&known::columns_of(index)))
+    table.indexes.iter().filter(move |(_, index)| !index.unique && is_for(&schema::columns_of(index)))
 }
 
 /// The clause that adds a foreign key of the catalog once more. An index that the server made for it under another name is made again:
@@ -88,7 +88,7 @@ pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
 
 pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignKey) -> Planned {
     check_target(rule, found, key)?;
-    let (name, index) = known::put_foreign_key(rule.table_mut(found), &found.name, key);
+    let (name, index) = schema::put_foreign_key(rule.table_mut(found), &found.name, key);
     // Without a name the server makes up those of the key and of its index.
     let clause = match &key.name {
         Some(name) => format!("ADD CONSTRAINT {} {}", q(name), key.definition()),
@@ -136,7 +136,7 @@ fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), 
 
 pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     let known =
-        known::constraint(&found.table, name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey);
+        schema::constraint(&found.table, name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey);
     let Some((name, known)) = known.map(|(name, known)| (name.clone(), known.clone())) else {
         return absent(found, name, if_exists);
     };
@@ -171,7 +171,7 @@ pub(crate) fn add_check(target: Target, found: &Found) -> Refused {
 
 /// DROP CONSTRAINT and DROP CHECK: what it is, the catalog knows.
 pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((known_name, known)) = known::constraint(&found.table, name) else {
+    let Some((known_name, known)) = schema::constraint(&found.table, name) else {
         return absent(found, name, if_exists);
     };
     match known.kind {

@@ -4,8 +4,8 @@ use crate::draft::{Draft, Mode, Revert, Sql};
 use crate::name::backquote as q;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::index::key;
-use crate::rules::mysql::known;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{self, Kind, Reader, same};
 use crate::rules::rule;
 use crate::wording::Refused::{self, Unreadable};
@@ -43,7 +43,7 @@ impl Dialect for Mysql {
     }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let is_not_null = |column: &String| known::column(table, column).is_some_and(|column| !column.nullable);
+        let is_not_null = |column: &String| schema::column(table, column).is_some_and(|column| !column.nullable);
         let unique = table
             .indexes
             .values()
@@ -51,7 +51,7 @@ impl Dialect for Mysql {
             .filter_map(|index| key::of_index(&index.definition));
         let whole = unique.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
         let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| key.iter().all(is_not_null));
-        known::primary_key(table).map(<[String]>::to_vec).or_else(filled)
+        schema::primary_key(table).map(<[String]>::to_vec).or_else(filled)
     }
 
     fn words(sql: &str) -> Vec<String> {
@@ -97,7 +97,7 @@ pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: 
 }
 
 pub(crate) fn refuse_taken(found: &Found, name: &str) -> Result<(), Refused> {
-    match known::column(&found.table, name) {
+    match schema::column(&found.table, name) {
         None => Ok(()),
         Some(_) => Err(refusal!(ColumnTaken(found.shown(name)))),
     }

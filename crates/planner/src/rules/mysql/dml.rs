@@ -2,12 +2,12 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
+use crate::rules::batchable;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::dialect::{Found, Mysql, Rule, table_name};
-use crate::rules::mysql::known;
 use crate::rules::mysql::lock::ROWS;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{self, Kind, Reader};
-use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::row_writes;
 use crate::wording::Refused::{self, Unreadable};
@@ -27,7 +27,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let reads_tables = reader.find(&["select"]).is_some() || reader.text().to_lowercase().contains("select ");
     let may_meet_others = replaces || ignores || reader.find(&["duplicate"]).is_some();
     let found = rule.assumed(table);
-    let key = known::primary_key(&found.table).filter(|_| !may_meet_others);
+    let key = schema::primary_key(&found.table).filter(|_| !may_meet_others);
     let keys = key.zip(rows.as_ref()).and_then(|(key, rows)| row_writes::Keys::of(&found, key, columns, rows));
     let drafts =
         row_writes::insert(rule, &found, rule.statement.sql.clone(), rows.map_or(0, |rows| rows.len()), keys);
@@ -103,7 +103,7 @@ fn whole_because(rule: &Rule<'_>, found: &Found, assigned: &[String]) -> Option<
     if found.batch_key().is_ok() && Mysql::words(&rule.statement.sql).iter().any(|word| word.starts_with('@')) {
         return Some("a variable goes from row to row".to_owned());
     }
-    row_by_row::whole_because(rule, found, assigned)
+    batchable::whole_because(rule, found, assigned)
 }
 
 /// The only table of a statement; several cannot be gone through in batches of rows.

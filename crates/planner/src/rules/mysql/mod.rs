@@ -6,21 +6,21 @@
 //! which clients can work.
 
 mod algorithm;
-mod apply;
+mod apply_clause;
 mod clause;
 mod column;
 mod constraint;
 mod dialect;
 mod dml;
 mod index;
-mod known;
 mod lock;
 mod object;
 mod refused;
+mod revert_clause;
+mod schema;
 mod sync;
 mod table;
 mod text;
-mod undo;
 
 use crate::catalog::Catalog;
 use crate::plan::Target;

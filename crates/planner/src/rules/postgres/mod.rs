@@ -1,34 +1,36 @@
 //! PostgreSQL 13 to 18.
 
-mod attached;
-mod by_words;
 mod column;
 mod constraint;
+mod default_name;
+mod dependents;
 mod dialect;
 mod dml;
 mod do_block;
 mod index;
 mod lock;
-mod naming;
-mod notes;
 mod object;
+mod references;
 mod refused;
-mod reworded;
-mod rewrite;
+mod reparse;
 mod sync;
 mod table;
 mod table_name;
+mod undo_log;
+mod unparsed;
 mod volatility;
 mod words;
 
 use crate::catalog::Catalog;
 use crate::plan::Target;
-use crate::rules::postgres::column::{alter_type, serial};
+use crate::rules::postgres::column::{alter_type, serial_to_identity};
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::dml::{delete, query, update};
 use crate::rules::postgres::index::{alter_index, partition_index};
-use crate::rules::postgres::object::{analyze, enums, function, policy, rights, simple, view};
-use crate::rules::postgres::table::{alter_table, create_table, drop_table, formless};
+use crate::rules::postgres::object::{
+    analyze, comment, extension, function, policy, rights, schema, sequence, user_type, view,
+};
+use crate::rules::postgres::table::{alter_table, create_table, drop_table, unknown_columns};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, Kind, Statement};
@@ -38,7 +40,7 @@ use sqlparser::ast::{ObjectType, Statement as Ast};
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    serial::plan(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
+    serial_to_identity::plan(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
         Some((count, statement)) => (count, plan_one(&mut rule, &statement)),
         None => (1, plan_one(&mut rule, &rest[0])),
     })
@@ -58,7 +60,7 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
 fn of_statement(rule: &mut Rule<'_>) -> Planned {
     if matches!(rule.statement.kind, Kind::Parsed(_))
         && !rule.statement.says(&Directive::Opaque)
-        && let Some(text) = rewrite::printed_otherwise(&rule.statement.sql)
+        && let Some(text) = references::printed_otherwise(&rule.statement.sql)
     {
         return Err(refusal!(UnprintableQuotes(text)));
     }
@@ -71,7 +73,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 
 /// What the parser does not know, looked at more closely.
 fn not_parsed(rule: &mut Rule<'_>, reason: &str) -> Planned {
-    if let Some(parsed) = reworded::parse(&rule.statement.sql) {
+    if let Some(parsed) = reparse::parse(&rule.statement.sql) {
         return parsed_statement(rule, &parsed);
     }
     let before = rule.catalog.clone();
@@ -79,17 +81,17 @@ fn not_parsed(rule: &mut Rule<'_>, reason: &str) -> Planned {
         return planned;
     }
     *rule.catalog = before;
-    by_words::plan(rule, reason)
+    unparsed::plan(rule, reason)
 }
 
 fn parsed_statement(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
     let mut drafts = of_kind(rule, parsed)?;
-    attached::guard(rule, parsed, &mut drafts);
+    dependents::guard(rule, parsed, &mut drafts);
     Ok(drafts)
 }
 
 fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
-    if let Some(planned) = formless::plan(rule, parsed) {
+    if let Some(planned) = unknown_columns::plan(rule, parsed) {
         return planned;
     }
     match parsed {
@@ -107,12 +109,10 @@ fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
             ObjectType::Index => index::drop(rule, names, *if_exists),
             ObjectType::View => view::drop(rule, names, *if_exists, *cascade, false),
             ObjectType::MaterializedView => view::drop(rule, names, *if_exists, *cascade, true),
-            ObjectType::Sequence => {
-                names.iter().map(|name| simple::drop_sequence(rule, name, *if_exists)).collect()
-            }
-            ObjectType::Type => names.iter().map(|name| enums::drop(rule, name, *if_exists, "TYPE")).collect(),
+            ObjectType::Sequence => names.iter().map(|name| sequence::drop(rule, name, *if_exists)).collect(),
+            ObjectType::Type => names.iter().map(|name| user_type::drop(rule, name, *if_exists, "TYPE")).collect(),
             ObjectType::Schema => {
-                names.iter().map(|name| simple::drop_schema(rule, name, *if_exists, *cascade)).collect()
+                names.iter().map(|name| schema::drop(rule, name, *if_exists, *cascade)).collect()
             }
             _ => refused::without_rule(rule),
         },
@@ -121,24 +121,22 @@ fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
         Ast::DropFunction(dropped) => function::drop(rule, dropped),
         Ast::CreateTrigger(create) => function::create_trigger(rule, create),
         Ast::DropTrigger(dropped) => function::drop_trigger(rule, dropped),
-        Ast::CreateType { name, representation } => enums::create(rule, name, representation.as_ref()),
-        Ast::CreateDomain(create) => enums::create_domain(rule, create),
-        Ast::DropDomain(dropped) => enums::drop(rule, &dropped.name, dropped.if_exists, "DOMAIN"),
-        Ast::AlterType(alter) => enums::alter(rule, alter),
+        Ast::CreateType { name, representation } => user_type::create(rule, name, representation.as_ref()),
+        Ast::CreateDomain(create) => user_type::create_domain(rule, create),
+        Ast::DropDomain(dropped) => user_type::drop(rule, &dropped.name, dropped.if_exists, "DOMAIN"),
+        Ast::AlterType(alter) => user_type::alter(rule, alter),
         Ast::CreateSequence { name, data_type, if_not_exists, .. } => {
-            simple::create_sequence(rule, name, data_type.as_ref(), *if_not_exists)
+            sequence::create(rule, name, data_type.as_ref(), *if_not_exists)
         }
-        Ast::CreateSchema { schema_name, if_not_exists, .. } => {
-            simple::create_schema(rule, schema_name, *if_not_exists)
-        }
-        Ast::CreateExtension(create) => simple::create_extension(rule, create),
-        Ast::DropExtension(dropped) => simple::drop_extension(rule, dropped),
-        Ast::Comment { object_type, object_name, .. } => simple::comment(rule, *object_type, object_name),
+        Ast::CreateSchema { schema_name, if_not_exists, .. } => schema::create(rule, schema_name, *if_not_exists),
+        Ast::CreateExtension(create) => extension::create(rule, create),
+        Ast::DropExtension(dropped) => extension::drop(rule, dropped),
+        Ast::Comment { object_type, object_name, .. } => comment::plan(rule, *object_type, object_name),
         Ast::Grant(grant) => rights::grant(rule, grant),
         Ast::Revoke(revoke) => rights::revoke(rule, revoke),
         Ast::CreatePolicy(create) => policy::create(rule, create),
         Ast::DropPolicy(dropped) => policy::drop(rule, dropped),
         Ast::AlterIndex { name, operation } => alter_index::rename(rule, name, operation),
-        _ => by_words::plan(rule, "there is no rule for it yet"),
+        _ => unparsed::plan(rule, "there is no rule for it yet"),
     }
 }

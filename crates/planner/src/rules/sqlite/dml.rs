@@ -2,8 +2,8 @@
 
 use crate::draft::{Draft, Drafts, together};
 use crate::name::{joined, quote};
+use crate::rules::batchable;
 use crate::rules::reader::{Lexeme, find_word, items};
-use crate::rules::row_by_row;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table, touched};
 use crate::rules::sqlite::table::copy::with_whole_key;
@@ -82,7 +82,7 @@ fn in_batches(found: &Found, write: RowWrite, condition: Option<&[Token]>, rever
 
 /// True when batches are needed and do the same; `assigned` is empty for a DELETE.
 fn is_row_by_row(rule: &Rule<'_>, found: &Found, assigned: &[String]) -> bool {
-    !found.is_new && found.batch_key().is_ok() && row_by_row::whole_because(rule, found, assigned).is_none()
+    !found.is_new && found.batch_key().is_ok() && batchable::whole_because(rule, found, assigned).is_none()
 }
 
 /// The statement as it stands, in one transaction.

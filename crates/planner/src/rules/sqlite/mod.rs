@@ -19,7 +19,7 @@ use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::dialect::Rule;
 use crate::rules::sqlite::object::view_trigger;
-use crate::rules::sqlite::table::{create_table, drop_table, rename_table, sequence};
+use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
 use crate::rules::sqlite::text::Reader;
 use crate::script::{Directive, Statement};
 use crate::wording::Refused::{self, Unreadable};
@@ -28,7 +28,7 @@ use crate::wording::refusal;
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let rule = &mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    sequence::plan(rule, rest).or_else(|| renames(rule, rest)).unwrap_or_else(|| (1, of_statement(rule)))
+    rebuild_script::plan(rule, rest).or_else(|| renames(rule, rest)).unwrap_or_else(|| (1, of_statement(rule)))
 }
 
 /// Renames of columns of one table that follow each other. `None`: none begins here.

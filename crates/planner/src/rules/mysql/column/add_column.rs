@@ -7,7 +7,7 @@ use crate::rules::mysql::column::{self, New, fill, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
-use crate::rules::mysql::{apply, constraint, index, known};
+use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
@@ -15,7 +15,7 @@ use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
     let shown = found.shown(&new.name);
-    if if_not_exists && known::column(&found.table, &new.name).is_some() {
+    if if_not_exists && schema::column(&found.table, &new.name).is_some() {
         return Ok(nothing(found, hazard!(ColumnExists(shown))));
     }
     refuse_taken(found, &new.name)?;
@@ -30,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
     let mut drafts = base(rule, found, &plain)?
         .of_columns(&[&new.name])
         .with_hazards(algorithm::versions_hazard(rule.target, &found.name));
-    apply::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
+    apply_clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
     if new.unique {
         let now = rule.found(&found.name)?;
@@ -125,7 +125,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
     let first = New { not_null: false, default: None, ..new.clone() };
     let add = added(rule, found, &first).why("First without values, so that no row is written.");
     let mut with = found.clone();
-    known::put_column(&mut with.table, rule.target.engine, &first);
+    schema::put_column(&mut with.table, rule.target.engine, &first);
     let (mut steps, mut hazards) = (vec![add], Vec::new());
     if let Some(default) = new.default.as_deref().filter(|default| !new.not_null || *default == expression) {
         // Rows to come have the default, whoever leaves the column out: no trigger is needed, and no client has to know.
@@ -133,7 +133,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         steps.push(fill::backfill(&with, &new.name, expression)?);
         if new.not_null {
             let nullable = New { not_null: false, position: None, ..new.clone() };
-            known::change_column(&mut with.table, rule.target.engine, &new.name, &nullable);
+            schema::change_column(&mut with.table, rule.target.engine, &new.name, &nullable);
             steps.push(fill::not_null(rule, &with, new)?);
         }
     } else if new.not_null {

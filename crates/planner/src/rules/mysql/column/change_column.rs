@@ -7,15 +7,15 @@ use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::apply::{self, in_place};
+use crate::rules::mysql::apply_clause::{self, in_place};
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, New, bytes_max, charset_of, convert, fill, rename_column, types};
+use crate::rules::mysql::column::{self, New, bytes_max, change_type, charset_of, fill, rename_column, types};
 use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{constraint, index, known, undo};
+use crate::rules::mysql::{constraint, index, revert_clause, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{Refused, hazard, refusal};
@@ -31,7 +31,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) ->
     }
     let keys = New { unique: false, primary: false, references: None, ..new.clone() };
     let mut drafts = without_keys(rule, found, &there, &keys)?;
-    if new.primary && !known::is_of_key(&found.table, from) {
+    if new.primary && !schema::is_of_key(&found.table, from) {
         return Err(refusal!(NotInPrimaryKey(shown)));
     }
     if new.unique {
@@ -59,7 +59,7 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
 
 fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
     if let Some((called, using, back)) = rule.statement.conversion() {
-        return convert::called(rule, found, there, new, (bare(called), using, back));
+        return change_type::called(rule, found, there, new, (bare(called), using, back));
     }
     let needed = needed(rule.target, found, there, new)?;
     if !there.name.eq(&new.name) && !same(&there.name, &new.name) {
@@ -68,7 +68,7 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
         return rename_column::beside(rule, found, there, new, &plain.0, &plain.1);
     }
     match needed {
-        Algorithm::Copy => convert::swapped(rule, found, there, new),
+        Algorithm::Copy => change_type::swapped(rule, found, there, new),
         algorithm => modified(rule, found, there, new, algorithm),
     }
 }
@@ -190,7 +190,7 @@ fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algor
     }
     steps.push(step);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
     let mut drafts = on(found, steps);
     if algorithm != Algorithm::Instant {
         drafts.as_written = Some(COPY.rewriting(found, found.rows)).filter(|_| is_set_not_null);
@@ -236,7 +236,8 @@ fn same_width(one: &Column, other: &Column) -> bool {
 fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Draft {
     let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
-    let place = if new.position.is_some() { undo::place(&found.table, &there.name) } else { String::new() };
+    let place =
+        if new.position.is_some() { revert_clause::place(&found.table, &there.name) } else { String::new() };
     let modify = |from: &str, to: &str, definition: &str, algorithm| {
         let head = if from == to { "MODIFY COLUMN".to_owned() } else { format!("CHANGE COLUMN {}", q(from)) };
         vec![rule.alter(found, format!("{head} {} {definition}", q(to)), algorithm)]
@@ -259,7 +260,7 @@ fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: 
 fn filled(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, expression: &str) -> Planned {
     let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
     Ok(on(found, steps).instead_of(COPY.rewriting(found, found.rows)))
 }
 
@@ -271,9 +272,9 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
         return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     let forward = rule.set_default(found, &there.name, value);
-    let revert = rule.alter(found, undo::default(&there), Algorithm::Instant);
+    let revert = rule.alter(found, revert_clause::default(&there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };
     let mut changed = found
         .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)

@@ -7,7 +7,7 @@ use crate::name::backquote as q;
 use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
 use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::table::copy::collation;
-use crate::rules::mysql::{known, text};
+use crate::rules::mysql::{schema, text};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 
@@ -54,7 +54,7 @@ pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refuse
         column.data_type.is_ascii() || !["enum", "set"].contains(&types::parts(&column.data_type).0)
     };
     for there in found.table.columns.iter().filter(|column| !is_plain(column)) {
-        let Some(made) = known::column(becomes, &there.name) else { continue };
+        let Some(made) = schema::column(becomes, &there.name) else { continue };
         let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
         if charsets[0] != charsets[1] {
             return Err(refusal!(LabelsInOtherCharset(found.shown(&there.name))));

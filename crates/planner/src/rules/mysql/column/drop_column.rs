@@ -4,11 +4,11 @@ use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::column::{self, twin, types};
+use crate::rules::mysql::column::{self, shadow, types};
 use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::index::{self, key};
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{known, undo};
+use crate::rules::mysql::{revert_clause, schema};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
@@ -16,7 +16,7 @@ use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    if if_exists && known::column(&found.table, name).is_none() {
+    if if_exists && schema::column(&found.table, name).is_none() {
         return Ok(nothing(found, hazard!(NoColumn(found.shown(name)))));
     }
     let known = found.column(name)?.clone();
@@ -25,7 +25,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
         algorithm::refuse_beside_virtual_index(rule.target, found)?;
     }
     let steps = steps(rule, found, &known)?;
-    known::drop_column(rule.table_mut(found), name);
+    schema::drop_column(rule.table_mut(found), name);
     let mut drafts = Drafts::default().with_hazards(algorithm::versions_hazard(rule.target, &found.name));
     drafts.append(removal::of_name(found, found.shown(&known.name), steps));
     Ok(removal::of_column(rule, found, &known.name, drafts))
@@ -49,16 +49,16 @@ fn needs_value(column: &Column) -> bool {
 
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
-    if known::is_of_key(&found.table, &column.name) {
+    if schema::is_of_key(&found.table, &column.name) {
         return Err(refusal!(InPrimaryKey(shown)));
     }
-    if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).next() {
+    if let Some((name, _)) = schema::foreign_keys_on(&found.table, &column.name).next() {
         return Err(refusal!(InForeignKey(name, shown, found.sql(), q(&name))));
     }
-    if let Some((other, name)) = twin::pointing_at(rule, &found.name, Some(&column.name)) {
+    if let Some((other, name)) = shadow::pointing_at(rule, &found.name, Some(&column.name)) {
         return Err(refusal!(DropReferenced(name, other, shown)));
     }
-    if let Some(what) = twin::mentioned_elsewhere(rule, found, &column.name) {
+    if let Some(what) = shadow::mentioned_elsewhere(rule, found, &column.name) {
         return Err(refusal!(DropUsed(what, shown)));
     }
     Ok(())
@@ -83,7 +83,7 @@ fn indexes(found: &Found, column: &Column) -> Result<Vec<String>, Refused> {
 fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, Refused> {
     let hidden = name::own("dropped", &[&found.name, &column.name]);
     let mut with_hidden = found.clone();
-    known::rename_column(&mut with_hidden.table, &column.name, &hidden);
+    schema::rename_column(&mut with_hidden.table, &column.name, &hidden);
     let (mut without_indexes, mut drop) = (Vec::new(), Vec::new());
     for name in indexes(found, column)? {
         if rule.statement.reverts().is_empty() {
@@ -94,7 +94,11 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
         }
     }
     drop.push(algorithm::dropped(rule, found, &hidden));
-    let add = rule.alter(found, undo::back(&with_hidden.table, &hidden), algorithm::add_column(rule.target, true));
+    let add = rule.alter(
+        found,
+        revert_clause::back(&with_hidden.table, &hidden),
+        algorithm::add_column(rule.target, true),
+    );
     let hide = rule.rename(found, "COLUMN", &column.name, &hidden);
     let show = rule.rename(found, "COLUMN", &hidden, &column.name);
     let statements =

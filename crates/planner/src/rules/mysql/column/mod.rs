@@ -2,12 +2,12 @@
 
 pub(crate) mod add_column;
 pub(crate) mod change_column;
+pub(crate) mod change_type;
 pub(crate) mod conversion;
-pub(crate) mod convert;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
 pub(crate) mod rename_column;
-pub(crate) mod twin;
+pub(crate) mod shadow;
 pub(crate) mod types;
 
 use crate::catalog::column::{Attributes, generated_clause};

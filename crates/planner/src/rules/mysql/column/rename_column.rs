@@ -6,12 +6,12 @@ use crate::draft::{Draft, assertion};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::column::twin::{self, Twin};
+use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::{mentions, same, with_columns};
-use crate::rules::mysql::{apply, known};
+use crate::rules::mysql::{apply_clause, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{removal, shadow_column};
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
         let step = found
             .ddl(&name, Phase::Expand, clause(&there.name, to), clause(to, &there.name))
             .why("Names of columns have no case: no client can tell.");
-        known::rename_column(rule.table_mut(found), from, to);
+        schema::rename_column(rule.table_mut(found), from, to);
         return Ok(on(found, vec![step]));
     }
     refuse_taken(found, to)?;
@@ -52,7 +52,7 @@ pub(crate) fn beside(
     using: &str,
     back: &str,
 ) -> Planned {
-    twin::check(rule, found, there)?;
+    shadow::check(rule, found, there)?;
     refuse_unseen(found, [using, back])?;
     refuse_default_of_moment(found, there, new)?;
     for (is_set, name, data_type) in
@@ -67,11 +67,11 @@ pub(crate) fn beside(
         ..new.clone()
     };
     let both = Both::of(found, there, new);
-    let carried = twin::carried(found, &there.name, &new.name, |name| twin::own(found, name))?;
-    let kept = twin::carried(found, &there.name, &there.name, str::to_owned)?;
+    let carried = shadow::carried(found, &there.name, &new.name, |name| shadow::own(found, name))?;
+    let kept = shadow::carried(found, &there.name, &there.name, str::to_owned)?;
     let is_plain = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
     let triggers = triggers(found, there, &both, [using, back], is_plain);
-    let twin = |new: &New, name: &str, using: &str, carried: &twin::Carried, default: Option<String>| Twin {
+    let shadow = |new: &New, name: &str, using: &str, carried: &shadow::Carried, default: Option<String>| Shadow {
         found,
         shown: found.shown(&new.name),
         new: New { default: None, ..new.clone() },
@@ -87,13 +87,13 @@ pub(crate) fn beside(
         carried: carried.clone(),
         moving: None,
     };
-    let come = twin(&both.new, &new.name, using, &carried, both.new.default.clone());
-    let mut go = twin(&both.old, &there.name, back, &kept, both.old.default.clone());
+    let come = shadow(&both.new, &new.name, using, &carried, both.new.default.clone());
+    let mut go = shadow(&both.old, &there.name, back, &kept, both.old.default.clone());
     go.moving = new.on_update.is_some().then(|| new.name.clone());
     let shown_new = found.shown(&new.name);
     let differs = format!("NOT ({} <=> {using})", q(&new.name));
     let same_values = format!("every row has the same in {} and {}", new.name, there.name);
-    let mut built = twin::build(rule, &come)?;
+    let mut built = shadow::build(rule, &come)?;
     built.add.require(same_default(found, there, &both, using)?);
     let is_moment = |data_type: &str| types::parts(data_type).0 == "timestamp";
     if is_moment(&there.data_type) != is_moment(&new.data_type) {
@@ -108,10 +108,10 @@ pub(crate) fn beside(
     let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(found.rows);
     let mut steps = built.introduce(compare, &shown_new);
     steps.extend(settled(rule, found, there, new, &both));
-    steps.extend(twin::build(rule, &go)?.retire().steps());
-    steps.extend(twin::renamed(rule, found, &carried, &kept));
+    steps.extend(shadow::build(rule, &go)?.retire().steps());
+    steps.extend(shadow::renamed(rule, found, &carried, &kept));
     let (engine, position) = (rule.target.engine, None);
-    known::change_column(rule.table_mut(found), engine, &there.name, &New { position, ..new.clone() });
+    schema::change_column(rule.table_mut(found), engine, &there.name, &New { position, ..new.clone() });
     Ok(removal::of_name(found, found.shown(&there.name), steps)
         .with_hazard(hazard!(TwoFormsBreakInsert(shown_new)))
         .with_hazards(untold(found, there, new, &both))
@@ -120,7 +120,7 @@ pub(crate) fn beside(
 
 /// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
 fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refused> {
-    for (name, key) in known::foreign_keys(&found.table) {
+    for (name, key) in schema::foreign_keys(&found.table) {
         let is_used = |column: &&String| expressions.iter().any(|text| mentions(text, column));
         if let Some(column) = key.columns.iter().find(is_used).filter(|_| key.updates_rows()) {
             return Err(refusal!(DirectiveUsesCascade(name, found.shown(column))));
@@ -147,7 +147,7 @@ pub(crate) fn refuse_other_default(
     there: &Column,
     new: &New,
 ) -> Result<(), Refused> {
-    let made = apply::in_place(target, found, there, new);
+    let made = apply_clause::in_place(target, found, there, new);
     let plain = |default: &Option<String>| {
         let text = default.as_deref().unwrap_or_default().to_lowercase();
         text.replace(['(', ')', ' '], "")
@@ -202,7 +202,7 @@ impl Both {
         let is_stable = types::is_stable(new.default.as_deref());
         let old = New::of(there);
         let is_moved = new.position != Some(Position::After(there.name.clone()));
-        let original = known::position(&found.table, &there.name);
+        let original = schema::position(&found.table, &there.name);
         let new = New {
             not_null: false,
             default: new.default.clone().filter(|_| is_stable && !new.not_null && there.nullable),

@@ -11,7 +11,7 @@ use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
 use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::text::{Reader, same};
-use crate::rules::mysql::{apply, constraint, known};
+use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{hazard, refusal};
@@ -60,8 +60,8 @@ pub(crate) fn drop(mut reader: Reader<'_>) -> Result<(String, Clause), Refused> 
 }
 
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
-    let name = known::name_of_key(&found.table, key);
-    if known::index(&found.table, &name).is_some() {
+    let name = schema::name_of_key(&found.table, key);
+    if schema::index(&found.table, &name).is_some() {
         if key.if_not_exists {
             return Ok(nothing(found, hazard!(HasIndex(found, name))));
         }
@@ -77,7 +77,7 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
         return Err(refusal!(ExpressionIndexBlocks(found)));
     }
     let named = Key { name: Some(name.clone()), ..key.clone() };
-    known::put_key(rule.table_mut(found), &named);
+    schema::put_key(rule.table_mut(found), &named);
     let orders = becomes_order(found, &named);
     let mut drafts = on(found, vec![built(rule, found, &named, &name, orders)]);
     if orders {
@@ -88,8 +88,9 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
 
 /// True when the rows get the order of this key; until now they have none.
 fn becomes_order(found: &Found, key: &Key) -> bool {
-    let may_order = |columns: &[String]| known::may_order_rows(&found.table, columns);
-    let has_order = found.table.indexes.values().any(|index| index.unique && may_order(&known::columns_of(index)));
+    let may_order = |columns: &[String]| schema::may_order_rows(&found.table, columns);
+    let has_order =
+        found.table.indexes.values().any(|index| index.unique && may_order(&schema::columns_of(index)));
     key.kind == KeyKind::Unique && may_order(&key.plain_columns().unwrap_or_default()) && !has_order
 }
 
@@ -133,11 +134,11 @@ pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(
             && pairs.all(|(one, other)| other.as_ref().is_some_and(|other| same(one, other)))
     };
     let mut given_up = Vec::new();
-    for (_, foreign) in known::foreign_keys(table).into_iter().filter(|_| engine == Engine::Mariadb) {
+    for (_, foreign) in schema::foreign_keys(table).into_iter().filter(|_| engine == Engine::Mariadb) {
         let made = constraint::made_for(table, &foreign).find(|(name, index)| {
             // Where another one serves, it is gone already, or stays.
-            let columns = known::columns_of(index);
-            begins(&columns) && !known::has_index_for(table, &columns, Some(name.as_str()))
+            let columns = schema::columns_of(index);
+            begins(&columns) && !schema::has_index_for(table, &columns, Some(name.as_str()))
         });
         if let Some((name, _)) = made {
             given_up.push((foreign, name.as_str()));
@@ -166,18 +167,18 @@ fn undone(engine: Engine, table_name: &str, table: &Table, key: &Key, name: &str
 }
 
 pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((name, known)) = known::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
+    let Some((name, known)) = schema::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
     else {
         if if_exists {
             return Ok(nothing(found, hazard!(LacksIndex(found, name))));
         }
-        if same(name, known::PRIMARY) {
+        if same(name, schema::PRIMARY) {
             return Err(refusal!(DropPrimaryKeyAlone(found)));
         }
         return Err(refusal!(NoIndexToDrop(found, name)));
     };
     refuse_needed(rule, found, &name)?;
-    if known.unique && known::may_order_rows(&found.table, &known::columns_of(&known)) {
+    if known.unique && schema::may_order_rows(&found.table, &schema::columns_of(&known)) {
         return Err(refusal!(DropClusteredIndex(found, name)));
     }
     rule.table_mut(found).indexes.remove(&name);
@@ -212,14 +213,14 @@ fn building(rule: &Rule<'_>, known: &Index) -> Algorithm {
 
 /// An index that a foreign key needs, on either side of it.
 fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refused> {
-    let own = known::foreign_keys(&found.table).into_iter().map(|(key, foreign)| (key, foreign.columns));
-    let others = rule.catalog.schema.tables.values().flat_map(known::foreign_keys);
+    let own = schema::foreign_keys(&found.table).into_iter().map(|(key, foreign)| (key, foreign.columns));
+    let others = rule.catalog.schema.tables.values().flat_map(schema::foreign_keys);
     let pointing = others
         .filter(|(_, foreign)| foreign.target == found.name)
         .map(|(key, foreign)| (key, foreign.target_columns));
     let needs = |columns: &[String]| {
-        known::has_index_for(&found.table, columns, None)
-            && !known::has_index_for(&found.table, columns, Some(name))
+        schema::has_index_for(&found.table, columns, None)
+            && !schema::has_index_for(&found.table, columns, Some(name))
     };
     match own.chain(pointing).find(|(_, columns)| needs(columns)) {
         None => Ok(()),
@@ -229,7 +230,7 @@ fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refus
 
 /// Dropped and added under the same name, in one statement.
 pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key) -> Planned {
-    let Some((name, known)) = known::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
+    let Some((name, known)) = schema::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
     else {
         return add(rule, found, key);
     };
@@ -239,7 +240,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
     let old = known.definition.clone();
     let table = rule.table_mut(found);
     table.indexes.remove(&name);
-    known::put_key(table, key);
+    schema::put_key(table, key);
     let back = building(rule, &known);
     let alter = |added: &str, algorithm| {
         let clause = format!("DROP INDEX {}, ADD {added}", q(&name));
@@ -260,11 +261,11 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
 }
 
 pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
-    if known::index(&found.table, from).is_none() {
+    if schema::index(&found.table, from).is_none() {
         return Err(refusal!(NoIndexToRename(found, from)));
     }
     let clause = Clause::RenameIndex { from: from.to_owned(), to: to.to_owned() };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
     let name = format!("rename index {from} of {found}");
     let step = found

@@ -5,13 +5,13 @@ use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::Key;
 use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::q_list;
-use crate::rules::mysql::{constraint, known};
+use crate::rules::mysql::{constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bool) -> Planned {
-    let old = known::primary_key(&found.table).map(<[String]>::to_vec);
+    let old = schema::primary_key(&found.table).map(<[String]>::to_vec);
     if old.is_some() && !is_replaced {
         return Err(refusal!(HasPrimaryKey(found)));
     }
@@ -21,9 +21,9 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bo
             return Err(refusal!(NullableKey(found.shown(column))));
         }
     }
-    known::put_key(rule.table_mut(found), key);
+    schema::put_key(rule.table_mut(found), key);
     let alter = |clause: &str| vec![rule.alter(found, clause, Algorithm::Inplace)];
-    let (new, exchange) = (format!("ADD {}", key.definition(known::PRIMARY)), "DROP PRIMARY KEY, ");
+    let (new, exchange) = (format!("ADD {}", key.definition(schema::PRIMARY)), "DROP PRIMARY KEY, ");
     let (forward, revert) = match &old {
         Some(old) => {
             (alter(&format!("{exchange}{new}")), alter(&format!("{exchange}ADD PRIMARY KEY ({})", q_list(old))))

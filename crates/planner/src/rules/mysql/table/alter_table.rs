@@ -10,7 +10,7 @@ use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::index::{self, primary_key};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::text::{Reader, same};
-use crate::rules::mysql::{apply, constraint, known, refused, undo};
+use crate::rules::mysql::{apply_clause, constraint, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Table;
@@ -131,10 +131,10 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
     let mut undone = Vec::new();
     for clause in clauses {
         refuse_absent(found, &table, clause)?;
-        let clauses = undo::clause(engine, &found.name, &table, clause);
+        let clauses = revert_clause::clause(engine, &found.name, &table, clause);
         let statements = clauses.unwrap_or_default().into_iter();
         undone.splice(0..0, statements.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
-        apply::clause(engine, &found.name, &mut table, clause);
+        apply_clause::clause(engine, &found.name, &mut table, clause);
     }
     *rule.table_mut(found) = table;
     let mut touches = vec![found.name.clone()];
@@ -256,7 +256,7 @@ fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: boo
         Clause::DropPrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         Clause::DropForeignKey { name, if_exists } => constraint::drop_foreign_key(rule, found, name, *if_exists),
         Clause::DropConstraint { name, if_exists }
-            if known::constraint(&found.table, name).is_none() && known::index(&found.table, name).is_some() =>
+            if schema::constraint(&found.table, name).is_none() && schema::index(&found.table, name).is_some() =>
         {
             index::drop_of(rule, found, name, *if_exists)
         }

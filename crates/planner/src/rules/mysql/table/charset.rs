@@ -9,7 +9,7 @@ use crate::rules::mysql::column::{self, charset_of, default_collation, types};
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key;
 use crate::rules::mysql::text::{includes, mentions};
-use crate::rules::mysql::{apply, known, lock};
+use crate::rules::mysql::{apply_clause, lock, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
@@ -49,7 +49,7 @@ pub(crate) fn convert(
         .holds(found, Algorithm::NoCopy.mode())
         .goes_through(found.rows)
         .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     Ok(on(found, vec![step]).instead_of(lock::ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
 }
 
@@ -62,7 +62,7 @@ pub(crate) fn in_place(table: &Table, column: &Column) -> Option<Algorithm> {
         table.indexes.values().filter(|index| mentions(&index.definition, &column.name)).collect();
     let is_of_words =
         |index: &&Index| key::of_index(&index.definition).is_none_or(|key| algorithm::blocks(key.kind));
-    let is_pointing = known::foreign_keys_on(table, &column.name).next().is_some();
+    let is_pointing = schema::foreign_keys_on(table, &column.name).next().is_some();
     match kind {
         "enum" | "set" => None,
         _ if orders_rows || is_pointing || indexes.iter().any(is_of_words) => None,
@@ -74,9 +74,9 @@ pub(crate) fn in_place(table: &Table, column: &Column) -> Option<Algorithm> {
 
 /// The key in whose order InnoDB keeps the rows: the primary key, or the first unique one that admits no NULL.
 fn clustered_by(table: &Table) -> Option<Vec<String>> {
-    let filled = |name: &String| known::column(table, name).is_some_and(|column| !column.nullable);
-    let unique = table.indexes.values().filter(|index| index.unique).map(known::columns_of);
-    let primary = known::primary_key(table).map(<[String]>::to_vec);
+    let filled = |name: &String| schema::column(table, name).is_some_and(|column| !column.nullable);
+    let unique = table.indexes.values().filter(|index| index.unique).map(schema::columns_of);
+    let primary = schema::primary_key(table).map(<[String]>::to_vec);
     primary.or_else(|| unique.into_iter().find(|columns| !columns.is_empty() && columns.iter().all(filled)))
 }
 

@@ -13,8 +13,8 @@ use crate::name::{backquote as q, joined, own};
 use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::Found;
-use crate::rules::mysql::known;
 use crate::rules::mysql::object::trigger;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{includes, literal};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
@@ -45,7 +45,7 @@ impl Copy<'_> {
     /// Columns that are written in both, as each has them.
     fn shared(&self) -> Vec<(&Column, &Column)> {
         let written = self.becomes.columns.iter().filter(|column| column.generated.is_none());
-        written.filter_map(|to| Some((known::column(&self.from.table, &to.name)?, to))).collect()
+        written.filter_map(|to| Some((schema::column(&self.from.table, &to.name)?, to))).collect()
     }
 
     /// What the second table takes for a column of a row of the first, to compare it with.

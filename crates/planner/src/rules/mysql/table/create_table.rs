@@ -4,12 +4,12 @@ use crate::catalog::Known;
 use crate::catalog::table::{ENGINE, Options, PARTITION_BY};
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::{self, Clause};
-use crate::rules::mysql::column::{self, twin};
+use crate::rules::mysql::column::{self, shadow};
 use crate::rules::mysql::dialect::{Rule, step, table_name};
 use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{self, Reader, same};
-use crate::rules::mysql::{apply, constraint, known, refused};
+use crate::rules::mysql::{apply_clause, constraint, refused, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
 use crate::wording::Refused::{self, Unreadable};
@@ -48,7 +48,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
         false => constraint::without_checks(rule.target.engine, statement),
     };
     // A table that is pointed at before it is there is gone again before those that point at it.
-    let is_awaited = twin::pointing_at(rule, name, None).is_some();
+    let is_awaited = shadow::pointing_at(rule, name, None).is_some();
     let create = step(
         format!("create {name}"),
         Phase::Expand,
@@ -150,7 +150,7 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
     // A collation says more than its character set.
     given.sort_by_key(|(name, _)| name == "collate");
     for (name, value) in given {
-        apply::option(table, &name, &value);
+        apply_clause::option(table, &name, &value);
     }
     Ok(())
 }
@@ -164,7 +164,7 @@ fn filled(rule: &Rule<'_>, name: &str, mut table: Table, elements: Vec<Element>)
         if let Element::Column(new) = element {
             let references = new.references.clone();
             let alone = column::New { references: None, unique: false, primary: false, ..(**new).clone() };
-            apply::add_column(engine, name, &mut table, &alone);
+            apply_clause::add_column(engine, name, &mut table, &alone);
             if new.primary {
                 keys.push(Key::single(key::KeyKind::Primary, &new.name));
             }
@@ -185,12 +185,12 @@ fn filled(rule: &Rule<'_>, name: &str, mut table: Table, elements: Vec<Element>)
     }
     // Names that are given are taken before others are made up.
     let (named, unnamed): (Vec<_>, Vec<_>) = keys.into_iter().partition(|key| key.name.is_some());
-    named.iter().chain(&unnamed).for_each(|key| known::put_key(&mut table, key));
+    named.iter().chain(&unnamed).for_each(|key| schema::put_key(&mut table, key));
     for key in &foreign {
-        known::put_foreign_key(&mut table, name, key);
+        schema::put_foreign_key(&mut table, name, key);
     }
     for (check, expression) in checks {
-        known::put_check(&mut table, engine, name, check.as_deref(), &expression);
+        schema::put_check(&mut table, engine, name, check.as_deref(), &expression);
     }
     // Other engines than InnoDB read them, and forget them.
     let keeps_them = Options::of(&table).engine.is_none_or(|engine| same(engine, "InnoDB"));

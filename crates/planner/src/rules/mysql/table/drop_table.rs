@@ -2,9 +2,9 @@
 
 use crate::catalog::Known;
 use crate::name::{self, backquote as q};
-use crate::rules::mysql::column::twin;
+use crate::rules::mysql::column::shadow;
 use crate::rules::mysql::dialect::{Rule, table_name};
-use crate::rules::mysql::known;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::Reader;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
@@ -28,16 +28,16 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let found = if known == Known::Unknown { rule.assumed(name.to_owned()) } else { rule.found(name)? };
-    if let Some((other, key)) = twin::pointing_at(rule, name, None)
+    if let Some((other, key)) = shadow::pointing_at(rule, name, None)
         && other != name
         && !together.contains(&other)
     {
         return Err(refusal!(DropParent(key, other, name, q(&other), q(&key))));
     }
-    if let Some(what) = twin::used_by(rule, name, None) {
+    if let Some(what) = shadow::used_by(rule, name, None) {
         return Err(refusal!(DropUsed(what, name)));
     }
-    let targets = known::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
+    let targets = schema::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());
     Ok(removal::DropTable { hidden, parents, precondition: None, hazards: Vec::new() }.plan(rule, &found))
 }

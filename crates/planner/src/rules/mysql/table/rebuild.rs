@@ -12,7 +12,7 @@ use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
 use crate::name::{backquote as q, own};
 use crate::rules::mysql::clause::{self, Clause};
-use crate::rules::mysql::column::{charset_of, conversion, twin, types};
+use crate::rules::mysql::column::{charset_of, conversion, shadow, types};
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
@@ -20,7 +20,7 @@ use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::table::copy::{Copy, collation};
 use crate::rules::mysql::text::{includes, literal, same};
-use crate::rules::mysql::{algorithm, apply, constraint, known};
+use crate::rules::mysql::{algorithm, apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -35,7 +35,7 @@ pub(crate) fn can(found: &Found, others: &[Clause], clause: &Clause) -> bool {
         Clause::AddColumn { new, .. } => {
             let has_value =
                 !new.not_null || new.generated.is_some() || new.default.is_some() || new.auto_increment;
-            new.references.is_none() && has_value && known::column(&found.table, &new.name).is_none()
+            new.references.is_none() && has_value && schema::column(&found.table, &new.name).is_none()
         }
         Clause::Change { from, new } => {
             // NULL would become the present time in the copy.
@@ -43,7 +43,7 @@ pub(crate) fn can(found: &Found, others: &[Clause], clause: &Clause) -> bool {
             same(from, &new.name) && !new.unique && new.references.is_none() && !is_present_time
         }
         Clause::AddKey(key) => {
-            let is_taken = key.name.as_ref().is_some_and(|name| known::index(&found.table, name).is_some());
+            let is_taken = key.name.as_ref().is_some_and(|name| schema::index(&found.table, name).is_some());
             let is_on_new = key.columns.iter().flatten().any(|column| clause::adds(others, column));
             !is_taken && (algorithm::blocks(key.kind) || is_on_new)
         }
@@ -73,7 +73,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     refuse_keys(found, &form.becomes, &key)?;
     conversion::refuse_labels(found, &form.becomes)?;
     for there in &found.table.columns {
-        if let Some(made) = known::column(&form.becomes, &there.name) {
+        if let Some(made) = schema::column(&form.becomes, &there.name) {
             conversion::check(found, there, &form.becomes, made)?;
         }
     }
@@ -89,14 +89,14 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         label: format!("a copy of {name}"),
     };
     let rows = rule.rows(name);
-    let foreign = known::foreign_keys(&found.table);
-    let own_keys: Vec<_> = foreign.iter().map(|(known, key)| (twin::own(found, known), key.clone())).collect();
+    let foreign = schema::foreign_keys(&found.table);
+    let own_keys: Vec<_> = foreign.iter().map(|(known, key)| (shadow::own(found, known), key.clone())).collect();
     let children = children(rule, found, &form.becomes)?;
     let changed = changed_types(found, &form.becomes);
     // A key that points at its own table points at the copy there.
     let on_copy = own_keys.iter().map(|(own, key)| {
         let target = if key.target == *name { &names.copy } else { &key.target };
-        twin::foreign_key(rule, &names.copy, own, &ForeignKey { target: target.clone(), ..key.clone() }, rows)
+        shadow::foreign_key(rule, &names.copy, own, &ForeignKey { target: target.clone(), ..key.clone() }, rows)
     });
     let mut copy = come.steps(on_copy.collect());
     copy.make.require(conditions(found, clauses));
@@ -106,14 +106,14 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     }
     let why = "The copy has the same key, and every row that is written is checked there.";
     let mut last =
-        Vec::from_iter(foreign.iter().map(|(known, key)| twin::without(rule, found, known, key, rows).why(why)));
+        Vec::from_iter(foreign.iter().map(|(known, key)| shadow::without(rule, found, known, key, rows).why(why)));
     last.extend(children.iter().map(|child| child.points_at_copy(rule, &names)));
     last.extend([names.noted(), names.swap(&come)]);
     last.extend(trigger::named(&found.table, name, &names.old));
     last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
     last.push(names.gone());
-    let carried = |foreign_keys| twin::Carried { indexes: Vec::new(), foreign_keys };
-    last.extend(twin::renamed(rule, found, &carried(own_keys), &carried(foreign.clone())));
+    let carried = |foreign_keys| shadow::Carried { indexes: Vec::new(), foreign_keys };
+    last.extend(shadow::renamed(rule, found, &carried(own_keys), &carried(foreign.clone())));
     if changed.is_empty() {
         // Nobody can tell.
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
@@ -146,7 +146,7 @@ fn altered(table: &str, clauses: &[String], partitions: Option<&String>) -> Vec<
 /// Columns whose type clients can tell, as they are shown.
 fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
     let is_other = |column: &&lockstep_core::schema::Column| {
-        let old = known::column(&found.table, &column.name);
+        let old = schema::column(&found.table, &column.name);
         old.is_some_and(|old| old.data_type != column.data_type) && !types::is_text(&column.data_type)
     };
     becomes.columns.iter().filter(is_other).map(|column| found.shown(&column.name)).collect()
@@ -167,7 +167,7 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
         return Err(refusal!(CopyWithTrigger(name, trigger)));
     }
     let writes = |key: &ForeignKey| key.on_delete.or(key.on_update).is_some();
-    if let Some((key, _)) = known::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
+    if let Some((key, _)) = schema::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
         return Err(refusal!(CopyWithCascade(name, key)));
     }
     let is_check = |kind| kind == ConstraintKind::Check;
@@ -227,11 +227,11 @@ impl Child {
 fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child>, Refused> {
     let mut children = Vec::new();
     for (table, known) in &rule.catalog.schema.tables {
-        let keys = known::foreign_keys(known).into_iter().filter(|(_, key)| key.target == found.name);
+        let keys = schema::foreign_keys(known).into_iter().filter(|(_, key)| key.target == found.name);
         for (name, key) in keys {
             let is_same = |column: &String| {
                 let form =
-                    |table| known::column(table, column).map(|found| (&found.data_type, collation(table, found)));
+                    |table| schema::column(table, column).map(|found| (&found.data_type, collation(table, found)));
                 form(&found.table) == form(becomes)
             };
             if let Some(column) = key.target_columns.iter().find(|column| !is_same(column)) {
@@ -248,8 +248,8 @@ fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child
 /// The copy must tell rows apart as the table does, and nothing else may make two rows one.
 fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Refused> {
     let unique = |table: &Table| -> Vec<Vec<String>> {
-        let indexes = table.indexes.values().filter(|index| index.unique).map(known::columns_of);
-        known::primary_key(table).map(<[String]>::to_vec).into_iter().chain(indexes).collect()
+        let indexes = table.indexes.values().filter(|index| index.unique).map(schema::columns_of);
+        schema::primary_key(table).map(<[String]>::to_vec).into_iter().chain(indexes).collect()
     };
     let is_same = |one: &[String], other: &[String]| {
         one.len() == other.len() && one.iter().zip(other).all(|(one, other)| same(one, other))
@@ -259,13 +259,13 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
         return Err(refusal!(CopyLosesKey(found, key.join(", "))));
     }
     for columns in &new {
-        let is_new = |column: &String| known::column(&found.table, column).is_none();
+        let is_new = |column: &String| schema::column(&found.table, column).is_none();
         let is_added = !old.iter().any(|old| is_same(old, columns)) && !columns.iter().any(is_new);
         if is_added {
             return Err(refusal!(CopyAddsUniqueKey(columns.join(", "))));
         }
         for column in columns {
-            let pair = known::column(&found.table, column).zip(known::column(becomes, column));
+            let pair = schema::column(&found.table, column).zip(schema::column(becomes, column));
             if let Some((old, new)) = pair
                 && types::is_text(&old.data_type)
                 && !tells_apart_as(collation(&found.table, old), collation(becomes, new))
@@ -291,7 +291,7 @@ fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refu
         let before = form.becomes.clone();
         let clause = named(&before, engine, &found.name, clause);
         refuse_asking(found, &before, &clause)?;
-        apply::clause(engine, &found.name, &mut form.becomes, &clause);
+        apply_clause::clause(engine, &found.name, &mut form.becomes, &clause);
         if let Clause::Partition(text) = &clause {
             form.partitions = Some(text.clone());
             continue;
@@ -304,7 +304,7 @@ fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refu
 /// Indexes that the server may have made for a foreign key: it would put another in their place when the copy gets its own, unless they
 /// are made again by their names.
 fn kept_indexes(found: &Found) -> Vec<String> {
-    let keys = known::foreign_keys(&found.table);
+    let keys = schema::foreign_keys(&found.table);
     let made: BTreeMap<_, _> = keys.iter().flat_map(|(_, key)| constraint::made_for(&found.table, key)).collect();
     made.into_iter()
         .flat_map(|(name, index)| [format!("DROP KEY {}", q(name)), format!("ADD {}", index.definition)])
@@ -315,11 +315,11 @@ fn kept_indexes(found: &Found) -> Vec<String> {
 fn named(table: &Table, engine: Engine, name: &str, clause: &Clause) -> Clause {
     match clause {
         Clause::AddKey(key) => {
-            let name = known::name_of_key(table, key);
+            let name = schema::name_of_key(table, key);
             Clause::AddKey(key::Key { name: Some(name), ..key.clone() })
         }
         Clause::AddCheck { name: check, expression, behind } => {
-            let check = known::put_check(&mut table.clone(), engine, name, check.as_deref(), expression);
+            let check = schema::put_check(&mut table.clone(), engine, name, check.as_deref(), expression);
             Clause::AddCheck { name: Some(check), expression: expression.clone(), behind: behind.clone() }
         }
         other => other.clone(),
@@ -334,7 +334,7 @@ fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), R
     if there.nullable && new.not_null {
         return Err(refusal!(CopyAddsNotNull(found.shown(from))));
     }
-    if there.data_type != new.data_type && known::foreign_keys(before).iter().any(is_foreign) {
+    if there.data_type != new.data_type && schema::foreign_keys(before).iter().any(is_foreign) {
         return Err(refusal!(CopyChangesForeignKey(found.shown(from))));
     }
     Ok(())
@@ -355,7 +355,7 @@ fn written(clause: &Clause) -> String {
         Clause::Change { from, new } => {
             format!("CHANGE COLUMN {} {} {}{}", q(from), q(&new.name), new.definition(), new.place())
         }
-        Clause::AddKey(key) if key.kind == KeyKind::Primary => format!("ADD {}", key.definition(known::PRIMARY)),
+        Clause::AddKey(key) if key.kind == KeyKind::Primary => format!("ADD {}", key.definition(schema::PRIMARY)),
         Clause::AddKey(key) => format!("ADD {}", key.written(key.name.as_deref().unwrap_or_default())),
         Clause::AddCheck { name, expression, behind } => {
             let name = q(name.as_deref().unwrap_or_default());

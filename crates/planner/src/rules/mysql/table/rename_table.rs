@@ -8,10 +8,10 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Drafts, switch};
 use crate::name::{self, backquote as q};
-use crate::rules::mysql::column::twin;
+use crate::rules::mysql::column::shadow;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
-use crate::rules::mysql::known;
 use crate::rules::mysql::lock::EXCLUSIVE;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{Reader, q_list};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
@@ -40,7 +40,7 @@ pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     if rule.has_table(to) || rule.object("view", to).is_some() {
         return Err(refusal!(NewNameExists(to, to)));
     }
-    if let Some(what) = twin::used_by(rule, from, None) {
+    if let Some(what) = shadow::used_by(rule, from, None) {
         return Err(refusal!(ChangeUsed(what, from)));
     }
     let rename = |from: &str, to: &str| vec![format!("RENAME TABLE {} TO {}", q(from), q(to))];
@@ -98,7 +98,7 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {
     let Some(table) = rule.catalog.rename_table(from, to) else { return };
     rename_generated(table, from, to);
     for table in rule.catalog.schema.tables.values_mut() {
-        for (name, mut key) in known::foreign_keys(table) {
+        for (name, mut key) in schema::foreign_keys(table) {
             if key.target == from {
                 to.clone_into(&mut key.target);
                 if let Some(constraint) = table.constraints.get_mut(&name) {

@@ -10,7 +10,7 @@ use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, KeyKind};
 use crate::rules::mysql::lock::ONLINE;
 use crate::rules::mysql::text::{self, same};
-use crate::rules::mysql::{apply, refused, undo};
+use crate::rules::mysql::{apply_clause, refused, revert_clause};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Index;
@@ -24,14 +24,15 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
         "auto_increment" => noted(rule, found, &format!("AUTO_INCREMENT = {value}"), None),
         "charset" | "collate" => default_charset(rule, found, name, value)?,
         "row_format" | "key_block_size" => {
-            let undone = undo::clause(rule.target.engine, &found.name, &found.table, &clause).unwrap_or_default();
+            let undone =
+                revert_clause::clause(rule.target.engine, &found.name, &found.table, &clause).unwrap_or_default();
             let clauses = [format!("{name}={value}"), undone.join(", ")];
             let step = rule.rewrite(found, format!("{name} of {found}"), Phase::Expand, clauses);
             Some(step.why("The table is rewritten online."))
         }
         _ => return Err(refused::clause(&format!("{name} = {value}"))),
     };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     match planned {
         Some(draft) => {
             let mut drafts = on(found, vec![draft]);

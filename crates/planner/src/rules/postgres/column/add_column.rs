@@ -2,13 +2,13 @@
 
 use crate::catalog::postgres::UserType;
 use crate::draft::{Draft, Impact, switch};
-use crate::rules::postgres::column::adding::{add, expand, numbering};
+use crate::rules::postgres::column::add_sql::{add, expand, numbering};
 use crate::rules::postgres::column::{self, New, fill, identity, not_null};
 use crate::rules::postgres::constraint::add_constraint;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::{attached, volatility};
+use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
@@ -26,7 +26,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     if found.is_new {
         return at_once(rule, found, &new, written);
     }
-    attached::refuse_whole_rows(rule, found)?;
+    dependents::refuse_whole_rows(rule, found)?;
     let mut steps = pieces(rule, found, &new)?;
     let plain = New { constraints: Vec::new(), ..new.clone() };
     note(rule, found, &plain)?;

@@ -2,9 +2,9 @@
 
 use crate::draft::{Draft, switch};
 use crate::name;
-use crate::rules::postgres::attached;
 use crate::rules::postgres::column::alter_type::{self, NewDefault};
 use crate::rules::postgres::column::{Identity, fill, identity_change, not_null, types};
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::rule::{Planned, nothing, on};
@@ -84,7 +84,7 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     if found.is_new {
         return Ok(on(found, vec![at_once(found, column)]));
     }
-    attached::refuse_composite(rule, found, &known)?;
+    dependents::refuse_composite(rule, found, &known)?;
     let steps = match rule.statement.backfill_of(column) {
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],

@@ -2,18 +2,18 @@
 
 use crate::draft::{Draft, Drafts, assertion, step};
 use crate::name::{self, joined, quote as q};
-use crate::rules::postgres::column::handover::{self, Sides};
+use crate::rules::postgres::column::key_swap::{self, Sides};
 use crate::rules::postgres::column::rename_column::{self, two_forms};
-use crate::rules::postgres::column::twin::{self, Misfit, Twin};
+use crate::rules::postgres::column::shadow::{self, Misfit, Shadow};
 use crate::rules::postgres::column::widening::{is_assignable, is_citext, is_widening};
-use crate::rules::postgres::column::{conversion, numbering, replace_column, types};
+use crate::rules::postgres::column::{conversion, move_sequence, replace_column, types};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::as_printed;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, rewrite, words};
+use crate::rules::postgres::{dependents, references, words};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::script::{Kind, Statement};
@@ -180,11 +180,11 @@ pub(crate) fn plan(
     if using.is_none() && there.data_type == to {
         return Ok((nothing(found, hazard!(Already(shown, to))), false));
     }
-    twin::refuse_used(rule, found, column)?;
+    shadow::refuse_used(rule, found, column)?;
     if using.is_none() && is_widening(&there.data_type, &to) {
         return Ok((widened(rule, change), false));
     }
-    let is_handed_over = handover::key(rule, found, column).is_some() || numbering::is_numbered(&there);
+    let is_handed_over = key_swap::key(rule, found, column).is_some() || move_sequence::is_numbered(&there);
     if is_handed_over && found.is_empty_here() {
         return Ok((while_empty(rule, change), false));
     }
@@ -209,7 +209,7 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let set_default = kept.map(|default| change.alter(format!("SET DEFAULT {default}")));
     let forward = [using.and(drop_default.clone()), Some(change.forward()), set_default];
     let back = change.alter(format!("TYPE {0} USING {1}::text::{0}", there.data_type, q(&there.name)));
-    let child = twin::pointing_at(rule, &found.name, Some(&there.name)).map(|(table, _)| table);
+    let child = shadow::pointing_at(rule, &found.name, Some(&there.name)).map(|(table, _)| table);
     let step = change.step(rule, &forward, &[drop_default, Some(back), change.old_default()])
         .holds_all(foreign_key::targets(&found.table), ACCESS_EXCLUSIVE)
         .holds_all(child, ACCESS_EXCLUSIVE)
@@ -244,7 +244,7 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
         ["now()", "current_timestamp", "clock_timestamp"].iter().any(|now| default.to_lowercase().contains(now))
     };
     let again = Some(again).filter(|_| !there.default.as_ref().is_some_and(is_moment));
-    let mut fits = twin::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
+    let mut fits = shadow::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
     on(found, vec![step, fits])
         .with_hazard(hazard!(RollbackRewritesNarrower(found, there.data_type)))
@@ -349,11 +349,11 @@ fn default_after(there: &Column, to: &str, default: NewDefault<'_>) -> Option<St
 /// The new form takes the name over.
 fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let Retyping { found, there, to, default, .. } = change;
-    twin::check(rule, found, there, to)?;
-    let key = handover::key(rule, found, &there.name);
+    shadow::check(rule, found, there, to)?;
+    let key = key_swap::key(rule, found, &there.name);
     let [coming, going] = ["new", "old"].map(|form| found.name.own(form, &there.name));
     let with = |sql: &str, other: &str| {
-        rewrite::with_column(sql, &there.name, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
+        references::with_column(sql, &there.name, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
     };
     let after_default = default_after(there, to, default);
     let is_stable = has_stable_value(after_default.as_deref());
@@ -370,21 +370,21 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     // One that is another for every row stands on one of the two only.
     let old_default = there.default.clone().filter(|_| is_stable && (new.default.is_some() || !is_kept));
     let old = Column { name: going.clone(), default: old_default, ..there.clone() };
-    let before_swap = twin::trigger(
+    let before_swap = shadow::trigger(
         found,
         [there, &new],
         [&ways.using, &with(&ways.back, &coming)?],
         &there.name,
         Misfit::Fails,
     );
-    let after_swap = twin::trigger(
+    let after_swap = shadow::trigger(
         found,
         [&old, &after],
         [&with(&ways.using, &going)?, &ways.back],
         &there.name,
         Misfit::Fails,
     );
-    let lenient = twin::trigger(
+    let lenient = shadow::trigger(
         found,
         [&old, &after],
         [&with(&ways.using, &going)?, &ways.back],
@@ -392,9 +392,9 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         Misfit::BecomesNull,
     );
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
-    let [carried, kept] = twin::both(rule, found, key.as_ref(), &there.name, [&coming, &going])?;
+    let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&coming, &going])?;
     let shown = found.shown(&there.name);
-    let come = Twin {
+    let come = Shadow {
         found,
         there,
         new,
@@ -403,7 +403,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         trigger: &before_swap,
         carried: carried.clone(),
     };
-    let go = Twin {
+    let go = Shadow {
         found,
         there: &after,
         new: old,
@@ -412,9 +412,9 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         trigger: if holds_more { &lenient } else { &after_swap },
         carried: kept.clone(),
     };
-    let mut built = twin::build(rule, &come)?;
-    built.add.require([attached::column_is_free(found, &there.name)]);
-    built.add.require(attached::default_fits(found, there, to).filter(|_| is_kept));
+    let mut built = shadow::build(rule, &come)?;
+    built.add.require([dependents::column_is_free(found, &there.name)]);
+    built.add.require(dependents::default_fits(found, there, to).filter(|_| is_kept));
     if is_citext(to) && !is_citext(&there.data_type) {
         tell_before_fewer_are_unique(found, there, to, &mut built);
     }
@@ -429,29 +429,29 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         }
         false => forward,
     };
-    let compare = twin::proof(found, &come.shown, [&coming, &there.name], &differs);
+    let compare = shadow::proof(found, &come.shown, [&coming, &there.name], &differs);
     let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
     let moved = (!is_stable).then_some([there.default.as_deref(), after_default.as_deref()]);
     let mut swap = swap(found, there, [&coming, &going], moved, [before_swap.replace(), after_swap.replace()]);
-    twin::hand_over(found, [&carried, &kept], &mut swap);
-    if let Some(reload) = attached::reload_functions(rule, found) {
+    shadow::hand_over(found, [&carried, &kept], &mut swap);
+    if let Some(reload) = dependents::reload_functions(rule, found) {
         swap.append(reload.clone(), reload);
     }
     let sides = Sides { old: [&there.name, &going], new: [&coming, &there.name], types: [&there.data_type, to] };
-    steps.extend(handover::steps(found, there, key.as_ref(), &sides, swap)?);
+    steps.extend(key_swap::steps(found, there, key.as_ref(), &sides, swap)?);
     let came_back = sync::differs(&plain, &format!("({})::{to}", with(&ways.using, &going)?));
     let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
     steps.push(shadow_column::came_back(found, &there.name, &came_back).why(why));
     let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
-    let fits = twin::fits(found, &there.name, &ways.back, &there.data_type, again.as_deref());
-    let mut retired = twin::retire_owner(rule, &go)?;
+    let fits = shadow::fits(found, &there.name, &ways.back, &there.data_type, again.as_deref());
+    let mut retired = shadow::retire_owner(rule, &go)?;
     if holds_more {
         // Clients need not wait for the rest, which takes longer to restore.
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
         steps.extend([accept_all(&shown, to, &lenient, &after_swap), fits.clone()]);
     }
     steps.extend(retired.steps());
-    steps.extend(twin::renamed(found, &carried, &kept));
+    steps.extend(shadow::renamed(found, &carried, &kept));
     steps.push(fits);
     rule.edit_column(found, &there.name, |mine| {
         to.clone_into(&mut mine.data_type);
@@ -464,7 +464,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     if there.data_type == "json" && to == "jsonb" {
         drafts.warn(hazard!(JsonbNormalizes(shown)));
     }
-    drafts = drafts.with_hazards(numbering::hazard(found, there, to));
+    drafts = drafts.with_hazards(move_sequence::hazard(found, there, to));
     drafts.warn(two_forms(found, there, &shown));
     drafts.warn(hazard!(PreparedSelectAll(found)));
     drafts.warn(hazard!(PreparedResultType(shown)));

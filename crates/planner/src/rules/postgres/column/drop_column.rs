@@ -4,12 +4,12 @@ use crate::catalog::Known;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::column::{self, fill, not_null, numbering, twin};
+use crate::rules::postgres::column::{self, fill, move_sequence, not_null, shadow};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::{self, drop_constraint};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, rewrite};
+use crate::rules::postgres::{dependents, references};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
@@ -34,7 +34,7 @@ pub(crate) fn plan(
         return Ok(at_once(found, &known));
     }
     refuse_dependents(rule, found, &known, cascade)?;
-    let functions = attached::functions_that_say(rule, found, &name, None)?;
+    let functions = dependents::functions_that_say(rule, found, &name, None)?;
     let shown = found.shown(&name);
     let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known)?).with_hazards(functions);
     forget(rule, found, &name);
@@ -46,9 +46,9 @@ pub(crate) fn plan(
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
 fn stands_alone(found: &Found, known: &Column) -> bool {
-    let is_free = twin::carried(found, &known.name, &known.name, str::to_owned)
+    let is_free = shadow::carried(found, &known.name, &known.name, str::to_owned)
         .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
-    let is_plain = known.generated.is_none() && !numbering::is_numbered(known);
+    let is_plain = known.generated.is_none() && !move_sequence::is_numbered(known);
     is_free && is_plain && !is_of_key(found, known) && has_stable_value(known.default.as_deref())
 }
 
@@ -68,10 +68,10 @@ fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bo
     if is_of_key(found, known) && known.default.is_none() && known.options.is_empty() {
         return Err(refusal!(DropKeyColumn(shown)));
     }
-    if let Some((other, name)) = twin::pointing_at(rule, &found.name, Some(&known.name)) {
+    if let Some((other, name)) = shadow::pointing_at(rule, &found.name, Some(&known.name)) {
         return Err(refusal!(DropReferenced(name, other, shown)));
     }
-    if let Some(what) = twin::mentioned_elsewhere(rule, found, &known.name) {
+    if let Some(what) = shadow::mentioned_elsewhere(rule, found, &known.name) {
         return Err(refusal!(DropUsed(what, shown)));
     }
     if cascade && !rule.catalog.is_complete {
@@ -99,7 +99,7 @@ fn without_key(found: &Found, known: &Column) -> Option<Draft> {
 
 fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.shown(&known.name));
-    let unused = attached::no_trigger_uses(found, column);
+    let unused = dependents::no_trigger_uses(found, column);
     let mut steps = Vec::new();
     let mut leave = removal::do_without(&shown);
     if needs_value(known) {
@@ -138,9 +138,9 @@ fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
     table.columns.retain(|known| known.name != column);
     table.constraints.retain(|_, constraint| {
         let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);
-        !constraint.columns.iter().any(|known| known == column) && !rewrite::mentions(own, column)
+        !constraint.columns.iter().any(|known| known == column) && !references::mentions(own, column)
     });
-    let goes = |index: IndexDefinition| !index.is_only && rewrite::mentions(&index.body, column);
+    let goes = |index: IndexDefinition| !index.is_only && references::mentions(&index.body, column);
     table.indexes.retain(|_, index| !IndexDefinition::of(index).is_some_and(goes));
     rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
 }

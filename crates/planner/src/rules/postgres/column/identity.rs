@@ -1,7 +1,7 @@
 //! GENERATED AS IDENTITY on a table in use: numbered by a sequence of our own first, which then hands over.
 
 use crate::draft::Draft;
-use crate::rules::postgres::column::{self, Identity, New, adding, fill, not_null};
+use crate::rules::postgres::column::{self, Identity, New, add_sql, fill, not_null};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name;
 use crate::wording::Refused;
@@ -17,9 +17,9 @@ pub(crate) fn steps(
 ) -> Result<Vec<Draft>, Refused> {
     let own = found.name.beside(&found.name.own("numbers", &new.name));
     let options = if identity.options.is_empty() { String::new() } else { format!(" {}", identity.options) };
-    let (forward, next) = adding::numbering(&own, found, new, &options);
+    let (forward, next) = add_sql::numbering(&own, found, new, &options);
     Ok(vec![
-        adding::expand(found, new, forward)
+        add_sql::expand(found, new, forward)
             .why("First without numbers, so that no row is written; rows to come get theirs from a sequence."),
         fill::backfill(rule, found, &new.name, &next)?,
         not_null::step(found, &new.name),

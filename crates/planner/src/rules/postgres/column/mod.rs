@@ -1,23 +1,23 @@
 //! Columns as they are written, and as the server has them.
 
 pub(crate) mod add_column;
-pub(crate) mod adding;
+pub(crate) mod add_sql;
 pub(crate) mod alter_column;
 pub(crate) mod alter_type;
 pub(crate) mod conversion;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
-pub(crate) mod handover;
 pub(crate) mod identity;
 pub(crate) mod identity_change;
+pub(crate) mod incoming_keys;
+pub(crate) mod key_swap;
+pub(crate) mod move_sequence;
 pub(crate) mod not_null;
-pub(crate) mod numbering;
-pub(crate) mod pointing;
+pub(crate) mod owned_sequences;
 pub(crate) mod rename_column;
 pub(crate) mod replace_column;
-pub(crate) mod sequences;
-pub(crate) mod serial;
-pub(crate) mod twin;
+pub(crate) mod serial_to_identity;
+pub(crate) mod shadow;
 pub(crate) mod types;
 pub(crate) mod widening;
 
@@ -28,7 +28,7 @@ use crate::name::{self, joined, quote as q};
 use crate::plan::Target;
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{constraint, naming, sync};
+use crate::rules::postgres::{constraint, default_name, sync};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use sqlparser::ast::{
@@ -172,7 +172,7 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
 
 /// The sequence that `serial` or an identity makes.
 pub(crate) fn sequence_of(table: &Name, column: &str) -> Name {
-    table.beside(&naming::choose(&table.name, column, "seq", |_| false))
+    table.beside(&default_name::choose(&table.name, column, "seq", |_| false))
 }
 
 /// What makes a sequence for a column, the expression that gives a number, and what gives the one to the other.

@@ -6,13 +6,13 @@ use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::column::twin::{self, Carried, Misfit, Twin};
-use crate::rules::postgres::column::{handover, pointing};
+use crate::rules::postgres::column::shadow::{self, Carried, Misfit, Shadow};
+use crate::rules::postgres::column::{incoming_keys, key_swap};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, constraint, rewrite, sync};
+use crate::rules::postgres::{constraint, dependents, references, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -40,7 +40,7 @@ fn at_once(found: &Found, from: &str, to: &str) -> Drafts {
 /// kinds run, a second column has the other name.
 fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned {
     let from = there.name.as_str();
-    let functions = attached::functions_that_say(rule, found, from, Some(to))?;
+    let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     check(rule, found, there)?;
     let second = |name: &str| Column {
         name: name.to_owned(),
@@ -52,20 +52,20 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (coming, going) = (second(to), second(from));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger = twin::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Misfit::Fails);
-    let exchanged = twin::trigger(found, [&after, &going], [&q(to), &q(from)], from, Misfit::Fails);
-    let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Twin<'_>, Refused> {
+    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Misfit::Fails);
+    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Misfit::Fails);
+    let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Shadow<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
-        Ok(Twin { found, there, new, shown, using: q(using), trigger, carried })
+        Ok(Shadow { found, there, new, shown, using: q(using), trigger, carried })
     };
     let shown = found.shown(to);
-    let mut built = twin::build(rule, &second_of(&before, coming, from, &trigger, to)?)?;
-    built.add.require([attached::no_trigger_uses(found, from)]);
-    let compare = twin::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
+    let mut built = shadow::build(rule, &second_of(&before, coming, from, &trigger, to)?)?;
+    built.add.require([dependents::no_trigger_uses(found, from)]);
+    let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     let going = second_of(&after, going, to, &exchanged, from)?;
-    steps.extend(twin::build(rule, &going)?.retire().steps());
+    steps.extend(shadow::build(rule, &going)?.retire().steps());
     let mut drafts = removal::of_name(found, found.shown(from), steps)
         .with_hazards([hazard!(TwoForms(shown)), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);
@@ -81,24 +81,24 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> 
     if there.generated.is_some() {
         return Err(refusal!(RenameComputed(shown)));
     }
-    if let Some(name) = attached::trigger_using(&found.table, &there.name) {
+    if let Some(name) = dependents::trigger_using(&found.table, &there.name) {
         return Err(refusal!(TriggerMissesNewName(name, shown)));
     }
-    twin::refuse_within_partitions(rule, found, &there.name)?;
-    attached::refuse_domain(rule, found, there, &there.data_type)?;
-    attached::refuse_whole_rows(rule, found)
+    shadow::refuse_within_partitions(rule, found, &there.name)?;
+    dependents::refuse_domain(rule, found, there, &there.data_type)?;
+    dependents::refuse_whole_rows(rule, found)
 }
 
 /// Indexes by which clients find rows under the other name, and by which ON CONFLICT does.
 fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refused> {
-    let mut carried = twin::carried(found, column, other, |name| twin::own(found, name))?;
+    let mut carried = shadow::carried(found, column, other, |name| shadow::own(found, name))?;
     let is_unique = |constraint: &Constraint| constraint.kind == ConstraintKind::Unique;
     for (name, constraint) in
         std::mem::take(&mut carried.constraints).into_iter().filter(|(_, one)| is_unique(one))
     {
         carried.indexes.push((name.clone(), lookup(found, &name, &constraint.definition, ConstraintKind::Unique)));
     }
-    if let Some(key) = handover::key(rule, found, column) {
+    if let Some(key) = key_swap::key(rule, found, column) {
         let (name, definition) = key.second(found, column, other)?;
         carried.indexes.push((name.clone(), lookup(found, &name, &definition, ConstraintKind::PrimaryKey)));
     }
@@ -135,8 +135,8 @@ pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str,
     if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
         rename_in_table(known, from, to);
     }
-    pointing::rename_in_catalog(catalog, table, from, to);
-    let is_of_table = |text: &&mut String| rewrite::mentions(text, &table.name);
+    incoming_keys::rename_in_catalog(catalog, table, from, to);
+    let is_of_table = |text: &&mut String| references::mentions(text, &table.name);
     for kind in ["view", "statistics"] {
         let texts = catalog.schema.objects.get_mut(kind).into_iter().flat_map(|all| all.values_mut());
         texts.filter(is_of_table).for_each(|text| replace(text, from, to));
@@ -144,7 +144,7 @@ pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str,
 }
 
 fn replace(text: &mut String, from: &str, to: &str) {
-    if let Some(replaced) = rewrite::with_column(text, from, to) {
+    if let Some(replaced) = references::with_column(text, from, to) {
         *text = replaced;
     }
 }

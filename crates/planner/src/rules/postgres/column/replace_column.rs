@@ -2,12 +2,12 @@
 
 use crate::draft::Draft;
 use crate::name::quote as q;
-use crate::rules::postgres::column::handover::{self, Sides};
+use crate::rules::postgres::column::key_swap::{self, Sides};
 use crate::rules::postgres::column::rename_column::two_forms;
-use crate::rules::postgres::column::twin::{self, Misfit, Twin};
+use crate::rules::postgres::column::shadow::{self, Misfit, Shadow};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{attached, sync};
+use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::hazard;
@@ -24,9 +24,9 @@ pub(crate) fn plan(
     using: &str,
     back: &str,
 ) -> Planned {
-    let functions = attached::functions_that_say(rule, found, &there.name, Some(&new.name))?;
-    twin::check(rule, found, there, &new.data_type)?;
-    let key = handover::key(rule, found, &there.name);
+    let functions = dependents::functions_that_say(rule, found, &there.name, Some(&new.name))?;
+    shadow::check(rule, found, there, &new.data_type)?;
+    let key = key_swap::key(rule, found, &there.name);
     let to = new.name.clone();
     let mut new = Column { nullable: true, ..new };
     let mut old = there.clone();
@@ -35,13 +35,13 @@ pub(crate) fn plan(
         new.default = None;
         old.default = None;
     }
-    let trigger = twin::trigger(found, [there, &new], [using, back], &there.name, Misfit::Fails);
-    let [carried, kept] = twin::both(rule, found, key.as_ref(), &there.name, [&to, &there.name])?;
+    let trigger = shadow::trigger(found, [there, &new], [using, back], &there.name, Misfit::Fails);
+    let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&to, &there.name])?;
     let after = Column { nullable: there.nullable, ..new.clone() };
     let moves_default = new.default.is_none();
     let proven = format!("({using})::{}", new.data_type);
     let shown = found.shown(&to);
-    let twin = |there, new: Column, using: &str, carried: &twin::Carried| Twin {
+    let shadow = |there, new: Column, using: &str, carried: &shadow::Carried| Shadow {
         found,
         there,
         shown: found.shown(&new.name),
@@ -50,22 +50,23 @@ pub(crate) fn plan(
         trigger: &trigger,
         carried: carried.clone(),
     };
-    let (come, go) = (twin(there, new, using, &carried), twin(&after, old, back, &kept));
-    let mut built = twin::build(rule, &come)?;
-    built
-        .add
-        .require([attached::column_is_free(found, &there.name), attached::no_trigger_uses(found, &there.name)]);
-    built.add.require(attached::default_fits(found, there, &after.data_type));
-    let compare = twin::proof(found, &shown, [&to, &there.name], &sync::differs(&q(&to), &proven));
+    let (come, go) = (shadow(there, new, using, &carried), shadow(&after, old, back, &kept));
+    let mut built = shadow::build(rule, &come)?;
+    built.add.require([
+        dependents::column_is_free(found, &there.name),
+        dependents::no_trigger_uses(found, &there.name),
+    ]);
+    built.add.require(dependents::default_fits(found, there, &after.data_type));
+    let compare = shadow::proof(found, &shown, [&to, &there.name], &sync::differs(&q(&to), &proven));
     let mut steps = built.introduce(compare, &shown);
     let default = there.default.as_deref().filter(|_| moves_default);
     let sides =
         Sides { old: [&there.name, &there.name], new: [&to, &to], types: [&there.data_type, &after.data_type] };
     let mut moved = moved_default(found, &there.name, &to, default);
-    twin::hand_over(found, [&carried, &kept], &mut moved);
-    steps.extend(handover::steps(found, there, key.as_ref(), &sides, moved)?);
-    steps.extend(twin::retire_owner(rule, &go)?.steps());
-    steps.extend(twin::renamed(found, &carried, &kept));
+    shadow::hand_over(found, [&carried, &kept], &mut moved);
+    steps.extend(key_swap::steps(found, there, key.as_ref(), &sides, moved)?);
+    steps.extend(shadow::retire_owner(rule, &go)?.steps());
+    steps.extend(shadow::renamed(found, &carried, &kept));
     let mut drafts = removal::of_name(found, found.shown(&there.name), steps)
         .with_hazards([two_forms(found, there, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);

@@ -3,9 +3,9 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
-use crate::rules::postgres::attached;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::rule::{Planned, nothing, on};
@@ -29,7 +29,7 @@ pub(crate) fn plan(
     if cascade {
         return Err(refusal!(CascadeOfConstraint(name)));
     }
-    attached::refuse_identity(&found.name, &found.table, &name)?;
+    dependents::refuse_identity(&found.name, &found.table, &name)?;
     rule.table_mut(found).constraints.remove(&name);
     let is_key = matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
     if let Some((other, key)) = pointing_by(rule, found, &known) {

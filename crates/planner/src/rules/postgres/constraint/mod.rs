@@ -9,7 +9,7 @@ use crate::catalog::{Catalog, Known};
 use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::{naming, rewrite};
+use crate::rules::postgres::{default_name, references};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{self, ConstraintKind, Table};
 use sqlparser::ast::{
@@ -54,7 +54,7 @@ pub(crate) fn read(
     let is_taken = |name: &str| taken.constraints.contains_key(name) || taken.indexes.contains_key(name);
     let named = |written: &Option<Ident>, columns: &str, label: &str| match written {
         Some(ident) => name::meant(ident),
-        None => naming::choose(&table.name, columns, label, is_taken),
+        None => default_name::choose(&table.name, columns, label, is_taken),
     };
     let or_own = |columns: Vec<String>| {
         if columns.is_empty() { of_column.map(str::to_owned).into_iter().collect() } else { columns }
@@ -187,7 +187,7 @@ fn deferring(characteristics: Option<&ConstraintCharacteristics>) -> String {
 fn mentioned(expression: &Expr, table: &Table) -> Vec<String> {
     let text = expression.to_string();
     let columns = table.columns.iter().map(|column| column.name.clone());
-    columns.filter(|column| rewrite::mentions(&text, column)).collect()
+    columns.filter(|column| references::mentions(&text, column)).collect()
 }
 
 /// How a key comes to be on a table in use.

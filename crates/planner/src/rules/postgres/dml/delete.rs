@@ -1,10 +1,10 @@
 //! DELETE: over a table in use, in batches.
 
 use crate::draft::together;
+use crate::rules::batchable;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::dml::{Target, as_it_stands};
 use crate::rules::postgres::refused;
-use crate::rules::row_by_row;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::row_writes;
 use crate::wording::{Refused, hazard, refusal};
@@ -24,7 +24,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     if let Some(refusal) = found.batch_key().err().or(returning) {
         return as_it_stands(rule, &found, "delete from", revert).ok_or(refusal);
     }
-    if let Some(because) = row_by_row::whole_because(rule, &found, &[]) {
+    if let Some(because) = batchable::whole_because(rule, &found, &[]) {
         // In one transaction: only rows that go are locked.
         let step =
             found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.statement.sql.clone()));

@@ -2,9 +2,9 @@
 
 use crate::draft::switch;
 use crate::name::{self, joined};
+use crate::rules::batchable;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::dml::{Target, as_it_stands, filter};
-use crate::rules::row_by_row;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::row_writes;
 use crate::wording::{Refused, refusal};
@@ -21,7 +21,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, update: &Update) -> Planned {
     let is_of_the_change =
         columns.iter().all(|column| rule.catalog.is_column_created_here(&found.name.key(), column));
     let revert = row_writes::revert(rule, is_of_the_change);
-    let because = row_by_row::whole_because(rule, &found, &columns);
+    let because = batchable::whole_because(rule, &found, &columns);
     let mut drafts = match in_batches(&target, &found, update).filter(|_| because.is_none()) {
         Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
         None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,

@@ -6,9 +6,9 @@ use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
-use crate::rules::postgres::notes;
 use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::Unreadable;
@@ -48,7 +48,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
 }
 
 /// SET and RESET of what an index is kept with, and indexes of partitions.
-pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     words.words(&["IF", "EXISTS"]);
     let name = words.name().or(Err(Unreadable))?;
     let change = words.text();
@@ -62,7 +62,7 @@ pub(crate) fn by_words(rule: &mut Rule<'_>, mut words: Words) -> Planned {
 }
 
 fn settings(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
-    let (forward, revert) = notes::settings(rule, &format!("ALTER INDEX {}", name.sql()), name, change);
+    let (forward, revert) = undo_log::settings(rule, &format!("ALTER INDEX {}", name.sql()), name, change);
     let why = "It counts for what is written from here on.";
     let step = expand(format!("settings of index {name}"), forward, revert, why);
     let table = build::find(rule, name).map(|(table, _)| table);

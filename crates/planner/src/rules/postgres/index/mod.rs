@@ -14,7 +14,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::index::build::{build, concurrently, duplicates_of, find};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
-use crate::rules::postgres::{attached, naming, reworded};
+use crate::rules::postgres::{default_name, dependents, reparse};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index};
@@ -36,7 +36,9 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         |name: &str| found.table.indexes.contains_key(name) || found.table.constraints.contains_key(name);
     let index = match &create.name {
         Some(written) => found.name.beside(&name::parts(written).pop().unwrap_or_default()),
-        None => found.name.beside(&naming::choose(&found.name.name, &columns_in_name(create), "idx", is_taken)),
+        None => {
+            found.name.beside(&default_name::choose(&found.name.name, &columns_in_name(create), "idx", is_taken))
+        }
     };
     if create.if_not_exists
         && let Some(known) = found.table.indexes.get(&index.name).filter(|known| !known.valid)
@@ -51,7 +53,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     written.table_name = found.name.object();
     written.if_not_exists = false;
     let is_whole = found.table.is_partitioned();
-    let is_only = is_whole && reworded::is_on_only(&rule.statement.sql);
+    let is_only = is_whole && reparse::is_on_only(&rule.statement.sql);
     let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
     let (name, table, unique) = (as_printed(&index.name), found.name.key(), create.unique);
     let definition = IndexDefinition { unique, name, is_only: is_whole, table, body: body(create) };
@@ -141,7 +143,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool) -
 /// A foreign key may point at columns that only a unique index makes unique.
 fn refuse_needed(rule: &Rule<'_>, table: &Name, index: &Name, known: &Index) -> Result<(), Refused> {
     let found = rule.found_named(table.clone())?;
-    attached::refuse_identity(table, &found.table, &index.name)?;
+    dependents::refuse_identity(table, &found.table, &index.name)?;
     let columns = constraint::columns_of(&known.definition, &found);
     let is_other = |name: &String, columns_of_other: &[String]| *name != index.name && columns_of_other == columns;
     let has_other = found.table.constraints.iter().any(|(name, other)| {

@@ -10,7 +10,7 @@ use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed, quoted};
-use crate::rules::postgres::{constraint, naming, sync};
+use crate::rules::postgres::{constraint, default_name, sync};
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index, Table};
@@ -180,7 +180,7 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
 fn own_name(partition: &Found, columns: &str, label: &str) -> String {
     let table = &partition.table;
     let is_taken = |name: &str| table.indexes.contains_key(name) || table.constraints.contains_key(name);
-    naming::choose(&partition.name.name, columns, label, is_taken)
+    default_name::choose(&partition.name.name, columns, label, is_taken)
 }
 
 /// Notes the index of each partition.

@@ -5,7 +5,7 @@ use crate::draft::{Drafts, step};
 use crate::name::quote as q;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::rewrite;
+use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere};
@@ -20,10 +20,10 @@ const NOTES: &str = "The server notes it in its catalog only.";
 fn user(rule: &Rule<'_>, name: &Name) -> Option<String> {
     let tables = &rule.catalog.schema.tables;
     let of_table = tables.iter().find(|(_, table)| {
-        table.columns.iter().any(|column| rewrite::mentions_type(&column.data_type, &name.name))
+        table.columns.iter().any(|column| references::mentions_type(&column.data_type, &name.name))
     });
     let mut others = rule.catalog.objects("type").filter(|(key, _)| **key != name.key());
-    let other = others.find(|(_, text)| rewrite::mentions_type(text, &name.name));
+    let other = others.find(|(_, text)| references::mentions_type(text, &name.name));
     of_table.map(|(key, _)| format!("table {key}")).or_else(|| other.map(|(key, _)| format!("type {key}")))
 }
 

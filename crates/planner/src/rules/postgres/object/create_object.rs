@@ -76,5 +76,5 @@ fn table(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     if if_not_exists && rule.has_table(&name) {
         return Ok(nothing_at_all(hazard!(Present("table", name))));
     }
-    create_table::formless(rule, &name, false)
+    create_table::as_written(rule, &name, false)
 }

@@ -6,7 +6,7 @@ use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::rewrite::calls;
+use crate::rules::postgres::references::calls;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{hazard, refusal};

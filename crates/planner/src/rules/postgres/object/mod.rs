@@ -3,21 +3,24 @@
 pub(crate) mod alter_object;
 pub(crate) mod alter_user_type;
 pub(crate) mod analyze;
+pub(crate) mod comment;
 pub(crate) mod create_object;
-pub(crate) mod enums;
+pub(crate) mod extension;
 pub(crate) mod function;
 pub(crate) mod policy;
 pub(crate) mod publication;
-pub(crate) mod rewriting;
+pub(crate) mod rewrite_rule;
 pub(crate) mod rights;
-pub(crate) mod simple;
+pub(crate) mod schema;
+pub(crate) mod sequence;
 pub(crate) mod statistics;
+pub(crate) mod user_type;
 pub(crate) mod view;
 
 use crate::draft::{Draft, Drafts, Revert, Role, Sql, step};
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::notes;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -56,7 +59,7 @@ pub(crate) fn dropping(rule: &mut Rule<'_>, what: &str, forward: String, mut bac
     if let Some(reverts) = rule.statement.directed_revert() {
         back = Some(reverts);
     } else if let Some(back) = &mut back
-        && let Some((keep, restore)) = notes::keeping(rule, &forward)
+        && let Some((keep, restore)) = undo_log::keeping(rule, &forward)
     {
         statements = keep;
         back.push(restore);

@@ -1,9 +1,9 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::notes;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{self, Words, significant};
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::{Hazard, Refused};
@@ -25,12 +25,12 @@ pub(crate) fn revoke(rule: &mut Rule<'_>, revoke: &Revoke) -> Planned {
 }
 
 /// GRANT in a form that the parser does not know.
-pub(crate) fn granted_by_words(rule: &mut Rule<'_>) -> Planned {
+pub(crate) fn grant_unparsed(rule: &mut Rule<'_>) -> Planned {
     given(rule, &words::normalized(&rule.statement.sql))
 }
 
 /// REVOKE in a form that the parser does not know.
-pub(crate) fn revoked_by_words(rule: &mut Rule<'_>) -> Planned {
+pub(crate) fn revoke_unparsed(rule: &mut Rule<'_>) -> Planned {
     let statement = words::normalized(&rule.statement.sql);
     if statement.to_uppercase().ends_with(" CASCADE") {
         Err(Refused::CascadeOfRights)
@@ -47,7 +47,7 @@ pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
         return Err(Refused::CascadeOfRights);
     }
     let whom = whom(&statement, if upper.contains(" REVOKE ") { " FROM " } else { " TO " });
-    let (forward, revert) = notes::rights(rule, &statement);
+    let (forward, revert) = undo_log::rights(rule, &statement);
     let why = "It counts for objects to come: nobody has them yet.";
     let name = format!("rights of {whom} on what is made from here on");
     Ok(anywhere(vec![expand(&name, forward, revert, why)]).with_hazard(Hazard::DefaultRightsOfAgent))
@@ -56,7 +56,7 @@ pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
 fn given(rule: &mut Rule<'_>, statement: &str) -> Planned {
     on_what(statement)?;
     let name = format!("rights of {}", whom(statement, " TO "));
-    let (forward, revert) = notes::rights(rule, statement);
+    let (forward, revert) = undo_log::rights(rule, statement);
     Ok(anywhere(vec![expand(&name, forward, revert, "More is allowed from here on: nobody fails.")]))
 }
 
@@ -64,7 +64,7 @@ fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
     let objects = on_what(statement)?;
     let objects = objects.split_at(objects.to_uppercase().rfind(" FROM ").unwrap_or(objects.len())).0;
     let what = format!("rights of {} on {objects}", whom(statement, " FROM "));
-    let (forward, revert) = notes::rights(rule, statement);
+    let (forward, revert) = undo_log::rights(rule, statement);
     Ok(object::dropping_by(&what, forward, Some(revert)))
 }
 

@@ -6,7 +6,7 @@ use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
-use crate::rules::postgres::{notes, rewrite, sync};
+use crate::rules::postgres::{references, sync, undo_log};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{Refused, hazard, refusal};
 
@@ -56,14 +56,14 @@ pub(crate) fn of(
     [new, old]: [&str; 2],
 ) -> Result<Vec<[Statistics; 2]>, Refused> {
     let known = rule.catalog.objects("statistics");
-    let uses = |text: &str| rewrite::mentions(text, column) && rewrite::mentions(text, &found.name.name);
+    let uses = |text: &str| references::mentions(text, column) && references::mentions(text, &found.name.name);
     let mut all = Vec::new();
     for (key, text) in known.filter(|(_, text)| uses(text)) {
         let unreadable = || refusal!(UnreadableStatistics(key));
         let name = Name::from_key(key).ok_or_else(unreadable)?;
         let (kinds, columns) = parts(text).ok_or_else(unreadable)?;
         let over = |other: &str| {
-            let columns = rewrite::with_column(columns, column, other).ok_or_else(unreadable)?;
+            let columns = references::with_column(columns, column, other).ok_or_else(unreadable)?;
             Ok::<_, Refused>(format!("{kinds}ON {columns} FROM {}", found.sql()))
         };
         let own = name.beside(&name::own("twin", &[&name.schema, &name.name]));
@@ -107,7 +107,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let drop = format!("DROP STATISTICS {}", name.sql());
     let (mut forward, back) = match known.filter(|definition| !definition.is_empty()) {
         Some(definition) if rule.statement.directed_revert().is_none() => {
-            let (keep, restore) = notes::keeping(rule, &drop).unzip();
+            let (keep, restore) = undo_log::keeping(rule, &drop).unzip();
             (keep.unwrap_or_default(), Some([definition].into_iter().chain(restore).collect()))
         }
         _ => (Vec::new(), rule.statement.revert_or(Refused::UnknownStatistics)?),

@@ -7,7 +7,7 @@ use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{notes, rewrite};
+use crate::rules::postgres::{references, undo_log};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::{Schema, Table};
@@ -32,7 +32,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
             return Err(refusal!(NeedsReplace("view", key)));
         }
         Some(old) => {
-            let (keep, restore) = notes::keeping(rule, &drop).unzip();
+            let (keep, restore) = undo_log::keeping(rule, &drop).unzip();
             forward.extend(keep.into_iter().flatten());
             Some([drop, as_statement(&name, old)].into_iter().chain(restore).collect())
         }
@@ -136,7 +136,8 @@ fn users_of(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
     let mut found: Vec<Name> = Vec::new();
     let mut reached = vec![name.clone()];
     while let Some(read) = reached.pop() {
-        for (user, _) in all.iter().filter(|(user, text)| *user != read && rewrite::mentions(text, &read.name)) {
+        for (user, _) in all.iter().filter(|(user, text)| *user != read && references::mentions(text, &read.name))
+        {
             // Found once more: it reads what was found meanwhile.
             found.retain(|known| known != user);
             found.push(user.clone());

@@ -8,9 +8,9 @@ use crate::rules::postgres::column::{identity_change, types};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::notes;
 use crate::rules::postgres::table::{partition, rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::{Kind, Statement};
@@ -126,7 +126,7 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
     let shown = found.shown(column);
     let rest = words.text();
     let setting = |rule: &mut Rule<'_>, lock: Mode, why: &str| {
-        let (forward, revert) = notes::column(rule, &found.name, column, &alter(&rest));
+        let (forward, revert) = undo_log::column(rule, &found.name, column, &alter(&rest));
         let step = step(format!("settings of {shown}"), Phase::Expand, forward, revert);
         Ok(on(found, vec![step.holds(found, lock).why(why)]))
     };

@@ -9,7 +9,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, reworded};
+use crate::rules::postgres::{column, reparse};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -34,11 +34,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
         Known::Absent | Known::Unknown => {}
     }
     if create.query.is_some() || create.like.is_some() {
-        return Ok(Drafts { hazards: drafts.hazards, ..formless(rule, &name, create.query.is_some())? });
+        return Ok(Drafts { hazards: drafts.hazards, ..as_written(rule, &name, create.query.is_some())? });
     }
     let parents = parents(rule, create)?;
     let table = in_catalog(rule, &name, create, &parents)?;
-    let step = created(&name, create, &parents, reworded::toast_settings(&rule.statement.sql))?;
+    let step = created(&name, create, &parents, reparse::toast_settings(&rule.statement.sql))?;
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
         (Some(_), [parent]) => partition::with_default(rule, parent, step),
         _ => step,
@@ -55,7 +55,7 @@ fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refused>
 }
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
-pub(crate) fn formless(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
+pub(crate) fn as_written(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
     if rule.has_table(name) {
         return Err(refusal!(TableExists(name)));
     }

@@ -2,14 +2,14 @@
 
 use crate::catalog::Known;
 use crate::name::{self, quote as q};
-use crate::rules::postgres::attached;
-use crate::rules::postgres::column::twin;
+use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use sqlparser::ast::ObjectName;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, cascade: bool) -> Planned {
@@ -27,21 +27,20 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
         _ => rule.found_named(name.clone())?,
     };
     refuse_dependents(rule, name, together, cascade)?;
-    let functions = functions_left(rule, name, together)?;
-    let hazards = functions.iter().map(|function| hazard!(FunctionLosesTable(function, name))).collect();
+    let hazards = functions_left(rule, name, together)?;
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
-        (foreign_key::targets(&found.table), Some(attached::tables_are_free(together, name)));
+        (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
     Ok(removal::DropTable { hidden, parents, precondition, hazards }.plan(rule, &found))
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
-    if let Some((other, constraint)) = twin::pointing_at(rule, name, None)
+    if let Some((other, constraint)) = shadow::pointing_at(rule, name, None)
         && !together.iter().any(|name| name.key() == other)
     {
         return Err(refusal!(DropReferencedTable(constraint, other, name, q(&constraint))));
     }
-    if let Some(view) = twin::view_on(rule, name, None) {
+    if let Some(view) = shadow::view_on(rule, name, None) {
         return Err(refusal!(DropUsed(view, name)));
     }
     if cascade && !rule.catalog.is_complete {
@@ -51,10 +50,10 @@ fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: b
 }
 
 /// Functions that will fail without the table. Refused where triggers of tables that stay call them.
-fn functions_left(rule: &Rule<'_>, name: &Name, together: &[Name]) -> Result<Vec<String>, Refused> {
-    let functions = attached::functions_on(rule, name, None, together);
+fn functions_left(rule: &Rule<'_>, name: &Name, together: &[Name]) -> Result<Vec<Hazard>, Refused> {
+    let functions = dependents::functions_on(rule, name, None, together);
     if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
         return Err(refusal!(TriggerNeedsTable(other, function, name)));
     }
-    Ok(functions.into_iter().map(|(function, _)| function.to_owned()).collect())
+    Ok(functions.into_iter().map(|(function, _)| hazard!(FunctionLosesTable(function, name))).collect())
 }

@@ -5,7 +5,7 @@ pub(crate) mod alter_table_unparsed;
 pub(crate) mod create_table;
 pub(crate) mod drop_table;
 pub(crate) mod foreign_table;
-pub(crate) mod formless;
 pub(crate) mod partition;
 pub(crate) mod rename_table;
 pub(crate) mod table_option;
+pub(crate) mod unknown_columns;

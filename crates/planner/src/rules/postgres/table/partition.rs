@@ -4,9 +4,9 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
+use crate::rules::postgres::default_name;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::naming;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, on};
@@ -153,8 +153,9 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let forward = if is_concurrent {
         let key = Options::of(&found.table).partitioning.and_then(|by| by.key);
         let column = key.map_or("", |column| column.trim_end_matches(')').trim_matches('"'));
-        let left =
-            naming::choose(&child.name.name, column, "check", |name| child.table.constraints.contains_key(name));
+        let left = default_name::choose(&child.name.name, column, "check", |name| {
+            child.table.constraints.contains_key(name)
+        });
         vec![
             format!("{} CONCURRENTLY", detached(&found, &child)),
             child.name.alter_part("DROP CONSTRAINT IF EXISTS", &left),

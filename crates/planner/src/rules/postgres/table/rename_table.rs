@@ -7,7 +7,7 @@ use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{Found, Rule, literal, q_list};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{attached, sync};
+use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, hazard, refusal};
@@ -41,7 +41,7 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
 
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
     let from = &found.name;
-    let functions = attached::functions_on(rule, from, Some(to), &[]);
+    let functions = dependents::functions_on(rule, from, Some(to), &[]);
     if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
         return Err(refusal!(TriggerNeedsTableName(other, function, from, literal(&to.key()), to)));
     }

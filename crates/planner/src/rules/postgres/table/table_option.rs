@@ -6,7 +6,7 @@ use crate::draft::{Drafts, step, switch};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::{notes, refused};
+use crate::rules::postgres::{refused, undo_log};
 use crate::rules::rule::{Planned, on};
 use crate::wording::Refused;
 use lockstep_core::step::Phase;
@@ -133,7 +133,7 @@ pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &Alter
 
 /// `SET (...)` and `RESET (...)`.
 pub(crate) fn settings(rule: &mut Rule<'_>, found: &Found, change: &str) -> Drafts {
-    let (forward, revert) = notes::settings(rule, &format!("ALTER TABLE {}", found.sql()), &found.name, change);
+    let (forward, revert) = undo_log::settings(rule, &format!("ALTER TABLE {}", found.sql()), &found.name, change);
     let step =
         step(format!("settings of {found}"), Phase::Expand, forward, revert).holds(found, SHARE_UPDATE_EXCLUSIVE);
     on(found, vec![step.why("It counts for rows that are written from here on.")])

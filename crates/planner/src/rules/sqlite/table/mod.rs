@@ -4,6 +4,6 @@ pub(crate) mod copy;
 pub(crate) mod create_table;
 pub(crate) mod definition;
 pub(crate) mod drop_table;
+pub(crate) mod rebuild_script;
 pub(crate) mod redefine;
 pub(crate) mod rename_table;
-pub(crate) mod sequence;

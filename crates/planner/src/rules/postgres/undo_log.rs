@@ -6,7 +6,7 @@ use crate::rules::postgres::table_name::Name;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands
 /// between its statements.
-const NOTES: &str = include_str!("notes.sql");
+const NOTES: &str = include_str!("undo_log.sql");
 
 /// A change of rights: what runs, and what undoes it.
 pub(crate) fn rights(rule: &mut Rule<'_>, statement: &str) -> (Vec<String>, Vec<String>) {

@@ -3,7 +3,7 @@
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{self, alter_index, reindex};
 use crate::rules::postgres::object::{
-    alter_object, analyze, create_object, policy, publication, rewriting, rights, simple, statistics, view,
+    alter_object, analyze, comment, create_object, policy, publication, rewrite_rule, rights, statistics, view,
 };
 use crate::rules::postgres::refused;
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
@@ -13,35 +13,35 @@ use crate::wording::Refused::Unreadable;
 use crate::wording::refusal;
 
 /// Plans what follows the first words; [`Unreadable`] for a form that it does not know.
-type ByWords = fn(&mut Rule<'_>, Words) -> Planned;
+type Plan = fn(&mut Rule<'_>, Words) -> Planned;
 
 /// First words, and the rules for what follows them. The first that knows the form counts.
-const RULES: &[(&[&str], ByWords)] = &[
+const RULES: &[(&[&str], Plan)] = &[
     (&["ALTER", "DEFAULT", "PRIVILEGES"], |rule, _| rights::to_come(rule)),
-    (&["ALTER", "INDEX"], alter_index::by_words),
+    (&["ALTER", "INDEX"], alter_index::plan),
     (&["ALTER", "POLICY"], policy::alter),
     (&["ALTER", "PUBLICATION"], |rule, words| publication::alter(rule, words)),
     (&["ALTER", "TABLE"], alter_table_unparsed::plan),
     (&["ALTER"], alter_object::plan),
     (&["ANALYZE"], analyze::each),
-    (&["COMMENT", "ON"], |rule, _| simple::remark(rule, None)),
+    (&["COMMENT", "ON"], |rule, _| comment::remark(rule, None)),
     (&["CREATE", "FOREIGN", "TABLE"], foreign_table::create),
-    (&["CREATE", "OR", "REPLACE", "RULE"], rewriting::create),
+    (&["CREATE", "OR", "REPLACE", "RULE"], rewrite_rule::create),
     (&["CREATE", "PUBLICATION"], |rule, words| publication::create(rule, words)),
-    (&["CREATE", "RULE"], rewriting::create),
+    (&["CREATE", "RULE"], rewrite_rule::create),
     (&["CREATE", "STATISTICS"], statistics::create),
     (&["CREATE"], create_object::plan),
     (&["DROP", "FOREIGN", "TABLE"], foreign_table::drop),
     (&["DROP", "INDEX", "CONCURRENTLY"], drop_index),
     (&["DROP", "INDEX"], drop_index),
     (&["DROP", "PUBLICATION"], publication::drop),
-    (&["DROP", "RULE"], rewriting::drop),
+    (&["DROP", "RULE"], rewrite_rule::drop),
     (&["DROP", "STATISTICS"], statistics::drop),
-    (&["GRANT"], |rule, _| rights::granted_by_words(rule)),
+    (&["GRANT"], |rule, _| rights::grant_unparsed(rule)),
     (&["REFRESH", "MATERIALIZED", "VIEW", "CONCURRENTLY"], refresh),
     (&["REFRESH", "MATERIALIZED", "VIEW"], refresh),
     (&["REINDEX"], |rule, words| reindex::plan(rule, words)),
-    (&["REVOKE"], |rule, _| rights::revoked_by_words(rule)),
+    (&["REVOKE"], |rule, _| rights::revoke_unparsed(rule)),
 ];
 
 /// The plan for a statement that the parser does not know, or for which it has no rule; `reason` says which.

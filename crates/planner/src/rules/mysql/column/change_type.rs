@@ -4,13 +4,13 @@ use crate::catalog::column::Attributes;
 use crate::draft::Draft;
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::column::twin::{self, Twin};
+use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
 use crate::rules::mysql::lock::COPY;
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{apply, known, undo};
+use crate::rules::mysql::{apply_clause, revert_clause, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Refused, hazard, refusal};
@@ -38,9 +38,9 @@ pub(crate) fn called(
 
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
 pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
-    twin::check(rule, found, there)?;
+    shadow::check(rule, found, there)?;
     refuse_keys(found, there)?;
-    let made = apply::in_place(rule.target, found, there, new);
+    let made = apply_clause::in_place(rule.target, found, there, new);
     conversion::check(found, there, &found.table, &made)?;
     if new.not_null {
         algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
@@ -73,11 +73,11 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     };
     let old = New::of(there);
     let (coming, going) = (beside(new), beside(&old));
-    let carried = twin::carried(found, &there.name, &other, |name| twin::own(found, name))?;
-    let kept = twin::carried(found, &there.name, &other, str::to_owned)?;
+    let carried = shadow::carried(found, &there.name, &other, |name| shadow::own(found, name))?;
+    let kept = shadow::carried(found, &there.name, &other, str::to_owned)?;
     let new_moves = new.on_update.is_some();
     let shown = found.shown(&there.name);
-    let twin = |new: &New, form: &str, carried: &twin::Carried| Twin {
+    let shadow = |new: &New, form: &str, carried: &shadow::Carried| Shadow {
         found,
         new: new.clone(),
         shown: format!("the {form} form of {shown}"),
@@ -88,11 +88,11 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         carried: carried.clone(),
         moving: new_moves.then(|| there.name.clone()),
     };
-    let (come, go) = (twin(&coming, "new", &carried), twin(&going, "old", &kept));
+    let (come, go) = (shadow(&coming, "new", &carried), shadow(&going, "old", &kept));
     let made = &new.data_type;
     let (what, differs) = differs(there, new, &other);
     let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(found.rows);
-    let mut steps = twin::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
+    let mut steps = shadow::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
         || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
@@ -100,14 +100,14 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
     let came_back = came_back(found, there, new, &other, is_set_by_server);
     steps.extend([came_back.clone(), swap(rule, found, [&old, new], [&coming, &going]), came_back]);
-    let mut retired = twin::build(rule, &go)?.retire();
+    let mut retired = shadow::build(rule, &go)?.retire();
     retired.release.extend(fits.clone());
     steps.extend(retired.steps());
-    steps.extend(twin::renamed(rule, found, &carried, &kept));
+    steps.extend(shadow::renamed(rule, found, &carried, &kept));
     let holds_more = fits.is_some();
     steps.extend(fits);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(found), engine, &there.name, new);
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
     let mut drafts = on(found, steps)
         .instead_of(COPY.rewriting(found, found.rows))
         .with_hazard(match holds_more {
@@ -137,7 +137,7 @@ fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_se
 
 /// A foreign key wants the same type on both sides.
 fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refused> {
-    match known::foreign_keys_on(&found.table, &there.name).next() {
+    match schema::foreign_keys_on(&found.table, &there.name).next() {
         None => Ok(()),
         Some((name, key)) => Err(refusal!(ForeignKeyNeedsType(name, found.shown(&there.name), key.target))),
     }
@@ -158,7 +158,7 @@ fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: 
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
     let is_copied_back = old.not_null && algorithm::copies_for_not_null(rule.target, &old.data_type);
     let back = if is_copied_back { Algorithm::Copy } else { algorithm };
-    let place = if new.position.is_some() { undo::place(&found.table, &old.name) } else { String::new() };
+    let place = if new.position.is_some() { revert_clause::place(&found.table, &old.name) } else { String::new() };
     let shown = found.shown(&old.name);
     let mut draft = step(
         format!("swap the forms of {shown}"),

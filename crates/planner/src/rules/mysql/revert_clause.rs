@@ -4,23 +4,23 @@ use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, MYSQL_NOW, in_brackets};
-use crate::rules::mysql::{apply, constraint, index, known};
+use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
     let mut after = before.clone();
-    apply::clause(engine, name, &mut after, clause);
+    apply_clause::clause(engine, name, &mut after, clause);
     let mut undone = match clause {
-        Clause::AddColumn { new, .. } if known::column(before, &new.name).is_none() => {
+        Clause::AddColumn { new, .. } if schema::column(before, &new.name).is_none() => {
             vec![format!("DROP COLUMN {}", q(&new.name))]
         }
         Clause::DropColumn { name, .. } => {
-            known::column(before, name).map(|_| vec![back(before, name)]).unwrap_or_default()
+            schema::column(before, name).map(|_| vec![back(before, name)]).unwrap_or_default()
         }
         Clause::Change { from, new } => {
-            let column = known::column(before, from)?;
+            let column = schema::column(before, from)?;
             let place = if new.position.is_some() { place(before, from) } else { String::new() };
             vec![format!(
                 "CHANGE COLUMN {} {} {}{place}",
@@ -31,7 +31,7 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         }
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
-        Clause::Default { column, .. } => vec![default(&known::column(before, column)?.clone())],
+        Clause::Default { column, .. } => vec![default(&schema::column(before, column)?.clone())],
         Clause::Convert { .. } => vec![format!("CONVERT TO {}", charset_of(before)?)],
         Clause::Option { name, .. } => option(before, name),
         Clause::Partition(_) | Clause::Other(_) => return None,
@@ -91,13 +91,13 @@ fn constraints(before: &Table, after: &Table) -> (Vec<String>, Vec<String>) {
 
 /// The clause that brings a column back to its place.
 pub(crate) fn back(before: &Table, name: &str) -> String {
-    let definition = known::column(before, name).map(column::definition_of).unwrap_or_default();
+    let definition = schema::column(before, name).map(column::definition_of).unwrap_or_default();
     format!("ADD COLUMN {} {definition}{}", q(name), place(before, name))
 }
 
 /// Where a column stands.
 pub(crate) fn place(table: &Table, name: &str) -> String {
-    column::New { position: Some(known::position(table, name)), ..Default::default() }.place()
+    column::New { position: Some(schema::position(table, name)), ..Default::default() }.place()
 }
 
 /// The clause that gives a column the default that it has in the catalog.

@@ -27,9 +27,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, parsed: &Statement) -> Option<Planned> {
         _ => return None,
     };
     let name = Name::of(table).ok()?;
-    let is_formless =
+    let is_unknown =
         rule.catalog.table(&name.key()) == Known::Unknown && rule.catalog.is_created_here(&name.key());
-    is_formless.then(|| {
+    is_unknown.then(|| {
         let revert = undone(rule, &name, parsed)?;
         let step = step(format!("complete {name}"), Phase::Expand, rule.statement.sql.clone(), revert)
             .holds(&name, ACCESS_EXCLUSIVE)

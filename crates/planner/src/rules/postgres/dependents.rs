@@ -9,7 +9,7 @@ use crate::rules::postgres::column::widening::{Kind, kind};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{rewrite, sync};
+use crate::rules::postgres::{references, sync};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion};
@@ -69,10 +69,10 @@ pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) 
 
 /// An index or check in whose expressions the column stands.
 fn comparing(table: &Table, column: &str) -> Option<String> {
-    let compares = |index: IndexDefinition| index.expressions().any(|text| rewrite::mentions(text, column));
+    let compares = |index: IndexDefinition| index.expressions().any(|text| references::mentions(text, column));
     let index = table.indexes.iter().find(|(_, index)| IndexDefinition::of(index).is_some_and(compares));
     let check = table.constraints.iter().find(|(_, constraint)| {
-        constraint.kind == ConstraintKind::Check && rewrite::mentions(&constraint.definition, column)
+        constraint.kind == ConstraintKind::Check && references::mentions(&constraint.definition, column)
     });
     index.map(|(name, _)| format!("index {name}")).or_else(|| check.map(|(name, _)| format!("check {name}")))
 }
@@ -81,7 +81,7 @@ fn comparing(table: &Table, column: &str) -> Option<String> {
 pub(crate) fn trigger_using<'a>(table: &'a Table, column: &str) -> Option<&'a str> {
     let is_argument =
         |text: &str| text.rsplit_once(" EXECUTE ").is_some_and(|(_, call)| call.contains(&literal(column)));
-    let uses = |text: &str| rewrite::mentions(text, column) || is_argument(text);
+    let uses = |text: &str| references::mentions(text, column) || is_argument(text);
     table.triggers.iter().find(|(_, text)| uses(text)).map(|(name, _)| name.as_str())
 }
 
@@ -90,7 +90,7 @@ fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<
     let functions = rule.catalog.objects("function");
     functions.filter(|(key, _)| {
         let name = key.split('(').next().and_then(Name::from_key);
-        name.is_some_and(|name| table.triggers.values().any(|trigger| rewrite::calls(trigger, &name)))
+        name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
     })
 }
 
@@ -175,7 +175,7 @@ pub(crate) fn functions_that_say(
         |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
     // Of a column that goes, others may have the name.
     let uses = |text: &str| match to {
-        Some(_) => rewrite::mentions(body(text), column),
+        Some(_) => references::mentions(body(text), column),
         None => is_of_row(body(text), column) || (says(text, column) && says(text, &found.name.name)),
     };
     if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)) {
@@ -203,7 +203,7 @@ pub(crate) fn functions_on<'a>(
 ) -> Vec<(&'a str, Option<&'a str>)> {
     let called_by = |function: &str| {
         let name = function.split('(').next().and_then(Name::from_key)?;
-        let calls = |known: &Table| known.triggers.values().any(|trigger| rewrite::calls(trigger, &name));
+        let calls = |known: &Table| known.triggers.values().any(|trigger| references::calls(trigger, &name));
         let stays = |key: &String| going.iter().all(|name| name.key() != *key);
         let tables = &rule.catalog.schema.tables;
         tables.iter().find(|(key, known)| stays(key) && calls(known)).map(|(key, _)| key.as_str())

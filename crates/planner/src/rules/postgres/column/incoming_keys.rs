@@ -4,21 +4,21 @@ use crate::catalog::Catalog;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
 use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::rewrite;
+use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint};
 
 /// A foreign key that points at a table.
 #[derive(Clone, Debug)]
-pub(crate) struct Pointing {
+pub(crate) struct IncomingKey {
     /// The table that has it.
     pub(crate) of: Name,
     pub(crate) name: String,
     pub(crate) constraint: Constraint,
 }
 
-impl Pointing {
+impl IncomingKey {
     /// The same key under its other name, pointing at `other` in the place of `column`.
     pub(crate) fn at(&self, target: &Name, column: &str, other: &str, name: &str) -> Self {
         let definition = with_target(&self.constraint, target, column, other);
@@ -50,7 +50,7 @@ impl Pointing {
 
 fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str) -> String {
     let key = ForeignKey::of(constraint).filter(|key| key.is_at(target));
-    let columns = key.and_then(|key| rewrite::with_column(key.columns, column, other));
+    let columns = key.and_then(|key| references::with_column(key.columns, column, other));
     match (key, columns) {
         (Some(key), Some(columns)) => ForeignKey { columns: &columns, ..key }.definition(),
         _ => constraint.definition.clone(),
@@ -58,11 +58,11 @@ fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str
 }
 
 /// All that point at the column, in the order of their tables.
-pub(crate) fn at(catalog: &Catalog, target: &Name, column: &str) -> Vec<Pointing> {
-    let keys = foreign_key::pointing_at(catalog, target, |key| rewrite::mentions(key.columns, column));
+pub(crate) fn at(catalog: &Catalog, target: &Name, column: &str) -> Vec<IncomingKey> {
+    let keys = foreign_key::pointing_at(catalog, target, |key| references::mentions(key.columns, column));
     let pointing = |(table, name): (String, String)| {
         let constraint = catalog.schema.tables[&table].constraints[&name].clone();
-        Some(Pointing { of: Name::from_key(&table)?, name, constraint })
+        Some(IncomingKey { of: Name::from_key(&table)?, name, constraint })
     };
     keys.filter_map(pointing).collect()
 }

@@ -7,7 +7,7 @@ use crate::name::{self, quote as q};
 use crate::rules::postgres::column::{self, Identity, New, identity_change};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{notes, sync};
+use crate::rules::postgres::{sync, undo_log};
 use crate::rules::rule::{Planned, on};
 use crate::script::{Kind, Statement};
 use lockstep_core::step::Phase;
@@ -99,7 +99,7 @@ fn changed(
         sync::do_block(&body)
     };
     let drop = format!("DROP SEQUENCE {}", sequence.sql());
-    let (mut forward, restore) = notes::keeping(rule, &drop).unzip();
+    let (mut forward, restore) = undo_log::keeping(rule, &drop).unzip();
     let forward = forward.get_or_insert_default();
     // Clients that write the column go on doing so until they know.
     let at_first = Identity { generation: Generation::ByDefault, options: identity.options.clone() };

@@ -8,7 +8,7 @@ use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, New, types};
 use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::known;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::text::same;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -17,29 +17,29 @@ use lockstep_core::schema::{Column, Table};
 pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {
     match clause {
         Clause::AddColumn { new, if_not_exists } => {
-            if !(*if_not_exists && known::column(table, &new.name).is_some()) {
+            if !(*if_not_exists && schema::column(table, &new.name).is_some()) {
                 add_column(engine, name, table, new);
             }
         }
-        Clause::AddKey(key) => known::put_key(table, key),
+        Clause::AddKey(key) => schema::put_key(table, key),
         Clause::AddForeignKey(key) => {
-            known::put_foreign_key(table, name, key);
+            schema::put_foreign_key(table, name, key);
         }
         Clause::AddCheck { name: check, expression, .. } => {
-            known::put_check(table, engine, name, check.as_deref(), expression);
+            schema::put_check(table, engine, name, check.as_deref(), expression);
         }
-        Clause::DropColumn { name, .. } => known::drop_column(table, name),
+        Clause::DropColumn { name, .. } => schema::drop_column(table, name),
         Clause::DropIndex { name, .. } => drop_index(table, name),
         Clause::DropPrimaryKey => {
-            table.constraints.remove(known::PRIMARY);
+            table.constraints.remove(schema::PRIMARY);
         }
         Clause::DropForeignKey { name, .. } => table.constraints.retain(|known, _| !same(known, name)),
         Clause::DropConstraint { name, .. } => drop_constraint(table, name),
         Clause::Change { from, new } => {
-            known::change_column(table, engine, from, new);
+            schema::change_column(table, engine, from, new);
             keys_of_column(table, new);
         }
-        Clause::RenameColumn { from, to } => known::rename_column(table, from, to),
+        Clause::RenameColumn { from, to } => schema::rename_column(table, from, to),
         Clause::RenameIndex { from, to } => rename_index(table, from, to),
         Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
         Clause::Convert { charset, collation } => {
@@ -53,30 +53,30 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
 
 /// The column, and what its definition says of keys.
 pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &New) {
-    known::put_column(table, engine, new);
+    schema::put_column(table, engine, new);
     keys_of_column(table, new);
     if let Some(key) = &new.references {
         // MySQL reads this and does nothing.
         if engine == Engine::Mariadb {
-            known::put_foreign_key(table, name, key);
+            schema::put_foreign_key(table, name, key);
         }
     }
     if let Some(check) = new.check.as_ref().filter(|_| engine == Engine::Mysql) {
-        known::put_check(table, engine, name, None, check);
+        schema::put_check(table, engine, name, None, check);
     }
 }
 
 fn keys_of_column(table: &mut Table, new: &New) {
     for (kind, wanted) in [(KeyKind::Primary, new.primary), (KeyKind::Unique, new.unique)] {
         if wanted {
-            known::put_key(table, &Key::single(kind, &new.name));
+            schema::put_key(table, &Key::single(kind, &new.name));
         }
     }
 }
 
 fn drop_index(table: &mut Table, name: &str) {
-    if same(name, known::PRIMARY) {
-        table.constraints.remove(known::PRIMARY);
+    if same(name, schema::PRIMARY) {
+        table.constraints.remove(schema::PRIMARY);
     }
     table.indexes.retain(|known, _| !same(known, name));
 }
@@ -91,7 +91,7 @@ fn drop_constraint(table: &mut Table, name: &str) {
 }
 
 fn rename_index(table: &mut Table, from: &str, to: &str) {
-    let Some((name, _)) = known::index(table, from) else { return };
+    let Some((name, _)) = schema::index(table, from) else { return };
     let name = name.clone();
     let Some(mut index) = table.indexes.remove(&name) else { return };
     index.definition = index.definition.replacen(&format!(" {} (", q(&name)), &format!(" {} (", q(to)), 1);
@@ -167,7 +167,7 @@ fn partition(table: &mut Table, text: &str) {
 /// The column as it will be in the catalog.
 pub(crate) fn in_place(target: Target, found: &Found, there: &Column, new: &New) -> Column {
     let mut table = found.table.clone();
-    known::change_column(&mut table, target.engine, &there.name, new);
-    let made = known::column(&table, &new.name).cloned();
+    schema::change_column(&mut table, target.engine, &there.name, new);
+    let made = schema::column(&table, &new.name).cloned();
     made.unwrap_or_else(|| new.in_catalog(target.engine, Options::of(&found.table).collation))
 }

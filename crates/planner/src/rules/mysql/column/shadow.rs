@@ -11,7 +11,7 @@ use crate::rules::mysql::index::key::{self, ForeignKey, Key};
 use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
 use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::{includes, mentions, same};
-use crate::rules::mysql::{constraint, known};
+use crate::rules::mysql::{constraint, schema};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::wording::{Refused, refusal};
@@ -19,7 +19,7 @@ use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 
 /// A column beside another one.
-pub(crate) struct Twin<'a> {
+pub(crate) struct Shadow<'a> {
     pub(crate) found: &'a Found,
     /// The column that comes, as long as both are there: it may be NULL.
     pub(crate) new: New,
@@ -77,7 +77,7 @@ pub(crate) fn carried(
         key.name = Some(naming(name));
         carried.indexes.push(key);
     }
-    for (name, mut key) in known::foreign_keys(&found.table) {
+    for (name, mut key) in schema::foreign_keys(&found.table) {
         if includes(&key.columns, column) {
             key.columns.iter_mut().filter(|known| same(known, column)).for_each(|known| other.clone_into(known));
             carried.foreign_keys.push((naming(&name), key));
@@ -86,7 +86,7 @@ pub(crate) fn carried(
     Ok(carried)
 }
 
-/// Refuses what cannot have a twin.
+/// Refuses what cannot have a shadow.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
     if Attributes::of(column).auto_increment {
@@ -96,13 +96,14 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
     if column.generated.is_some() {
         return Err(refusal!(ComputedColumn(shown)));
     }
-    if known::is_of_key(&found.table, &column.name) {
+    if schema::is_of_key(&found.table, &column.name) {
         return Err(refusal!(ShadowOfPrimaryKey(shown)));
     }
     if let Some((other, name)) = pointing_at(rule, &found.name, Some(&column.name)) {
         return Err(refusal!(ShadowOfReferenced(name, other, shown)));
     }
-    if let Some((name, _)) = known::foreign_keys_on(&found.table, &column.name).find(|(_, key)| key.updates_rows())
+    if let Some((name, _)) =
+        schema::foreign_keys_on(&found.table, &column.name).find(|(_, key)| key.updates_rows())
     {
         return Err(refusal!(ShadowOfCascade(name, shown)));
     }
@@ -115,7 +116,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
 /// A foreign key of any table that points at this one: its table and its name.
 pub(crate) fn pointing_at(rule: &Rule<'_>, target: &str, column: Option<&str>) -> Option<(String, String)> {
     rule.catalog.schema.tables.iter().find_map(|(table, known)| {
-        let keys = known::foreign_keys(known);
+        let keys = schema::foreign_keys(known);
         let hits = |key: &ForeignKey| {
             key.target == target && column.is_none_or(|column| includes(&key.target_columns, column))
         };
@@ -161,26 +162,26 @@ pub(crate) fn used_by(rule: &Rule<'_>, table: &str, column: Option<&str>) -> Opt
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refused> {
-    let Twin { found, new, .. } = twin;
+pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn, Refused> {
+    let Shadow { found, new, .. } = shadow;
     let (table, target) = (&found.name, rule.target);
-    let shown = &twin.shown;
+    let shown = &shadow.shown;
     let add = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
     let mut make = vec![rule.alter(table, add, algorithm::add_column(target, new.position.is_some()))];
-    if let Some(default) = &twin.default {
+    if let Some(default) = &shadow.default {
         let clause = column::set_default(target.engine, new, default);
         make.push(rule.alter(table, clause, Algorithm::Instant));
     }
-    make.extend(sync::create(twin.triggers));
-    let mut unmake = sync::drop(twin.triggers);
+    make.extend(sync::create(shadow.triggers));
+    let mut unmake = sync::drop(shadow.triggers);
     unmake.push(algorithm::dropped(rule, found, &new.name));
     let why = "The new form beside the old one; triggers write each when a client writes the other.";
     let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why).as_scaffolding().unmerged();
     let add = algorithm::with_room_for_versions(add, target, table);
-    let write = RowWrite::Set(fill::set(found, &new.name, &twin.using, twin.moving.as_deref()));
+    let write = RowWrite::Set(fill::set(found, &new.name, &shadow.using, shadow.moving.as_deref()));
     let fill =
-        backfill::fill(found, shown, found.batches(found.batch_key()?, write, Some(twin.only_where.clone())));
-    let indexes = twin.carried.indexes.iter().map(|key| {
+        backfill::fill(found, shown, found.batches(found.batch_key()?, write, Some(shadow.only_where.clone())));
+    let indexes = shadow.carried.indexes.iter().map(|key| {
         let name = key.name.as_deref().unwrap_or_default();
         let clauses = [format!("ADD {}", key.written(name)), format!("DROP INDEX {}", q(name))];
         let [add, drop] = clauses.map(|clause| rule.alter(table, clause, Algorithm::NoCopy));
@@ -188,7 +189,7 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
         step.goes_through(found.rows).why("What the old form has, the new one has too; built online.")
     });
     let foreign =
-        twin.carried.foreign_keys.iter().map(|(name, key)| foreign_key(rule, table, name, key, found.rows));
+        shadow.carried.foreign_keys.iter().map(|(name, key)| foreign_key(rule, table, name, key, found.rows));
     Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null: None, attach: indexes.chain(foreign).collect() })
 }
 

@@ -6,9 +6,9 @@ use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
 use crate::draft::{Draft, step};
 use crate::name::quote as q;
 use crate::plan::Target;
-use crate::rules::postgres::column::handover::{self, Key};
-use crate::rules::postgres::column::pointing::{self, Pointing};
-use crate::rules::postgres::column::{not_null, sequences};
+use crate::rules::postgres::column::incoming_keys::{self, IncomingKey};
+use crate::rules::postgres::column::key_swap::{self, Key};
+use crate::rules::postgres::column::{not_null, owned_sequences};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
@@ -18,7 +18,7 @@ use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{attached, rewrite};
+use crate::rules::postgres::{dependents, references};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use crate::wording::{Refused, refusal};
@@ -27,7 +27,7 @@ use lockstep_core::step::{Phase, RowWrite};
 use std::collections::BTreeSet;
 
 /// A column beside another one.
-pub(crate) struct Twin<'a> {
+pub(crate) struct Shadow<'a> {
     pub(crate) found: &'a Found,
     /// The column that is there.
     pub(crate) there: &'a Column,
@@ -53,7 +53,7 @@ pub(crate) struct Carried {
     /// Unique indexes that stand in for a primary key.
     pub(crate) keys: Vec<(String, String)>,
     /// Foreign keys that point at it.
-    pub(crate) pointing: Vec<Pointing>,
+    pub(crate) pointing: Vec<IncomingKey>,
     /// Extended statistics.
     pub(crate) statistics: Vec<Statistics>,
 }
@@ -70,8 +70,8 @@ pub(crate) fn carried(
     for (name, known) in &found.table.indexes {
         let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
         let index = index.ok_or_else(|| unreadable(name))?;
-        if rewrite::mentions(&index.body, column) {
-            let body = rewrite::with_column(&index.body, column, other).ok_or_else(|| unreadable(name))?;
+        if references::mentions(&index.body, column) {
+            let body = references::with_column(&index.body, column, other).ok_or_else(|| unreadable(name))?;
             let index =
                 IndexDefinition { name: q(&naming(name)), is_only: false, table: found.sql(), body, ..index };
             carried.indexes.push((naming(name), build::concurrently(&index.to_string())));
@@ -81,8 +81,8 @@ pub(crate) fn carried(
         let key = ForeignKey::of(known);
         let own = key.map_or(known.definition.as_str(), |key| key.own);
         // There is one primary key: it is handed over.
-        if known.kind != ConstraintKind::PrimaryKey && rewrite::mentions(own, column) {
-            let own = rewrite::with_column(own, column, other).ok_or_else(|| unreadable(name))?;
+        if known.kind != ConstraintKind::PrimaryKey && references::mentions(own, column) {
+            let own = references::with_column(own, column, other).ok_or_else(|| unreadable(name))?;
             let renamed = |known: &String| if known == column { other.to_owned() } else { known.clone() };
             let columns = known.columns.iter().map(renamed).collect();
             let definition = match key {
@@ -106,7 +106,7 @@ pub(crate) fn both(
 ) -> Result<[Carried; 2], Refused> {
     let mut come = carried(found, column, new, |name| own(found, name))?;
     let mut kept = carried(found, column, old, str::to_owned)?;
-    for pointing in pointing::at(rule.catalog, &found.name, column) {
+    for pointing in incoming_keys::at(rule.catalog, &found.name, column) {
         come.pointing.push(pointing.at(&found.name, column, new, &pointing.own()));
         if !key.is_some_and(|key| key.takes_along(&pointing)) {
             kept.pointing.push(pointing.at(&found.name, column, old, &pointing.name));
@@ -123,24 +123,24 @@ pub(crate) fn both(
     Ok([come, kept])
 }
 
-/// Refuses what cannot have a twin of the type `to`.
+/// Refuses what cannot have a shadow of the type `to`.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
     if column.generated.is_some() {
         return Err(refusal!(ComputedColumn(shown)));
     }
-    handover::check(found, &column.name)?;
-    pointing::check(rule, found, column, to)?;
+    key_swap::check(found, &column.name)?;
+    incoming_keys::check(rule, found, column, to)?;
     refuse_within_partitions(rule, found, &column.name)?;
     refuse_used(rule, found, &column.name)?;
-    attached::check(rule, found, column, to)
+    dependents::check(rule, found, column, to)
 }
 
 /// Refuses a column that something else is made of.
 pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     let is_made_of_it =
-        |known: &&Column| known.generated.as_deref().is_some_and(|text| rewrite::mentions(text, column));
+        |known: &&Column| known.generated.as_deref().is_some_and(|text| references::mentions(text, column));
     if let Some(computed) = found.table.columns.iter().find(is_made_of_it) {
         let (table, name) = (found.sql(), q(&computed.name));
         return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
@@ -161,14 +161,14 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
         rule.catalog.schema.tables.values().any(|table| table.parents().any(|parent| parent == found.name.key()));
     let is_indexed = {
         let carried = carried(found, column, column, str::to_owned)?;
-        let is_key = handover::key(rule, found, column).is_some();
+        let is_key = key_swap::key(rule, found, column).is_some();
         is_key
             || !carried.indexes.is_empty()
-            || !pointing::at(rule.catalog, &found.name, column).is_empty()
+            || !incoming_keys::at(rule.catalog, &found.name, column).is_empty()
             || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check)
     };
     let by = Options::of(&found.table).partitioning.map(|by| by.text);
-    if by.is_some_and(|by| is_indexed || rewrite::mentions(by, column)) {
+    if by.is_some_and(|by| is_indexed || references::mentions(by, column)) {
         return Err(refusal!(IndexedOverPartitions(shown)));
     }
     if by.is_none() && has_heirs {
@@ -179,15 +179,15 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
 
 /// A foreign key of any table that points at this one: its table and its name.
 pub(crate) fn pointing_at(rule: &Rule<'_>, target: &Name, column: Option<&str>) -> Option<(String, String)> {
-    let is_meant = |key: ForeignKey<'_>| column.is_none_or(|column| rewrite::mentions(key.columns, column));
+    let is_meant = |key: ForeignKey<'_>| column.is_none_or(|column| references::mentions(key.columns, column));
     foreign_key::pointing_at(rule.catalog, target, is_meant).next()
 }
 
 /// A view, trigger, policy or computed column that uses the column.
 pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
-    let mentions = |text: &str| rewrite::mentions(text, column);
+    let mentions = |text: &str| references::mentions(text, column);
     let computed = found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions));
-    let trigger = attached::trigger_using(&found.table, column);
+    let trigger = dependents::trigger_using(&found.table, column);
     let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && mentions(text);
     let option = found.table.options.iter().find(uses);
     computed
@@ -202,32 +202,33 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
     let schema = &rule.catalog.schema;
     let keys = schema.tables.keys().chain(schema.objects.get("view").into_iter().flat_map(|views| views.keys()));
     let relations: BTreeSet<String> = keys.filter_map(|key| Some(Name::from_key(key)?.name)).collect();
-    let reads =
-        |text: &str, column: &str| rewrite::may_read(text, &table.name, column, &|name| relations.contains(name));
+    let reads = |text: &str, column: &str| {
+        references::may_read(text, &table.name, column, &|name| relations.contains(name))
+    };
     let uses =
-        |text: &str| rewrite::mentions(text, &table.name) && column.is_none_or(|column| reads(text, column));
+        |text: &str| references::mentions(text, &table.name) && column.is_none_or(|column| reads(text, column));
     view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
 }
 
 /// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Refused> {
-    let Twin { found, there, new, .. } = twin;
+pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn, Refused> {
+    let Shadow { found, there, new, .. } = shadow;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
         return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
     }
     let table = &found.name;
-    let shown = &twin.shown;
+    let shown = &shadow.shown;
     let collation = Attributes::of(new).collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
     let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
     if let Some(default) = &new.default {
         make.push(table.set_default(&new.name, default));
     }
-    make.extend(twin.trigger.create());
+    make.extend(shadow.trigger.create());
     make.push(copy_of_grants(table, &there.name, &new.name));
-    make.extend(twin.carried.statistics.iter().flat_map(Statistics::create));
-    let mut unmake = twin.trigger.drop();
-    unmake.extend(twin.carried.statistics.iter().map(Statistics::drop));
+    make.extend(shadow.carried.statistics.iter().flat_map(Statistics::create));
+    let mut unmake = shadow.trigger.drop();
+    unmake.extend(shadow.carried.statistics.iter().map(Statistics::drop));
     unmake.push(table.alter_part("DROP COLUMN", &new.name));
     let add = found
         .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
@@ -235,7 +236,7 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
         .as_scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
-    let Carried { indexes, keys, constraints, pointing, .. } = &twin.carried;
+    let Carried { indexes, keys, constraints, pointing, .. } = &shadow.carried;
     let index = |(name, sql): &(String, String)| {
         let step = build::build(table, sql.clone(), &table.beside(name));
         step.scans(found.rows).why("What the old form has, the new one has too; built beside writes.")
@@ -243,17 +244,21 @@ pub(crate) fn build(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<ShadowColumn, Re
     let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
     attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
     attach.extend(pointing.iter().map(|key| carried_constraint(&key.found(), &key.name, &key.constraint)));
-    let (fill, not_null) = (filled(rule.target, twin)?, (!there.nullable).then_some(not_null));
+    let (fill, not_null) = (filled(rule.target, shadow)?, (!there.nullable).then_some(not_null));
     Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null, attach })
 }
 
-fn filled(target: Target, twin: &Twin<'_>) -> Result<Draft, Refused> {
+fn filled(target: Target, shadow: &Shadow<'_>) -> Result<Draft, Refused> {
     // The key is on the form that is there.
-    let in_force = |column: String| if column == twin.new.name { twin.there.name.clone() } else { column };
-    let key = twin.found.key_or_place(target)?.into_iter().map(in_force).collect();
-    let column = q(&twin.new.name);
-    let write = RowWrite::Copy(format!("{column} = {}", twin.using));
-    Ok(backfill::fill(twin.found, &twin.shown, twin.found.batches(key, write, Some(format!("{column} IS NULL")))))
+    let in_force = |column: String| if column == shadow.new.name { shadow.there.name.clone() } else { column };
+    let key = shadow.found.key_or_place(target)?.into_iter().map(in_force).collect();
+    let column = q(&shadow.new.name);
+    let write = RowWrite::Copy(format!("{column} = {}", shadow.using));
+    Ok(backfill::fill(
+        shadow.found,
+        &shadow.shown,
+        shadow.found.batches(key, write, Some(format!("{column} IS NULL"))),
+    ))
 }
 
 fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Draft {
@@ -275,9 +280,9 @@ pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], diff
 }
 
 /// Takes a column away. Sequences that belong to it go over to the other one.
-pub(crate) fn retire_owner(rule: &Rule<'_>, twin: &Twin<'_>) -> Result<Retirement, Refused> {
-    let mut built = build(rule, twin)?;
-    sequences::hand_over(rule, &twin.found.name, (&twin.new.name, &twin.there.name), &mut built.add);
+pub(crate) fn retire_owner(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<Retirement, Refused> {
+    let mut built = build(rule, shadow)?;
+    owned_sequences::hand_over(rule, &shadow.found.name, (&shadow.new.name, &shadow.there.name), &mut built.add);
     Ok(built.retire())
 }
 

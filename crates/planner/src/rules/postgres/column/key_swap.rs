@@ -8,13 +8,13 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
-use crate::rules::postgres::column::numbering::{self, Move};
-use crate::rules::postgres::column::pointing::{self, Pointing};
+use crate::rules::postgres::column::incoming_keys::{self, IncomingKey};
+use crate::rules::postgres::column::move_sequence::{self, Move};
 use crate::rules::postgres::constraint::{self, drop_constraint};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
-use crate::rules::postgres::{attached, rewrite, sync};
+use crate::rules::postgres::{dependents, references, sync};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
@@ -23,7 +23,7 @@ use lockstep_core::step::{Action, ClientRequirement, Phase};
 pub(crate) struct Key {
     name: String,
     definition: String,
-    pointing: Vec<Pointing>,
+    pointing: Vec<IncomingKey>,
 }
 
 /// A column before and after the exchange: in its own type, under the names that both forms have then.
@@ -40,7 +40,7 @@ pub(crate) struct Sides<'a> {
 pub(crate) fn key(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Key> {
     let (name, known) =
         primary(&found.table).filter(|(_, known)| known.columns.iter().any(|one| one == column))?;
-    let mut pointing = pointing::at(rule.catalog, &found.name, column);
+    let mut pointing = incoming_keys::at(rule.catalog, &found.name, column);
     pointing.retain(|key| key.is_at(&found.name, &known.columns));
     Some(Key { name: name.clone(), definition: known.definition.clone(), pointing })
 }
@@ -55,7 +55,7 @@ impl Key {
     }
 
     fn over(&self, column: &str, other: &str) -> Result<String, Refused> {
-        rewrite::with_column(&self.definition, column, other)
+        references::with_column(&self.definition, column, other)
             .ok_or_else(|| refusal!(UnreadablePrimaryKey(self.name)))
     }
 
@@ -81,7 +81,7 @@ impl Key {
     }
 
     /// True for a foreign key that goes with the primary key.
-    pub(crate) fn takes_along(&self, other: &Pointing) -> bool {
+    pub(crate) fn takes_along(&self, other: &IncomingKey) -> bool {
         self.pointing.iter().any(|mine| mine.of == other.of && mine.name == other.name)
     }
 }
@@ -124,7 +124,7 @@ pub(crate) fn steps(
 }
 
 fn numbers_moved(found: &Found, column: &Column, sides: &Sides<'_>) -> [Vec<String>; 2] {
-    if !numbering::is_numbered(column) {
+    if !move_sequence::is_numbered(column) {
         return [Vec::new(), Vec::new()];
     }
     let [old_type, new_type] = sides.types;
@@ -132,8 +132,8 @@ fn numbers_moved(found: &Found, column: &Column, sides: &Sides<'_>) -> [Vec<Stri
     let there = Move { table: &found.name, from: sides.old[0], to: sides.new[0] };
     let back = Move { table: &found.name, from: sides.new[0], to: sides.old[0] };
     [
-        vec![numbering::moved(&there, column, [old_type, new_type])],
-        vec![numbering::moved(&back, column, [new_type, old_type])],
+        vec![move_sequence::moved(&there, column, [old_type, new_type])],
+        vec![move_sequence::moved(&back, column, [new_type, old_type])],
     ]
 }
 
@@ -180,10 +180,10 @@ fn exchanged_back(
     ];
     for pointing in &key.pointing {
         let own = pointing.own();
-        let twin = pointing.at(&found.name, &column.name, sides.new[0], &own);
+        let shadow = pointing.at(&found.name, &column.name, sides.new[0], &own);
         // Left by work that stopped half-way.
         all.push(pointing.of.alter_part("DROP CONSTRAINT IF EXISTS", &own));
-        all.extend(drop_constraint::back(&twin.found(), &own, &twin.constraint));
+        all.extend(drop_constraint::back(&shadow.found(), &own, &shadow.constraint));
         if Checking::of(&pointing.constraint.definition).is_valid {
             all.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
         }
@@ -199,7 +199,7 @@ fn regclass(found: &Found, index: &str) -> String {
     format!("pg_catalog.to_regclass({})", literal(&found.name.beside(index).sql()))
 }
 
-fn dropped(key: &Pointing) -> String {
+fn dropped(key: &IncomingKey) -> String {
     key.of.alter_part("DROP CONSTRAINT", &key.name)
 }
 
@@ -226,5 +226,5 @@ pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refused> {
     if Checking::of(&key.definition).deferral.is_some() {
         return Err(refusal!(DeferrablePrimaryKey(found.shown(column))));
     }
-    attached::refuse_identity(&found.name, &found.table, name)
+    dependents::refuse_identity(&found.name, &found.table, name)
 }

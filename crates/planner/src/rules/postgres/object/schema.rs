@@ -1,0 +1,35 @@
+//! CREATE SCHEMA and DROP SCHEMA.
+
+use crate::name::{self, quote as q};
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::object;
+use crate::rules::postgres::table_name::as_printed;
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::wording::{Refused, hazard, refusal};
+use sqlparser::ast::{ObjectName, SchemaName};
+
+pub(crate) fn create(rule: &mut Rule<'_>, written: &SchemaName, if_not_exists: bool) -> Planned {
+    let SchemaName::Simple(written) = written else {
+        return Err(Refused::SchemaOfRole);
+    };
+    let schema = name::parts(written).pop().unwrap_or_default();
+    let key = as_printed(&schema);
+    if if_not_exists && rule.object("schema", &key).is_some() {
+        return Ok(nothing_at_all(hazard!(Present("schema", key))));
+    }
+    object::refuse_known(rule, "schema", &key)?;
+    object::put(rule, "schema", &key, String::new());
+    Ok(object::creating("schema", &key, &q(&schema), format!("CREATE SCHEMA {}", q(&schema))))
+}
+
+pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool, cascade: bool) -> Planned {
+    let schema = name::parts(written).pop().unwrap_or_default();
+    let key = as_printed(&schema);
+    if cascade {
+        return Err(refusal!(CascadeOfSchema(key)));
+    }
+    object::drop_if_there(rule, ("schema", &key), if_exists, |rule, _| {
+        let back = Some(vec![format!("CREATE SCHEMA {}", q(&schema))]);
+        Ok(object::dropping(rule, &format!("schema {key}"), format!("DROP SCHEMA {}", q(&schema)), back))
+    })
+}
