@@ -7,11 +7,11 @@ type Entry = (&'static [&'static str], &'static str, &'static str);
 
 const BY_HAND: &str = "do it by hand on every node";
 
-/// The refusal for a statement; `begins` tells whether it begins with some words.
+/// The refusal for a statement; `begins` tells whether it begins with some words. The longest match counts.
 pub(crate) fn refusal(table: &[Entry], begins: impl Fn(&str) -> bool) -> Option<Refused> {
     let all =
         table.iter().flat_map(|(heads, reason, remedy)| heads.iter().map(move |head| (head, reason, remedy)));
-    let (head, reason, remedy) = all.into_iter().find(|(head, ..)| begins(head))?;
+    let (head, reason, remedy) = all.filter(|(head, ..)| begins(head)).max_by_key(|(head, ..)| head.len())?;
     Some(refusal!(Statement(head, reason, remedy)))
 }
 
