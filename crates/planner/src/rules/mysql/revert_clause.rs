@@ -4,9 +4,10 @@ use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, MYSQL_NOW, in_brackets};
+use crate::rules::mysql::text::{self, Kind};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use lockstep_core::Engine;
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{Column, Table};
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
@@ -31,7 +32,7 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         }
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
-        Clause::Default { column, .. } => vec![default(&schema::column(before, column)?.clone())],
+        Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
         Clause::Convert { .. } => vec![format!("CONVERT TO {}", charset_of(before)?)],
         Clause::Option { name, .. } => option(before, name),
         Clause::Partition(_) | Clause::Other(_) => return None,
@@ -101,14 +102,23 @@ pub(crate) fn place(table: &Table, name: &str) -> String {
 }
 
 /// The clause that gives a column the default that it has in the catalog.
-pub(crate) fn default(column: &lockstep_core::schema::Column) -> String {
+pub(crate) fn default(engine: Engine, column: &Column) -> String {
     match &column.default {
         // See `column::set_default`.
         Some(default) if default.starts_with(MYSQL_NOW) => column::modify(column),
+        // To MySQL's SET DEFAULT this is a plain literal: another default, and one that TEXT and JSON cannot have.
+        Some(default) if engine == Engine::Mysql && is_bracketed_literal(default) => column::modify(column),
         Some(default) => format!("ALTER COLUMN {} SET DEFAULT {}", q(&column.name), in_brackets(default)),
         None if column.nullable => format!("ALTER COLUMN {} SET DEFAULT NULL", q(&column.name)),
         None => format!("ALTER COLUMN {} DROP DEFAULT", q(&column.name)),
     }
+}
+
+/// True for an expression such as `(1)` or `('[]')`, which MySQL prints as `(_utf8mb4'[]')`.
+fn is_bracketed_literal(default: &str) -> bool {
+    let kinds: Vec<Kind> = text::tokens(default).iter().map(|token| token.kind).collect();
+    default.starts_with('(')
+        && matches!(kinds[..], [_, Kind::Text | Kind::Number, _] | [_, Kind::Word, Kind::Text, _])
 }
 
 fn charset_of(table: &Table) -> Option<String> {

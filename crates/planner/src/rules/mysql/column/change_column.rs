@@ -274,7 +274,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
     apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
     let forward = rule.set_default(found, &there.name, value);
-    let revert = rule.alter(found, revert_clause::default(&there), Algorithm::Instant);
+    let revert = rule.alter(found, revert_clause::default(rule.target.engine, &there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };
     let mut changed = found
         .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)
