@@ -1,23 +1,17 @@
 //! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
 
-use crate::again;
 use crate::catalog::Catalog;
-use crate::copies::Copies;
-use crate::draft::{Begins, Draft, Drafts, Impact};
-use crate::exchange;
-use crate::footprint;
-use crate::rules;
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact};
+use crate::lost_writes::Copies;
 use crate::script::{self, Directive, LeftOut, Script, Statement};
+use crate::wording::{Hazard, hazard};
+use crate::{footprint, recreate_table, replace_object, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase, Step};
 use serde::Serialize;
 use std::collections::BTreeSet;
-
-/// What a step without a way back does, unless the file accepts it.
-const WAITS: &str = ": it waits for approval; `-- lockstep: revert STATEMENT` above the statement gives it a way back, \
-                     `-- lockstep: irreversible` accepts that there is none";
 
 /// What a plan is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -234,14 +228,14 @@ fn draft<'a>(
         drafts.makes_names = !now.is_subset(&names);
         names.retain(|(table, _)| !drafts.touches.contains(table));
         names.extend(now);
-        again::bring_back(&drafted, &mut drafts);
+        recreate_table::bring_back(&drafted, &mut drafts);
         ask_before_what_nothing_undoes(statement, &mut drafts);
         drafts.extend_scaffolding();
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    exchange::join(target.engine, &mut drafted);
+    replace_object::join(target.engine, &mut drafted);
     catalog.end_change();
     Ok(drafted)
 }
@@ -263,10 +257,7 @@ fn name_what_comes_late(steps: &[Placed], named: &BTreeSet<usize>, explained: &m
     let Some(told) = steps.iter().position(tells) else { return };
     for one in explained.iter_mut().filter(|one| named.contains(&one.line)) {
         if steps.iter().position(|placed| placed.lines.contains(&one.line)).is_some_and(|first| first > told) {
-            one.hazards.push(
-                "applications that follow the change's phases are told to use this before it exists: write it into a file of its own"
-                    .to_owned(),
-            );
+            one.hazards.push(Hazard::AnnouncedTooEarly.to_string());
         }
     }
 }
@@ -280,7 +271,9 @@ fn ask_before_what_nothing_undoes(statement: &Statement, drafts: &mut Drafts) {
     let accepted = statement.says(&Directive::Irreversible);
     for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
         draft.step.needs_approval |= !accepted;
-        drafts.hazards.push(format!("nothing undoes `{}`{}", draft.step.name, if accepted { "" } else { WAITS }));
+        let name = &draft.step.name;
+        let hazard = if accepted { hazard!(IrreversibleAccepted(name)) } else { hazard!(Irreversible(name)) };
+        drafts.hazards.push(hazard.to_string());
     }
 }
 
@@ -343,7 +336,7 @@ fn arrange(drafted: Vec<(&Statement, Drafts)>) -> Vec<Placed> {
 
 /// True when a statement touches what one before it is not through with. `*` stands for every table.
 fn meet(before: &Drafts, drafts: &Drafts) -> bool {
-    let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == "*"));
+    let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == EVERYTHING));
     let is_shared = drafts.touches.iter().any(|table| before.touches.contains(table))
         || (is_wide && !before.touches.is_empty() && !drafts.touches.is_empty());
     is_shared && !before.is_apart_from(drafts)

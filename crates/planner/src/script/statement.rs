@@ -2,7 +2,7 @@
 
 use super::cut::Piece;
 use super::{Directive, Error};
-use crate::plan::Refusal;
+use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
 use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
@@ -53,10 +53,26 @@ impl Statement {
     /// What existing rows of a column are to get, by directive. `column` is unquoted.
     #[must_use]
     pub fn backfill_of(&self, column: &str) -> Option<&str> {
+        self.backfill_where(|named| crate::name::same(named, column))
+    }
+
+    /// The same, for an engine that compares names in its own way.
+    pub(crate) fn backfill_where(&self, is_meant: impl Fn(&str) -> bool) -> Option<&str> {
         self.directives.iter().find_map(|directive| match directive {
-            Directive::Backfill { column: named, expression } if crate::name::same(named, column) => {
-                Some(expression.as_str())
-            }
+            Directive::Backfill { column, expression } if is_meant(column) => Some(expression.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Its syntax tree, if the parser knows it.
+    pub(crate) fn parsed(&self) -> Option<&ast::Statement> {
+        if let Kind::Parsed(parsed) = &self.kind { Some(parsed) } else { None }
+    }
+
+    /// The column, and the expressions to and fro, of an `as` directive.
+    pub(crate) fn conversion(&self) -> Option<(&str, &str, &str)> {
+        self.directives.iter().find_map(|directive| match directive {
+            Directive::As { column, using, back } => Some((&**column, &**using, &**back)),
             _ => None,
         })
     }
@@ -76,19 +92,10 @@ impl Statement {
         Some(self.reverts()).filter(|reverts| !reverts.is_empty())
     }
 
-    /// As [`Self::directed_revert`]; an error when it says nothing and that is not accepted.
-    pub(crate) fn revert_by_directive(&self, reason: &str) -> Result<Option<Vec<String>>, Refusal> {
-        if let Some(reverts) = self.directed_revert() {
-            return Ok(Some(reverts));
-        }
-        if self.says(&Directive::Irreversible) {
-            return Ok(None);
-        }
-        Err(Refusal::new(
-            reason,
-            "say what undoes it with `-- lockstep: revert STATEMENT` above it, or accept that nothing does with \
-             `-- lockstep: irreversible`",
-        ))
+    /// As [`Self::directed_revert`]; the refusal when no directive gives a revert or accepts that there is none.
+    pub(crate) fn revert_or(&self, refusal: Refused) -> Result<Option<Vec<String>>, Refused> {
+        let reverts = self.directed_revert();
+        if reverts.is_some() || self.says(&Directive::Irreversible) { Ok(reverts) } else { Err(refusal) }
     }
 
     /// What it has to do with, by directive.

@@ -1,14 +1,18 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
-use crate::draft::Draft;
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, Mode};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
+use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::rule::{Found, Rule};
-use crate::rules::mysql::text::same;
-use crate::rules::mysql::{known, lock};
+use crate::rules::mysql::text::includes;
+use crate::rules::mysql::{lock, schema};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
 
 /// What a clause needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +38,7 @@ impl Algorithm {
         }
     }
 
-    pub(crate) fn mode(self) -> lock::Mode {
+    pub(crate) fn mode(self) -> Mode {
         match self {
             Self::Instant => lock::EXCLUSIVE,
             Self::NoCopy | Self::Inplace => lock::ONLINE,
@@ -43,9 +47,28 @@ impl Algorithm {
     }
 }
 
-/// The whole statement.
-pub(crate) fn alter(target: Target, table: &str, clause: &str, algorithm: Algorithm) -> String {
-    format!("ALTER TABLE {} {clause}, {}", q(table), algorithm.sql(target))
+impl Rule<'_> {
+    /// ALTER TABLE with one clause.
+    pub(crate) fn alter(&self, table: impl Display, clause: impl Display, algorithm: Algorithm) -> String {
+        format!("ALTER TABLE {} {clause}, {}", q(&table.to_string()), algorithm.sql(self.target))
+    }
+
+    /// `RENAME COLUMN` or `RENAME INDEX`.
+    pub(crate) fn rename(&self, found: &Found, what: &str, from: &str, to: &str) -> String {
+        self.alter(found, format!("RENAME {what} {} TO {}", q(from), q(to)), catalog_only(self.target))
+    }
+
+    /// Sets or drops a column's default.
+    pub(crate) fn set_default(&self, found: &Found, column: &str, default: Option<&str>) -> String {
+        let change = default.map_or("DROP DEFAULT".to_owned(), |default| format!("SET DEFAULT {default}"));
+        self.alter(found, format!("ALTER COLUMN {} {change}", q(column)), Algorithm::Instant)
+    }
+
+    /// A step that rewrites the table online with one clause, and with the other on a rollback.
+    pub(crate) fn rewrite(&self, found: &Found, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
+        let [forward, revert] = clauses.map(|clause| self.alter(found, clause, Algorithm::Inplace));
+        step(name, phase, forward, revert).holds(found, lock::ONLINE).goes_through(found.rows)
+    }
 }
 
 /// True where the server makes a column NOT NULL in a copy of the table only: MariaDB takes NULL in a `timestamp` for the present time.
@@ -54,16 +77,11 @@ pub(crate) fn copies_for_not_null(target: Target, data_type: &str) -> bool {
 }
 
 /// Refuses what would become NOT NULL so.
-pub(crate) fn refuse_copied_not_null(target: Target, shown: &str, data_type: &str) -> Result<(), Refusal> {
+pub(crate) fn refuse_copied_not_null(target: Target, shown: &str, data_type: &str) -> Result<(), Refused> {
     if !copies_for_not_null(target, data_type) {
         return Ok(());
     }
-    Err(Refusal::new(
-        format!(
-            "the server makes the timestamp {shown} NOT NULL only by copying the whole table while writes wait"
-        ),
-        "let it be NULL, or make it a datetime; a new column takes NOT NULL with a DEFAULT at once",
-    ))
+    Err(refusal!(TimestampNotNull(shown)))
 }
 
 /// What a new column needs. MySQL before 8.0.29 adds one at the end only, without rewriting the table; versions are known to a tenth.
@@ -74,34 +92,22 @@ pub(crate) fn add_column(target: Target, is_placed: bool) -> Algorithm {
 
 /// What dropping a column without an index needs.
 pub(crate) fn drop_column(target: Target) -> Algorithm {
-    let is_old_mysql = target.engine == Engine::Mysql && target.version < 801;
-    if is_old_mysql { Algorithm::Inplace } else { Algorithm::Instant }
+    add_column(target, true)
 }
 
 /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
-pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refusal> {
-    let mut computed = found.table.columns.iter().filter(|column| {
-        column.generated.as_deref().is_some_and(|generated| generated.to_lowercase().ends_with("virtual"))
-    });
+pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refused> {
+    let is_virtual = |column: &&Column| matches!(Attributes::of(column).generated, Some((_, false)));
+    let mut computed = found.table.columns.iter().filter(is_virtual);
     let index = |column: &Column| {
         let indexes = found.table.indexes.iter();
         indexes
-            .map(|(name, index)| (name, known::columns_of(index)))
-            .find(|(_, columns)| columns.iter().any(|name| same(name, &column.name)))
+            .map(|(name, index)| (name, schema::columns_of(index)))
+            .find(|(_, columns)| includes(columns, &column.name))
     };
     match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {
         None => Ok(()),
-        Some((name, _)) => Err(Refusal::new(
-            format!(
-                "index {name} is of a virtual column, and the server would rewrite {} while writes wait",
-                found.name
-            ),
-            format!(
-                "drop the index before (`DROP INDEX {} ON {}`), and add it again after",
-                q(name),
-                q(&found.name)
-            ),
-        )),
+        Some((name, _)) => Err(refusal!(IndexOnVirtualColumn(name, found, q(name), found.sql()))),
     }
 }
 
@@ -127,15 +133,9 @@ pub(crate) fn with_room_for_versions(draft: Draft, target: Target, table: &str) 
 }
 
 /// What a person should know where the server cannot be asked.
-pub(crate) fn versions_hazard(target: Target, table: &str) -> Option<String> {
+pub(crate) fn versions_hazard(target: Target, table: &str) -> Option<Hazard> {
     let is_unknown = target.engine == Engine::Mysql && target.version < 801;
-    is_unknown.then(|| {
-        format!(
-            "from MySQL 8.0.29 on, {table} takes {ROW_VERSIONS_MAX} columns that come or go at once; beyond that the server refuses until \
-             `ALTER TABLE {} FORCE` has rewritten it",
-            q(table)
-        )
-    })
+    is_unknown.then(|| hazard!(RowVersions(table, ROW_VERSIONS_MAX, q(table))))
 }
 
 /// What a change of the catalog needs that MySQL does without `INSTANT`.
@@ -155,5 +155,5 @@ pub(crate) fn is_of_expression(engine: Engine, key: &Key) -> bool {
 
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, column: &str) -> String {
     let clause = format!("DROP COLUMN {}", q(column));
-    alter(rule.target, &found.name, &clause, drop_column(rule.target))
+    rule.alter(found, clause, drop_column(rule.target))
 }

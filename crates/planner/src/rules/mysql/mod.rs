@@ -6,78 +6,77 @@
 //! which clients can work.
 
 mod algorithm;
-mod apply;
+mod apply_clause;
 mod clause;
 mod column;
 mod constraint;
+mod dialect;
 mod dml;
 mod index;
-mod known;
 mod lock;
 mod object;
 mod refused;
-mod rule;
+mod revert_clause;
+mod schema;
 mod sync;
 mod table;
 mod text;
-mod undo;
 
 use crate::catalog::Catalog;
-use crate::plan::{Refusal, Target};
-use crate::rules::mysql::rule::{Planned, Rule};
+use crate::plan::Target;
+use crate::rules::mysql::dialect::Rule;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::mysql::text::Reader;
+use crate::rules::reader::beginning;
+use crate::rules::rule::Planned;
+use crate::rules::strategy::opaque;
 use crate::script::{Directive, Statement};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
-    let (statement, later) = (&rest[0], &rest[1..]);
-    let mut rule = Rule { target, statement, later, catalog };
-    if statement.says(&Directive::Opaque) {
-        return refused::accepted(&rule);
-    }
-    let tokens = text::tokens(&statement.sql);
-    let reader = Reader::new(&statement.sql, &tokens);
-    of_first_word(&mut rule, reader).unwrap_or_else(|| refused::not_understood(&reader))
+    of_statement(&mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement })
 }
 
-/// `None`: it is not understood.
-fn of_first_word(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
-    if reader.word("create") {
-        return create(rule, reader);
+fn of_statement(rule: &mut Rule<'_>) -> Planned {
+    if rule.statement.says(&Directive::Opaque) {
+        return opaque::plan(rule);
     }
-    if reader.word("alter") {
-        reader.word("online");
-        reader.word("ignore");
-        return if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) };
+    let tokens = text::tokens(&rule.statement.sql);
+    let reader = Reader::over(&rule.statement.sql, &tokens);
+    match of_first_word(rule, reader) {
+        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(reader.text())))),
+        planned => planned,
     }
-    if reader.word("drop") {
-        return dropped(rule, reader);
-    }
-    if reader.words(&["rename", "table"]) || reader.words(&["rename", "tables"]) {
-        return rename_table::plan(rule, reader);
-    }
-    if reader.word("insert") || reader.is_word("replace") {
-        return dml::insert(rule, reader);
-    }
-    if reader.word("update") {
-        return dml::update(rule, reader);
-    }
-    if reader.word("delete") {
-        return dml::delete(rule, reader);
-    }
-    if let Some(truncated) = dml::truncate(rule, reader) {
-        return Some(Ok(truncated));
-    }
-    refused::other(&reader)
 }
 
-fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+/// The dispatch.
+fn of_first_word(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
+    let mut reader = whole;
+    match ["create", "alter", "drop", "rename", "insert", "update", "delete"]
+        .into_iter()
+        .find(|verb| reader.word(verb))
+    {
+        Some("create") => create(rule, reader),
+        Some("alter") => {
+            reader.word("online");
+            reader.word("ignore");
+            if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) }
+        }
+        Some("drop") => dropped(rule, reader),
+        Some("rename") if reader.word("table") || reader.word("tables") => rename_table::plan(rule, reader),
+        Some("insert") => dml::insert(rule, reader),
+        Some("update") => dml::update(rule, reader),
+        Some("delete") => dml::delete(rule, reader),
+        None if reader.is_word("replace") => dml::insert(rule, reader),
+        _ => dml::truncate(rule, whole).ok_or_else(|| refused::other(&whole)),
+    }
+}
+
+fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     if reader.word("temporary") {
-        return Some(Err(Refusal::new(
-            "a temporary table is gone with the session that made it",
-            "leave the statement out, or make a table of it",
-        )));
+        return Err(Refused::SessionTable);
     }
     if reader.word("table") {
         return create_table::plan(rule, reader);
@@ -86,20 +85,20 @@ fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
     let _ = reader.words(&["or", "replace"]) || reader.word("online");
     let kind = index::kind(&mut reader);
     if let Some(kind) = kind {
-        let clause = index::create(reader, kind)?;
-        return Some(clause.and_then(|(table, clause)| alter_table::of_clauses(rule, &table, vec![clause])));
+        let (table, clause) = index::create(reader, kind)?;
+        return alter_table::of_clauses(rule, &table, vec![clause]);
     }
     object::create(rule, before)
 }
 
-fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     reader.word("temporary");
     if reader.word("table") || reader.word("tables") {
         return drop_table::plan(rule, reader);
     }
     if reader.word("index") {
-        let clause = index::drop(reader)?;
-        return Some(clause.and_then(|(table, clause)| alter_table::of_clauses(rule, &table, vec![clause])));
+        let (table, clause) = index::drop(reader)?;
+        return alter_table::of_clauses(rule, &table, vec![clause]);
     }
     object::dropped(rule, reader)
 }

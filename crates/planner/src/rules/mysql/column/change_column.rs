@@ -1,78 +1,65 @@
 //! MODIFY and CHANGE COLUMN, and defaults: at once where the server only notes it or rewrites the table online;
 //! what it would copy while writes wait goes another way.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::plan::{Refusal, Target};
+use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::apply::{self, in_place};
+use crate::rules::mysql::apply_clause::{self, in_place};
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, New, bytes_max, charset_of, convert, fill, rename_column, shown, types};
-use crate::rules::mysql::index::key::KeyKind;
-use crate::rules::mysql::lock::{self, EXCLUSIVE, Locks};
-use crate::rules::mysql::rule::{Found, Planned, Rule, bare, on, refuse_taken, step};
+use crate::rules::mysql::column::{self, New, bytes_max, change_type, charset_of, fill, rename_column, types};
+use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken, step};
+use crate::rules::mysql::index::key::{Key, KeyKind};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{constraint, index, known, undo};
-use crate::script::Directive;
+use crate::rules::mysql::{constraint, index, revert_clause, schema};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{ClientRequirement, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
     let there = found.column(from)?.clone();
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if !same(from, &new.name) {
         refuse_taken(found, &new.name)?;
     }
     let keys = New { unique: false, primary: false, references: None, ..new.clone() };
     let mut drafts = without_keys(rule, found, &there, &keys)?;
-    if new.primary && !known::primary_key(&found.table).is_some_and(|key| key.iter().any(|name| same(name, from)))
-    {
-        return Err(Refusal::new(format!("{shown} is not of the primary key"), "write ADD PRIMARY KEY"));
+    if new.primary && !schema::is_of_key(&found.table, from) {
+        return Err(refusal!(NotInPrimaryKey(shown)));
     }
     if new.unique {
         let now = rule.found(&found.name)?;
-        drafts.append(index::add(rule, &now, &apply::single(KeyKind::Unique, &new.name))?);
+        drafts.append(index::add(rule, &now, &Key::single(KeyKind::Unique, &new.name))?);
     }
     Ok(drafts)
 }
 
 /// MODIFY and CHANGE say the whole definition: what they leave out is gone, and writes of running releases may rely on it.
-pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refusal> {
+pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refused> {
     let there = found.column(from)?;
     let made = in_place(target, found, there, new);
-    let shown = shown(&found.name, from);
-    if column::counts(there) && !column::counts(&made) {
-        return Err(Refusal::new(
-            format!(
-                "the statement takes AUTO_INCREMENT away from {shown}: rows that are written without it would be refused"
-            ),
-            "write AUTO_INCREMENT as well",
-        ));
+    let shown = found.shown(from);
+    if Attributes::of(there).auto_increment && !Attributes::of(&made).auto_increment {
+        return Err(refusal!(LosesAutoIncrement(shown)));
     }
     match &there.default {
-        Some(default) if made.default.is_none() && !made.nullable && !column::counts(&made) => Err(Refusal::new(
-            format!(
-                "the statement takes the default away from {shown}: rows that are written without it would be refused"
-            ),
-            format!(
-                "write DEFAULT {default} as well; or take it away by itself: `ALTER TABLE {} ALTER COLUMN {} DROP DEFAULT`",
-                q(&found.name),
-                q(from)
-            ),
-        )),
+        Some(default) if made.default.is_none() && !made.nullable && !Attributes::of(&made).auto_increment => {
+            Err(refusal!(LosesDefault(shown, default, found.sql(), q(from))))
+        }
         _ => Ok(()),
     }
 }
 
 fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
-    let as_directive = rule.statement.directives.iter().find_map(|directive| match directive {
-        Directive::As { column, using, back } => Some((bare(column).to_owned(), using.clone(), back.clone())),
-        _ => None,
-    });
-    if let Some((called, using, back)) = as_directive {
-        return convert::called(rule, found, there, new, (&called, &using, &back));
+    if let Some((called, using, back)) = rule.statement.conversion() {
+        return change_type::called(rule, found, there, new, (bare(called), using, back));
     }
     let needed = needed(rule.target, found, there, new)?;
     if !there.name.eq(&new.name) && !same(&there.name, &new.name) {
@@ -81,20 +68,20 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
         return rename_column::beside(rule, found, there, new, &plain.0, &plain.1);
     }
     match needed {
-        Algorithm::Copy => convert::swapped(rule, found, there, new),
+        Algorithm::Copy => change_type::swapped(rule, found, there, new),
         algorithm => modified(rule, found, there, new, algorithm),
     }
 }
 
 /// What the server needs to give the column its new definition; an error where no way is safe.
-fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refusal> {
+fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refused> {
     let made = in_place(target, found, there, new);
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if there.generated.is_some() || new.generated.is_some() {
         if made.generated == there.generated && made.data_type == there.data_type {
             return Ok(algorithm::catalog_only(target));
         }
-        return Err(Refusal::new(format!("{shown} is computed"), "drop it, and add it again in its new form"));
+        return Err(refusal!(ComputedColumn(shown)));
     }
     let mut needed = of_type(target, found, there, &made);
     needed = needed.max(of_collation(target, found, there, &made));
@@ -107,10 +94,10 @@ fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Al
     if needed == Algorithm::NoCopy && new.position.is_some() {
         needed = Algorithm::Inplace;
     }
-    if column::counts(&made) && !column::counts(there) {
+    if Attributes::of(&made).auto_increment && !Attributes::of(there).auto_increment {
         needed = Algorithm::Copy;
     }
-    if target.engine == Engine::Mysql && column::option(&made, "check") != column::option(there, "check") {
+    if target.engine == Engine::Mysql && Attributes::of(&made).check != Attributes::of(there).check {
         return Err(constraint::add_check(target, found));
     }
     Ok(match (needed, target.engine) {
@@ -159,8 +146,8 @@ pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> boo
 
 /// The collation that a column has in a table.
 fn collation<'a>(found: &'a Found, column: &'a Column) -> &'a str {
-    let own = column::option(column, "collate");
-    own.or_else(|| known::collation(&found.table)).unwrap_or("utf8mb4_general_ci")
+    let own = Attributes::of(column).collation;
+    own.or_else(|| Options::of(&found.table).collation).unwrap_or("utf8mb4_general_ci")
 }
 
 fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
@@ -172,7 +159,7 @@ fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) ->
         return Algorithm::Instant;
     }
     let (old, new) = (charset_of(old), charset_of(new));
-    let widens = old == "utf8mb3" && new == "utf8mb4" && same_length_bytes(&there.data_type);
+    let widens = old == "utf8mb3" && new == "utf8mb4" && charset::same_length_bytes(&there.data_type);
     match target.engine {
         Engine::Mariadb if old == new || widens => {
             charset::in_place(&found.table, there).unwrap_or(Algorithm::Copy)
@@ -181,63 +168,41 @@ fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) ->
     }
 }
 
-/// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4.
-fn same_length_bytes(data_type: &str) -> bool {
-    let (name, arguments, _) = types::parts(data_type);
-    let length: u32 = arguments.parse().unwrap_or(0);
-    name != "varchar" || (length.saturating_mul(3) <= 255) == (length.saturating_mul(4) <= 255)
-}
-
 /// One statement.
 fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Planned {
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
     let is_set_not_null = there.nullable && !made.nullable;
-    let rows = rule.rows(&found.name);
     if is_set_not_null && let Some(expression) = rule.backfill_of(&there.name).map(str::to_owned) {
         return filled(rule, found, there, new, &expression);
     }
     let mut step = change(rule, found, there, new, algorithm);
     let mut steps = Vec::new();
     if is_set_not_null {
-        step = step.only_if(
-            &format!("every row has a value in {shown}"),
-            format!("SELECT * FROM {} WHERE {} IS NULL", q(&found.name), q(&there.name)),
-        );
+        step.require([found.no_null(&there.name)]);
         step.step.phase = Phase::Validate;
-        steps.push(
-            switch(Phase::SwitchWrites, &format!("write no NULL into {shown}")).why(
-                "Clients of an older release may write NULL; the next step waits until none of them is left.",
-            ),
-        );
+        steps.push(backfill::forbid_null(&shown));
     }
-    if let Some(check) =
-        new.check.as_ref().filter(|_| column::option(there, "check") != column::option(&made, "check"))
+    if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(&made).check)
     {
-        let violations = format!("SELECT * FROM {} WHERE NOT ({check})", q(&found.name));
-        step = step.only_if(&format!("every row of {} fulfils the check of {shown}", found.name), violations);
+        let violations = format!("SELECT * FROM {} WHERE NOT ({check})", found.sql());
+        step = step.only_if(&format!("every row of {found} fulfils the check of {shown}"), violations);
     }
     steps.push(step);
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, new);
-    let mut drafts = on(&found.name, steps);
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
+    let mut drafts = on(found, steps);
     if algorithm != Algorithm::Instant {
-        drafts.as_written = Some(lock::copy(&found.name, rows)).filter(|_| is_set_not_null);
+        drafts.as_written = Some(COPY.rewriting(found, found.rows)).filter(|_| is_set_not_null);
     }
     if is_narrower(found, there, &made) {
-        drafts.hazards.push(format!(
-            "a rollback copies {} while writes wait, and fails when a value does not fit {} any more",
-            found.name,
-            shown_type(found, there, &made)
-        ));
+        drafts.warn(hazard!(RollbackCopiesNarrower(found, shown_type(found, there, &made))));
     }
     if is_copied_back(rule.target, there, &made) {
-        drafts.hazards.push(format!("a rollback copies {} while writes wait", found.name));
+        drafts.warn(hazard!(RollbackCopies(found)));
     }
     if !there.nullable && made.nullable {
-        drafts.hazards.push(format!(
-            "clients of an older release may not expect NULL in {shown}; rows with NULL stand in the way of a rollback"
-        ));
+        drafts.warn(hazard!(UnexpectedNull(shown)));
     }
     Ok(drafts.of_columns(&[&there.name]))
 }
@@ -269,12 +234,13 @@ fn same_width(one: &Column, other: &Column) -> bool {
 }
 
 fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Draft {
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     let made = in_place(rule.target, found, there, new);
-    let place = if new.position.is_some() { undo::place(&found.table, &there.name) } else { String::new() };
+    let place =
+        if new.position.is_some() { revert_clause::place(&found.table, &there.name) } else { String::new() };
     let modify = |from: &str, to: &str, definition: &str, algorithm| {
         let head = if from == to { "MODIFY COLUMN".to_owned() } else { format!("CHANGE COLUMN {}", q(from)) };
-        vec![algorithm::alter(rule.target, &found.name, &format!("{head} {} {definition}", q(to)), algorithm)]
+        vec![rule.alter(found, format!("{head} {} {definition}", q(to)), algorithm)]
     };
     let is_narrower = is_narrower(found, there, &made);
     let back = if is_narrower || is_copied_back(rule.target, there, &made) { Algorithm::Copy } else { algorithm };
@@ -284,55 +250,46 @@ fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: 
         Algorithm::Instant => "Changes the server's catalog only.",
         _ => "Done online.",
     };
-    step(&format!("change {shown}"), Phase::Expand, forward, Some(revert))
-        .holds(&found.name, algorithm.mode())
-        .goes_through(if algorithm == Algorithm::Instant { None } else { rule.rows(&found.name) })
+    step(format!("change {shown}"), Phase::Expand, forward, revert)
+        .holds(found, algorithm.mode())
+        .goes_through(if algorithm == Algorithm::Instant { None } else { found.rows })
         .why(why)
 }
 
 /// NOT NULL, with values for the rows that have none.
 fn filled(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, expression: &str) -> Planned {
-    let reverts =
-        rule.statement.revert_by_directive("nothing tells the filled rows from those that had a value")?;
-    let revert = reverts.map(|statements| Action::Statements { statements, transactional: true });
-    let rows = rule.rows(&found.name);
-    let steps = fill::steps(rule, found, &fill::Fill { column: new, expression, revert })?;
+    let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
     let engine = rule.target.engine;
-    known::change_column(rule.table_mut(&found.name), engine, &there.name, new);
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::copy(&found.name, rows));
-    Ok(drafts)
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
+    Ok(on(found, steps).instead_of(COPY.rewriting(found, found.rows)))
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
 pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<&str>) -> Planned {
     let there = found.column(name)?.clone();
-    let shown = shown(&found.name, &there.name);
+    let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(Refusal::new(format!("{shown} is computed, it has no default"), "leave the clause out"));
+        return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
     let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
-    apply::clause(rule.target.engine, &found.name, rule.table_mut(&found.name), &clause);
-    let alter = |clause: String| vec![algorithm::alter(rule.target, &found.name, &clause, Algorithm::Instant)];
-    let forward = match value {
-        Some(value) => alter(format!("ALTER COLUMN {} SET DEFAULT {value}", q(&there.name))),
-        None => alter(format!("ALTER COLUMN {} DROP DEFAULT", q(&there.name))),
-    };
+    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    let forward = rule.set_default(found, &there.name, value);
+    let revert = rule.alter(found, revert_clause::default(rule.target.engine, &there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };
-    let mut changed = step(&format!("{verb} {shown}"), Phase::Expand, forward, Some(alter(undo::default(&there))))
-        .holds(&found.name, EXCLUSIVE)
+    let mut changed = found
+        .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)
         .why("A default counts for rows to come: no row is looked at.");
     if value.is_some() || there.nullable || there.default.is_none() {
-        return Ok(on(&found.name, vec![changed]));
+        return Ok(on(found, vec![changed]));
     }
     // Clients that leave the column out would fail.
     changed.step.phase = Phase::Contract;
-    changed.step.requires = lockstep_core::step::ClientRequirement::Understands;
-    let steps = vec![switch(Phase::SwitchWrites, &format!("write {shown}")), changed];
-    let mut drafts = on(&found.name, steps);
-    drafts.as_written = Some(lock::impact(&found.name, EXCLUSIVE));
-    drafts.hazards.push(format!("as written every client that leaves {shown} out fails from that moment on"));
-    Ok(drafts.of_columns(&[&there.name]))
+    changed.step.requires = ClientRequirement::Understands;
+    let steps = vec![switch(Phase::SwitchWrites, format!("write {shown}")), changed];
+    Ok(on(found, steps)
+        .instead_of(EXCLUSIVE.on(found))
+        .with_hazard(hazard!(BreaksOmittingClients(shown)))
+        .of_columns(&[&there.name]))
 }
 
 #[cfg(test)]

@@ -2,14 +2,15 @@
 
 pub(crate) mod add_column;
 pub(crate) mod change_column;
+pub(crate) mod change_type;
 pub(crate) mod conversion;
-pub(crate) mod convert;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
 pub(crate) mod rename_column;
-pub(crate) mod twin;
+pub(crate) mod shadow;
 pub(crate) mod types;
 
+use crate::catalog::column::{Attributes, generated_clause};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::index::key::{self, ForeignKey};
@@ -161,44 +162,45 @@ pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
 }
 
 impl New {
+    /// A column of the catalog as a statement writes it. Its comment is not known.
+    pub(crate) fn of(column: &Column) -> Self {
+        let (attributes, is_json) = (Attributes::of(column), is_json(column));
+        let inner = |check: &str| {
+            check.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(check).to_owned()
+        };
+        Self {
+            is_json,
+            name: column.name.clone(),
+            data_type: column.data_type.clone(),
+            collation: attributes.collation.filter(|_| !is_json).map(str::to_owned),
+            not_null: !column.nullable,
+            default: column.default.as_deref().map(in_brackets),
+            on_update: attributes.on_update.map(str::to_owned),
+            auto_increment: attributes.auto_increment,
+            generated: attributes.generated.map(|(expression, stored)| (expression.to_owned(), stored)),
+            check: attributes.check.filter(|_| !is_json).map(inner),
+            invisible: attributes.invisible,
+            ..Self::default()
+        }
+    }
+
     /// What stands behind the column's name in a statement. Keys and references are statements of their own.
     pub(crate) fn definition(&self) -> String {
-        let mut text = if self.is_json { "json".to_owned() } else { self.data_type.clone() };
-        let mut push = |more: String| {
-            text.push(' ');
-            text.push_str(&more);
-        };
-        if let Some(charset) = self.charset.as_ref().filter(|_| !self.is_json) {
-            push(format!("CHARACTER SET {charset}"));
-        }
-        if let Some(collation) = &self.collation {
-            push(format!("COLLATE {collation}"));
-        }
-        if let Some((expression, stored)) = &self.generated {
-            push(format!("GENERATED ALWAYS AS ({expression}) {}", if *stored { "STORED" } else { "VIRTUAL" }));
-        }
-        if self.generated.is_none() || self.not_null {
-            push(if self.not_null { "NOT NULL" } else { "NULL" }.to_owned());
-        }
-        if let Some(default) = &self.default {
-            push(format!("DEFAULT {default}"));
-        }
-        if let Some(on_update) = &self.on_update {
-            push(format!("ON UPDATE {on_update}"));
-        }
-        if self.auto_increment {
-            push("AUTO_INCREMENT".to_owned());
-        }
-        if self.invisible {
-            push("INVISIBLE".to_owned());
-        }
-        if let Some(comment) = &self.comment {
-            push(format!("COMMENT {comment}"));
-        }
-        if let Some(check) = &self.check {
-            push(format!("CHECK ({check})"));
-        }
-        text
+        let null = if self.not_null { Some("NOT NULL") } else { self.generated.is_none().then_some("NULL") };
+        let parts = [
+            Some(if self.is_json { "json".to_owned() } else { self.data_type.clone() }),
+            self.charset.as_ref().filter(|_| !self.is_json).map(|charset| format!("CHARACTER SET {charset}")),
+            self.collation.as_ref().map(|collation| format!("COLLATE {collation}")),
+            self.generated.clone().map(generated_clause),
+            null.map(str::to_owned),
+            self.default.as_ref().map(|default| format!("DEFAULT {default}")),
+            self.on_update.as_ref().map(|value| format!("ON UPDATE {value}")),
+            self.auto_increment.then(|| "AUTO_INCREMENT".to_owned()),
+            self.invisible.then(|| "INVISIBLE".to_owned()),
+            self.comment.as_ref().map(|comment| format!("COMMENT {comment}")),
+            self.check.as_ref().map(|check| format!("CHECK ({check})")),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// What stands behind the definition: where the column comes to stand.
@@ -264,7 +266,6 @@ pub(crate) fn default_collation(charset: &str) -> String {
         "utf8" | "utf8mb3" => "utf8mb3_general_ci".to_owned(),
         "latin1" => "latin1_swedish_ci".to_owned(),
         "binary" => "binary".to_owned(),
-        "ascii" | "ucs2" | "utf16" | "utf32" | "utf8mb4" => format!("{charset}_general_ci"),
         other => format!("{other}_general_ci"),
     }
 }
@@ -285,23 +286,9 @@ pub(crate) fn bytes_max(charset: &str) -> u32 {
     }
 }
 
-/// What the catalog says of an option of the column, e.g. `collate`.
-pub(crate) fn option<'a>(column: &'a Column, name: &str) -> Option<&'a str> {
-    column.options.iter().find_map(|option| option.strip_prefix(name)).map(str::trim)
-}
-
-pub(crate) fn counts(column: &Column) -> bool {
-    option(column, "auto_increment").is_some()
-}
-
 /// True where `SELECT *` and an INSERT without a list of columns can do without a column. Versions are known to a tenth, and MySQL has this since 8.0.23.
 pub(crate) fn can_be_invisible(target: Target) -> bool {
     target.engine == Engine::Mariadb || target.version > 800
-}
-
-/// True when the server writes the column by itself as rows are written.
-pub(crate) fn moves_by_itself(column: &Column) -> bool {
-    option(column, "on update").is_some()
 }
 
 /// The clause that gives a column its default. MySQL takes the present time in a column's definition only; in brackets it would be another
@@ -317,44 +304,19 @@ pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
 /// True for what MariaDB makes of `json`. Said in other words it is another type to the server.
 pub(crate) fn is_json(column: &Column) -> bool {
     column.data_type == "longtext"
-        && option(column, "collate") == Some("utf8mb4_bin")
-        && option(column, "check").is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
+        && Attributes::of(column).collation == Some("utf8mb4_bin")
+        && Attributes::of(column).check.is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
 }
 
 /// What stands behind the column's name in a statement that makes it again. Its comment is not known.
 pub(crate) fn definition_of(column: &Column) -> String {
-    let is_json = is_json(column);
-    let mut text = if is_json { "json".to_owned() } else { column.data_type.clone() };
-    if let Some(collation) = option(column, "collate").filter(|_| !is_json) {
-        text.push_str(&format!(" COLLATE {collation}"));
-    }
-    match column.generated.as_deref().and_then(|generated| generated.rsplit_once(' ')) {
-        Some((expression, kept)) => {
-            text.push_str(&format!(" GENERATED ALWAYS AS ({expression}) {}", kept.to_uppercase()));
-        }
-        None => text.push_str(if column.nullable { " NULL" } else { " NOT NULL" }),
-    }
-    if let Some(default) = &column.default {
-        text.push_str(&format!(" DEFAULT {default}"));
-    }
-    if let Some(value) = option(column, "on update") {
-        text.push_str(&format!(" ON UPDATE {value}"));
-    }
-    if counts(column) {
-        text.push_str(" AUTO_INCREMENT");
-    }
-    if option(column, "invisible").is_some() {
-        text.push_str(" INVISIBLE");
-    }
-    if let Some(check) = option(column, "check").filter(|_| !is_json) {
-        text.push_str(&format!(" CHECK {check}"));
-    }
-    text
+    let not_null = !column.nullable && column.generated.is_none();
+    New { not_null, default: column.default.clone(), ..New::of(column) }.definition()
 }
 
-/// For texts: the table and the column.
-pub(crate) fn shown(table: &str, column: &str) -> String {
-    format!("{table}.{column}")
+/// The clause that gives a column the definition that it has in the catalog.
+pub(crate) fn modify(column: &Column) -> String {
+    format!("MODIFY COLUMN {} {}", q(&column.name), definition_of(column))
 }
 
 /// The present time as MySQL prints it.

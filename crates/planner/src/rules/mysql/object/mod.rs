@@ -3,16 +3,18 @@
 pub(crate) mod trigger;
 
 use crate::catalog::Known;
-use crate::draft::EVERYTHING;
-use crate::draft::{Draft, Drafts, switch};
+use crate::draft::Drafts;
 use crate::name::backquote as q;
-use crate::plan::Refusal;
-use crate::rules::mysql::lock::{EXCLUSIVE, Locks};
+use crate::rules::mysql::dialect::{Rule, step, table_name};
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::refused;
-use crate::rules::mysql::rule::{Planned, Rule, step, table_name};
 use crate::rules::mysql::text::{self, Reader};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::removal;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::Engine;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 
 const KINDS: [&str; 6] = ["view", "trigger", "procedure", "function", "event", "sequence"];
 
@@ -27,22 +29,19 @@ struct Made<'a> {
     definition: String,
 }
 
-fn made<'a>(mut reader: Reader<'a>) -> Option<Result<Made<'a>, Refusal>> {
+fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
     let or_replace = reader.words(&["or", "replace"]);
-    let at = reader.find(&KINDS)?;
+    let at = reader.find(&KINDS).ok_or(Unreadable)?;
     // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before it.
     let before = reader.take(at);
-    let kind = KINDS.into_iter().find(|kind| reader.is_word(kind))?;
+    let kind = KINDS.into_iter().find(|kind| reader.is_word(kind)).ok_or(Unreadable)?;
     reader.skip();
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let named = reader;
-    let name = match table_name(&mut reader)? {
-        Ok(name) => name,
-        Err(refusal) => return Some(Err(refusal)),
-    };
+    let name = table_name(&mut reader)?;
     let head = options(&before);
     let definition = format!("{head}{} {}", kind.to_uppercase(), named.text());
-    Some(Ok(Made { kind, name, or_replace, if_not_exists, rest: reader, definition }))
+    Ok(Made { kind, name, or_replace, if_not_exists, rest: reader, definition })
 }
 
 /// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
@@ -63,49 +62,36 @@ fn options(before: &Reader<'_>) -> String {
     text
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned> {
-    let made = match made(reader) {
-        None => return refused::other_created(&reader),
-        Some(Err(refusal)) => return Some(Err(refusal)),
-        Some(Ok(made)) => made,
-    };
-    if made.kind == "trigger" {
-        return trigger(rule, &made);
+pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
+    match made(reader) {
+        Err(Unreadable) => refused::other_created(&reader),
+        Ok(made) if made.kind == "trigger" => trigger(rule, &made),
+        made => of_kind(rule, &made?),
     }
-    Some(of_kind(rule, &made))
 }
 
 fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let Made { kind, name, .. } = made;
-    let old = known(rule, kind, name);
+    let old = rule.object(kind, name);
     if old.is_some() && made.if_not_exists {
-        return nothing(format!("{kind} {name} already exists: nothing is done"));
+        return Ok(nothing_at_all(hazard!(Exists(kind, name))));
     }
     if old.is_some() && !made.or_replace {
-        return Err(Refusal::new(format!("{kind} {name} already exists"), "drop it before, or write OR REPLACE"));
+        return Err(refusal!(ExistsWithoutReplace(kind, name)));
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let drop = format!("DROP {} {}", kind.to_uppercase(), q(name));
     let revert = match &old {
-        Some(old) => vec![again(rule, kind, old)],
-        None if made.or_replace && !rule.catalog.is_complete => rule
-            .statement
-            .revert_by_directive(&format!("nothing is known of what {kind} {name} was before"))?
-            .unwrap_or_default(),
-        None => vec![drop],
+        Some(old) => Some(vec![again(rule, kind, old)]),
+        None if made.or_replace && !rule.catalog.is_complete => {
+            rule.statement.revert_or(refusal!(UnknownPrevious(kind, name)))?
+        }
+        None => Some(vec![drop]),
     };
-    put(rule, kind, name, format!("CREATE {}", made.definition));
-    let mut draft = step(
-        &format!("{kind} {name}"),
-        Phase::Expand,
-        vec![format!("{verb} {}", made.definition)],
-        Some(revert.clone()),
-    )
-    .makes(kind, name, None)
-    .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
-    if revert.is_empty() {
-        draft.step.revert = None;
-    }
+    rule.catalog.put_object(kind, name, format!("CREATE {}", made.definition));
+    let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", made.definition), revert)
+        .makes(kind, name, None)
+        .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
     Ok(anywhere(vec![draft]))
 }
 
@@ -119,49 +105,36 @@ fn again(rule: &Rule<'_>, kind: &str, definition: &str) -> String {
     definition.to_owned()
 }
 
-fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Option<Planned> {
+fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let mut rest = made.rest;
-    let before = rest;
-    let timing = if rest.word("before") { "BEFORE" } else { rest.word("after").then_some("AFTER")? };
-    let event = ["insert", "update", "delete"].into_iter().find(|event| rest.word(event))?;
-    rest.word("on").then_some(())?;
-    let table = match table_name(&mut rest)? {
-        Ok(table) => table,
-        Err(refusal) => return Some(Err(refusal)),
-    };
-    rest.words(&["for", "each", "row"]).then_some(())?;
-    let body = rest.text();
-    Some(of_trigger(
-        rule,
-        made,
-        (&table, &format!("{timing} {} FOR EACH ROW {body}", event.to_uppercase()), before.text()),
-    ))
-}
-
-fn of_trigger(rule: &mut Rule<'_>, made: &Made<'_>, (table, definition, written): (&str, &str, &str)) -> Planned {
+    let timing =
+        if rest.word("before") { "BEFORE" } else { rest.word("after").then_some("AFTER").ok_or(Unreadable)? };
+    let event = ["insert", "update", "delete"].into_iter().find(|event| rest.word(event)).ok_or(Unreadable)?;
+    rest.expect(&["on"])?;
+    let table = &table_name(&mut rest)?;
+    rest.expect(&["for", "each", "row"])?;
+    let (definition, written) =
+        (format!("{timing} {} FOR EACH ROW {}", event.to_uppercase(), rest.text()), made.rest.text());
     let name = &made.name;
     let there = trigger_named(rule, name);
     if there.is_some() && made.if_not_exists {
-        return nothing(format!("trigger {name} already exists: nothing is done"));
+        return Ok(nothing_at_all(hazard!(Exists("trigger", name))));
     }
     if there.is_some() {
-        return Err(Refusal::new(
-            format!("trigger {name} already exists"),
-            "drop it in the statement before: both are then done at once",
-        ));
+        return Err(refusal!(TriggerTaken(name)));
     }
-    if rule.catalog.is_complete && rule.catalog.table(table) == Known::Absent {
-        return Err(Refusal::new(format!("there is no table {table}"), "correct the name"));
+    if rule.catalog.is_complete && rule.lacks_table(table) {
+        return Err(refusal!(NoTableForTrigger(table)));
     }
     if let Known::Table(_) = rule.catalog.table(table) {
-        rule.table_mut(table).triggers.insert(name.clone(), definition.to_owned());
+        rule.table_mut(table).triggers.insert(name.clone(), definition);
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let draft = step(
-        &format!("trigger {name} of {table}"),
+        format!("trigger {name} of {table}"),
         Phase::Expand,
-        vec![format!("{verb} TRIGGER {} {written}", q(name))],
-        Some(vec![format!("DROP TRIGGER {}", q(name))]),
+        format!("{verb} TRIGGER {} {written}", q(name)),
+        format!("DROP TRIGGER {}", q(name)),
     )
     .holds(table, EXCLUSIVE)
     .makes("trigger", name, Some(table))
@@ -176,24 +149,18 @@ fn trigger_named(rule: &Rule<'_>, name: &str) -> Option<(String, String)> {
 }
 
 /// What is dropped, behind DROP.
-pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let Some(kind) = KINDS.into_iter().find(|kind| reader.is_word(kind)) else {
-        return refused::other_dropped(&reader);
+        return refused::of_server(&reader, "DROP");
     };
     reader.skip();
     let if_exists = reader.words(&["if", "exists"]);
     let mut all = Drafts::default();
     loop {
-        let name = match table_name(&mut reader)? {
-            Ok(name) => name,
-            Err(refusal) => return Some(Err(refusal)),
-        };
-        match drop_one(rule, kind, &name, if_exists) {
-            Ok(drafts) => all.append(drafts),
-            Err(refusal) => return Some(Err(refusal)),
-        }
+        let name = table_name(&mut reader)?;
+        all.append(drop_one(rule, kind, &name, if_exists)?);
         if !reader.symbol(",") {
-            return Some(Ok(all));
+            return Ok(all);
         }
     }
 }
@@ -202,91 +169,51 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
     if kind == "trigger" {
         return drop_trigger(rule, name, if_exists);
     }
-    let old = known(rule, kind, name);
+    let old = rule.object(kind, name);
     if old.is_none() && if_exists && rule.catalog.is_complete {
-        return nothing(format!("there is no {kind} {name}: nothing is done"));
+        return Ok(nothing_at_all(hazard!(Absent(kind, name))));
     }
-    forget(rule, kind, name);
-    let reverts = rule.statement.reverts();
+    rule.catalog.drop_object(kind, name);
     // The server's own print of an event says no more whether it was on.
     let old = old.filter(|old| kind != "event" || !old.contains(" ON COMPLETION "));
     let back = old.map(|old| vec![text::executable(old.split(" (sql_mode ").next().unwrap_or(&old))]);
-    let back = if reverts.is_empty() { back } else { Some(reverts) };
-    let revert = back.map(|statements| Action::Statements { statements, transactional: false });
-    let mut dropped = step(
-        &format!("drop {kind} {name}"),
-        Phase::Contract,
-        vec![format!("DROP {} {}", kind.to_uppercase(), q(name))],
-        None,
-    )
-    .why("No client is left that needs it.");
-    dropped.step.revert = revert;
-    let is_lost = dropped.step.revert.is_none();
-    let mut drafts = anywhere(vec![switch(Phase::SwitchReads, &format!("do without {kind} {name}")), dropped])
-        .drop_object(kind, name, None);
-    if is_lost {
-        drafts.hazards.push("the last step cannot be taken back: nothing is known of what it was".to_owned());
-    }
-    Ok(drafts)
+    let back = rule.statement.directed_revert().or(back);
+    let is_lost = back.is_none();
+    let forward = format!("DROP {} {}", kind.to_uppercase(), q(name));
+    let dropped = step(format!("drop {kind} {name}"), Phase::Contract, forward, back)
+        .why("No client is left that needs it.");
+    Ok(anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped])
+        .drop_object(kind, name, None)
+        .with_hazards(is_lost.then_some(Hazard::DefinitionLost)))
 }
 
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
     let Some((table, text)) = trigger_named(rule, name) else {
         if if_exists && rule.catalog.is_complete {
-            return nothing(format!("there is no trigger {name}: nothing is done"));
+            return Ok(nothing_at_all(hazard!(Absent("trigger", name))));
         }
-        let revert = rule.statement.revert_by_directive(&format!("nothing is known of trigger {name}"))?;
+        let revert = rule.statement.revert_or(refusal!(UnknownTrigger(name)))?;
         let drop = vec![format!("DROP TRIGGER {}", q(name))];
         return Ok(anywhere(vec![
-            step(&format!("drop trigger {name}"), Phase::Expand, drop, revert)
-                .why("It does no more from here on."),
+            step(format!("drop trigger {name}"), Phase::Expand, drop, revert).why("It does no more from here on."),
         ]));
     };
     rule.table_mut(&table).triggers.remove(name);
     let back = trigger::Trigger::of(name, &text).create(&table);
-    let reverts = rule.statement.reverts();
-    let back = if reverts.is_empty() { vec![back] } else { reverts };
-    let dropped = step(
-        &format!("drop trigger {name} of {table}"),
-        Phase::Expand,
-        vec![format!("DROP TRIGGER {}", q(name))],
-        Some(back),
-    )
-    .holds(&table, EXCLUSIVE)
-    .drops_object("trigger", name, Some(&table))
-    .why("It does no more from here on; rows that are there are not looked at.");
+    let back = rule.statement.directed_revert().unwrap_or(vec![back]);
+    let dropped =
+        step(format!("drop trigger {name} of {table}"), Phase::Expand, format!("DROP TRIGGER {}", q(name)), back)
+            .holds(&table, EXCLUSIVE)
+            .drops_object("trigger", name, Some(&table))
+            .why("It does no more from here on; rows that are there are not looked at.");
     Ok(anywhere(vec![dropped]))
 }
 
 /// ALTER VIEW is CREATE OR REPLACE VIEW; others are refused.
-pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Option<Planned> {
+pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
     match made(reader) {
-        Some(Ok(made)) if made.kind == "view" => Some(of_kind(rule, &Made { or_replace: true, ..made })),
-        Some(Err(refusal)) => Some(Err(refusal)),
-        _ => refused::other_altered(&reader),
-    }
-}
-
-/// Objects may use any table: no statement overtakes one that makes or drops them.
-fn anywhere(steps: Vec<Draft>) -> Drafts {
-    Drafts { steps, touches: vec![EVERYTHING.to_owned()], ..Drafts::default() }
-}
-
-fn nothing(hazard: String) -> Planned {
-    Ok(Drafts { hazards: vec![hazard], ..Drafts::default() })
-}
-
-/// The catalog's object of this kind and name.
-pub(crate) fn known(rule: &Rule<'_>, kind: &str, name: &str) -> Option<String> {
-    rule.catalog.schema.objects.get(kind)?.get(name).cloned()
-}
-
-fn put(rule: &mut Rule<'_>, kind: &str, name: &str, definition: String) {
-    rule.catalog.schema.objects.entry(kind.to_owned()).or_default().insert(name.to_owned(), definition);
-}
-
-fn forget(rule: &mut Rule<'_>, kind: &str, name: &str) {
-    if let Some(objects) = rule.catalog.schema.objects.get_mut(kind) {
-        objects.remove(name);
+        Ok(made) if made.kind == "view" => of_kind(rule, &Made { or_replace: true, ..made }),
+        Ok(_) | Err(Unreadable) => refused::other_altered(&reader),
+        Err(refusal) => Err(refusal),
     }
 }

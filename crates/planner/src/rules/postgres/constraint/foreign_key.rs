@@ -1,5 +1,7 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
+use crate::catalog::Catalog;
+use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
@@ -48,15 +50,24 @@ pub(crate) fn targets(table: &Table) -> Vec<Name> {
     table.constraints.values().filter_map(target_of).collect()
 }
 
+/// The foreign keys that point at `target` and that `is_meant` accepts: the table and the name of each.
+pub(crate) fn pointing_at(
+    catalog: &Catalog,
+    target: &Name,
+    is_meant: impl Fn(ForeignKey<'_>) -> bool,
+) -> impl Iterator<Item = (String, String)> {
+    let all = catalog
+        .schema
+        .tables
+        .iter()
+        .flat_map(|(table, known)| known.constraints.iter().map(move |one| (table, one)));
+    all.filter(move |(_, (_, known))| ForeignKey::of(known).is_some_and(|key| key.is_at(target) && is_meant(key)))
+        .map(|(table, (name, _))| (table.clone(), name.clone()))
+}
+
 /// The table that a foreign key points at.
 pub(crate) fn target_of(constraint: &Constraint) -> Option<Name> {
     Name::from_key(ForeignKey::of(constraint)?.target)
-}
-
-/// Where a text begins that is no part of a quoted name.
-fn outside_quotes(text: &str, wanted: &str) -> Option<usize> {
-    let is_outside = |at: &usize| text[..*at].matches('"').count().is_multiple_of(2);
-    text.match_indices(wanted).map(|(at, _)| at).find(is_outside)
 }
 
 #[cfg(test)]

@@ -4,12 +4,13 @@ pub(crate) mod add_constraint;
 pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
 
+use crate::catalog::postgres::Checking;
 use crate::catalog::{Catalog, Known};
-use crate::name::{self, quote as q};
-use crate::plan::Refusal;
-use crate::rules::postgres::rule::Found;
+use crate::name::{self, joined, quote as q};
+use crate::rules::postgres::dialect::Found;
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::{naming, rewrite};
+use crate::rules::postgres::{default_name, references};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{self, ConstraintKind, Table};
 use sqlparser::ast::{
     ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, Expr, ForeignKeyConstraint, Ident,
@@ -33,6 +34,10 @@ pub(crate) struct New {
 }
 
 impl New {
+    fn of(kind: ConstraintKind, name: String, columns: Vec<String>, definition: String) -> Self {
+        Self { name, kind, columns, definition, condition: None, refers_to: None, nulls_distinct: true }
+    }
+
     pub(crate) fn in_catalog(&self) -> schema::Constraint {
         schema::Constraint { kind: self.kind, columns: self.columns.clone(), definition: self.definition.clone() }
     }
@@ -45,11 +50,11 @@ pub(crate) fn read(
     taken: &Table,
     written: &TableConstraint,
     of_column: Option<&str>,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let is_taken = |name: &str| taken.constraints.contains_key(name) || taken.indexes.contains_key(name);
     let named = |written: &Option<Ident>, columns: &str, label: &str| match written {
         Some(ident) => name::meant(ident),
-        None => naming::choose(&table.name, columns, label, is_taken),
+        None => default_name::choose(&table.name, columns, label, is_taken),
     };
     let or_own = |columns: Vec<String>| {
         if columns.is_empty() { of_column.map(str::to_owned).into_iter().collect() } else { columns }
@@ -57,39 +62,18 @@ pub(crate) fn read(
     match written {
         TableConstraint::PrimaryKey(key) => {
             let columns = or_own(plain_columns(&key.columns)?);
-            Ok(New {
-                name: named(&key.name, "", "pkey"),
-                kind: ConstraintKind::PrimaryKey,
-                definition: format!(
-                    "PRIMARY KEY ({}){}{}",
-                    list(&columns),
-                    including(&key.include),
-                    deferring(key.characteristics.as_ref())
-                ),
-                columns,
-                condition: None,
-                refers_to: None,
-                nulls_distinct: true,
-            })
+            let rest = including(&key.include) + &deferring(key.characteristics.as_ref());
+            let definition = format!("PRIMARY KEY ({}){rest}", list(&columns));
+            Ok(New::of(ConstraintKind::PrimaryKey, named(&key.name, "", "pkey"), columns, definition))
         }
         TableConstraint::Unique(unique) => {
             let columns = or_own(plain_columns(&unique.columns)?);
             let nulls_distinct = unique.nulls_distinct != NullsDistinctOption::NotDistinct;
             let nulls = if nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
-            Ok(New {
-                name: named(&unique.name, &columns.join("_"), "key"),
-                kind: ConstraintKind::Unique,
-                definition: format!(
-                    "UNIQUE{nulls} ({}){}{}",
-                    list(&columns),
-                    including(&unique.include),
-                    deferring(unique.characteristics.as_ref())
-                ),
-                columns,
-                condition: None,
-                refers_to: None,
-                nulls_distinct,
-            })
+            let rest = including(&unique.include) + &deferring(unique.characteristics.as_ref());
+            let definition = format!("UNIQUE{nulls} ({}){rest}", list(&columns));
+            let name = named(&unique.name, &columns.join("_"), "key");
+            Ok(New { nulls_distinct, ..New::of(ConstraintKind::Unique, name, columns, definition) })
         }
         TableConstraint::ForeignKey(key) => {
             let columns = or_own(key.columns.iter().map(name::meant).collect());
@@ -100,20 +84,12 @@ pub(crate) fn read(
             let columns = mentioned(&check.expr, taken);
             let column = of_column.map(str::to_owned).or_else(|| (columns.len() == 1).then(|| columns[0].clone()));
             let inherit = if check.no_inherit { " NO INHERIT" } else { "" };
-            Ok(New {
-                name: named(&check.name, &column.unwrap_or_default(), "check"),
-                kind: ConstraintKind::Check,
-                definition: format!("CHECK (({condition})){inherit}"),
-                columns,
-                condition: Some(condition),
-                refers_to: None,
-                nulls_distinct: true,
-            })
+            let name = named(&check.name, &column.unwrap_or_default(), "check");
+            let definition = format!("CHECK (({condition})){inherit}");
+            Ok(New { condition: Some(condition), ..New::of(ConstraintKind::Check, name, columns, definition) })
         }
         TableConstraint::Exclude(exclude) => exclusion(taken, exclude, named),
-        other => {
-            Err(Refusal::new(format!("there is no rule for `{other}`"), "write it as a statement of its own"))
-        }
+        other => Err(refusal!(UnknownConstraintKind(other))),
     }
 }
 
@@ -121,27 +97,25 @@ fn exclusion(
     table: &Table,
     written: &ExcludeConstraint,
     named: impl Fn(&Option<Ident>, &str, &str) -> String,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let plain = |index: &IndexColumn| match &index.column.expr {
         Expr::Identifier(ident) => Some(name::meant(ident)),
         _ => None,
     };
     let columns: Vec<Option<String>> = written.elements.iter().map(|element| plain(&element.column)).collect();
     if written.name.is_none() && columns.contains(&None) {
-        return Err(Refusal::new("an exclusion constraint over an expression has no sure name", "give it a name"));
+        return Err(Refused::UnnamedExclusion);
     }
     let columns: Vec<String> = columns.into_iter().flatten().collect();
     let unnamed = ExcludeConstraint { name: None, ..written.clone() };
     let is_known = |column: &String| table.columns.iter().any(|known| known.name == *column);
-    Ok(New {
-        name: named(&written.name, &columns.join("_"), "excl"),
-        kind: ConstraintKind::Exclusion,
-        columns: columns.into_iter().filter(is_known).collect(),
-        definition: unnamed.to_string(),
-        condition: None,
-        refers_to: None,
-        nulls_distinct: true,
-    })
+    let name = named(&written.name, &columns.join("_"), "excl");
+    Ok(New::of(
+        ConstraintKind::Exclusion,
+        name,
+        columns.into_iter().filter(is_known).collect(),
+        unnamed.to_string(),
+    ))
 }
 
 fn foreign_key(
@@ -151,17 +125,12 @@ fn foreign_key(
     key: &ForeignKeyConstraint,
     columns: Vec<String>,
     name: String,
-) -> Result<New, Refusal> {
+) -> Result<New, Refused> {
     let target = Name::of(&key.foreign_table)?;
     let mut there: Vec<String> = key.referred_columns.iter().map(name::meant).collect();
     if there.is_empty() {
         let known = if target == *table { Known::Table(taken) } else { catalog.table(&target.key()) };
-        there = primary_key(known).ok_or_else(|| {
-            Refusal::new(
-                format!("the key of {} that {} points at is not known", target.key(), table.key()),
-                format!("name its columns: `REFERENCES {} (...)`", key.foreign_table),
-            )
-        })?;
+        there = primary_key(known).ok_or_else(|| refusal!(UnknownParentKey(target, table, key.foreign_table)))?;
     }
     let action = |what: &str, action: &Option<sqlparser::ast::ReferentialAction>| match action {
         None | Some(sqlparser::ast::ReferentialAction::NoAction) => String::new(),
@@ -169,24 +138,15 @@ fn foreign_key(
     };
     let matching = key.match_kind.as_ref().map(|kind| format!(" {kind}")).filter(|kind| !kind.ends_with("SIMPLE"));
     let definition = format!(
-        "FOREIGN KEY ({}) REFERENCES {}({}){}{}{}{}",
+        "FOREIGN KEY ({}) REFERENCES {target}({}){}{}{}{}",
         list(&columns),
-        target.key(),
         list(&there),
         matching.unwrap_or_default(),
         action("UPDATE", &key.on_update),
         action("DELETE", &key.on_delete),
         deferring(key.characteristics.as_ref())
     );
-    Ok(New {
-        name,
-        kind: ConstraintKind::ForeignKey,
-        columns,
-        definition,
-        condition: None,
-        refers_to: Some((target, there)),
-        nulls_distinct: true,
-    })
+    Ok(New { refers_to: Some((target, there)), ..New::of(ConstraintKind::ForeignKey, name, columns, definition) })
 }
 
 /// The columns of a table's primary key.
@@ -196,19 +156,17 @@ pub(crate) fn primary_key(table: Known<'_>) -> Option<Vec<String>> {
     Some(key.columns.clone())
 }
 
-fn plain_columns(columns: &[IndexColumn]) -> Result<Vec<String>, Refusal> {
+fn plain_columns(columns: &[IndexColumn]) -> Result<Vec<String>, Refused> {
     let plain = |column: &IndexColumn| match &column.column.expr {
         Expr::Identifier(ident) => Ok(name::meant(ident)),
-        other => {
-            Err(Refusal::new(format!("`{other}` is no column"), "a constraint names columns; use a unique index"))
-        }
+        other => Err(refusal!(KeyOnExpression(other))),
     };
     columns.iter().map(plain).collect()
 }
 
 /// `a, "B"`, as the server prints it.
 pub(crate) fn list(columns: &[String]) -> String {
-    columns.iter().map(|column| as_printed(column)).collect::<Vec<_>>().join(", ")
+    joined(columns.iter(), ", ", |column| as_printed(column))
 }
 
 fn including(columns: &[Ident]) -> String {
@@ -229,18 +187,18 @@ fn deferring(characteristics: Option<&ConstraintCharacteristics>) -> String {
 fn mentioned(expression: &Expr, table: &Table) -> Vec<String> {
     let text = expression.to_string();
     let columns = table.columns.iter().map(|column| column.name.clone());
-    columns.filter(|column| rewrite::mentions(&text, column)).collect()
+    columns.filter(|column| references::mentions(&text, column)).collect()
 }
 
 /// How a key comes to be on a table in use.
 pub(crate) fn key_statements(found: &Found, name: &str, definition: &str, kind: ConstraintKind) -> [String; 2] {
     let (head, rest) = definition.split_once('(').unwrap_or((definition, ""));
     let (columns, rest) = rest.split_once(')').unwrap_or((rest, ""));
-    let deferring = rest.find(" DEFERRABLE").map_or("", |at| &rest[at..]);
+    let deferring = Checking::of(rest).deferral.unwrap_or_default();
     let including = rest.strip_suffix(deferring).unwrap_or(rest);
     let nulls = if head.contains("NULLS NOT DISTINCT") { " NULLS NOT DISTINCT" } else { "" };
     let what = if kind == ConstraintKind::PrimaryKey { "PRIMARY KEY" } else { "UNIQUE" };
-    let table = found.name.sql();
+    let table = found.sql();
     [
         format!("CREATE UNIQUE INDEX CONCURRENTLY {} ON {table} ({columns}){including}{nulls}", q(name)),
         format!("ALTER TABLE {table} ADD CONSTRAINT {} {what} USING INDEX {}{deferring}", q(name), q(name)),

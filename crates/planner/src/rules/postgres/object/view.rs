@@ -1,23 +1,22 @@
 //! Views and materialised views.
 
 use crate::catalog::Known;
-use crate::draft::{Draft, Drafts, Lock};
-use crate::plan::Refusal;
+use crate::catalog::table::{DEFINITION, Options};
+use crate::draft::{Draft, Drafts};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
-use crate::rules::postgres::object::{self, anywhere, expand};
-use crate::rules::postgres::rule::{Planned, Rule};
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{notes, rewrite};
+use crate::rules::postgres::{references, undo_log};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::{Schema, Table};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{CreateView, ObjectName};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     if create.temporary {
-        return Err(Refusal::new(
-            "a temporary view is gone with the session that made it",
-            "leave the statement out",
-        ));
+        return Err(refusal!(Temporary("view")));
     }
     let name = Name::of(&create.name)?;
     let sql = object::qualified(&rule.statement.sql, "VIEW", &create.name, &name)?;
@@ -26,29 +25,29 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
         return materialized(rule, &name, create, sql);
     }
     let drop = format!("DROP VIEW {}", name.sql());
-    let old = object::known(rule, "view", &key);
+    let old = rule.object("view", &key);
     let mut forward = Vec::new();
     let revert = match &old {
         Some(_) if !create.or_replace => {
-            return Err(Refusal::exists(&key, format!("view {key} already exists"), "write OR REPLACE"));
+            return Err(refusal!(NeedsReplace("view", key)));
         }
         Some(old) => {
-            let (keep, restore) = notes::keeping(rule, &drop).unzip();
+            let (keep, restore) = undo_log::keeping(rule, &drop).unzip();
             forward.extend(keep.into_iter().flatten());
             Some([drop, as_statement(&name, old)].into_iter().chain(restore).collect())
         }
         None if create.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_by_directive(&format!("nothing is known of what view {key} was before"))?
+            rule.statement.revert_or(refusal!(UnknownPrevious("view", key)))?
         }
         None => Some(vec![drop]),
     };
     object::put(rule, "view", &key, create.query.to_string());
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     forward.push(sql);
-    let made = expand(&format!("view {key}"), forward, revert, why).makes("view", &key, None);
+    let made = expand(format!("view {key}"), forward, revert, why).makes("view", &key, None);
     let mut drafts = anywhere(vec![made]);
     if old.is_some() {
-        drafts.hazards.push(format!("a rollback drops view {key} and makes it again: a view on it is in the way"));
+        drafts.warn(hazard!(RollbackRecreatesView(key)));
     }
     Ok(drafts)
 }
@@ -64,24 +63,19 @@ fn as_statement(name: &Name, definition: &str) -> String {
 
 fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: String) -> Planned {
     let key = name.key();
-    if matches!(rule.catalog.table(&key), Known::Table(_)) {
+    if rule.has_table(&key) {
         if create.if_not_exists {
-            return object::nothing(format!("materialized view {key} is there already: nothing is done"));
+            return Ok(nothing_at_all(hazard!(Present("materialized view", key))));
         }
-        return Err(Refusal::exists(
-            &key,
-            format!("materialized view {key} already exists"),
-            "choose another name",
-        ));
+        return Err(refusal!(MaterializedViewExists(key)));
     }
     let mut table = Table::default();
-    table.options.insert("definition".to_owned(), create.query.to_string());
+    table.options.insert(DEFINITION.to_owned(), create.query.to_string());
     rule.catalog.create_table(&key, table);
     let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let mut drafts = anywhere(vec![expand(&format!("materialized view {key}"), vec![sql], revert, why)]);
-    drafts.hazards.push("one transaction, as long as its query takes".to_owned());
-    Ok(drafts)
+    Ok(anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)])
+        .with_hazard(Hazard::LongTransaction))
 }
 
 pub(crate) fn drop(
@@ -99,24 +93,18 @@ pub(crate) fn drop(
         if gone.contains(name) {
             continue;
         }
-        let is_there = is_known(rule, &key, materialized);
+        let is_there = if materialized { rule.has_table(name) } else { rule.object("view", &key).is_some() };
         if if_exists && !is_there && rule.catalog.is_complete {
-            all.append(object::nothing(format!("there is no view {key}: nothing is done"))?);
+            all.append(nothing_at_all(hazard!(Absent("view", key))));
             continue;
         }
         let users = users_of(rule, name);
         match users.iter().find(|user| !together.contains(user)) {
             Some(user) if !cascade => {
-                return Err(Refusal::new(
-                    format!("view {} uses {key}", user.key()),
-                    "drop it before, by its name, or write CASCADE",
-                ));
+                return Err(refusal!(ViewUsed(user, key)));
             }
             _ if cascade && !rule.catalog.is_complete => {
-                return Err(Refusal::new(
-                    format!("CASCADE would drop what depends on {key} without naming it"),
-                    "drop what depends on it before, by its name, and leave CASCADE out",
-                ));
+                return Err(refusal!(Cascade(key)));
             }
             _ => {}
         }
@@ -129,25 +117,16 @@ pub(crate) fn drop(
 }
 
 fn is_materialized(rule: &Rule<'_>, key: &str) -> bool {
-    matches!(rule.catalog.table(key), Known::Table(table) if table.options.contains_key("definition"))
-}
-
-fn is_known(rule: &Rule<'_>, key: &str, materialized: bool) -> bool {
-    if materialized {
-        matches!(rule.catalog.table(key), Known::Table(_))
-    } else {
-        object::known(rule, "view", key).is_some()
-    }
+    matches!(rule.catalog.table(key), Known::Table(table) if Options::of(table).query.is_some())
 }
 
 /// All views, plain and materialised: what kind each is, its name and its query.
 pub(crate) fn all(schema: &Schema) -> impl Iterator<Item = (&'static str, &str, &str)> {
     let views = schema.objects.get("view").into_iter().flatten();
-    let materialized =
-        schema.tables.iter().filter_map(|(key, table)| Some((key, table.options.get("definition")?)));
+    let materialized = schema.tables.iter().filter_map(|(key, table)| Some((key, Options::of(table).query?)));
     views
         .map(|(key, text)| ("view", key.as_str(), text.as_str()))
-        .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text.as_str())))
+        .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text)))
 }
 
 /// Views that read a view, and those that read these: each after those that it reads.
@@ -157,7 +136,8 @@ fn users_of(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
     let mut found: Vec<Name> = Vec::new();
     let mut reached = vec![name.clone()];
     while let Some(read) = reached.pop() {
-        for (user, _) in all.iter().filter(|(user, text)| *user != read && rewrite::mentions(text, &read.name)) {
+        for (user, _) in all.iter().filter(|(user, text)| *user != read && references::mentions(text, &read.name))
+        {
             // Found once more: it reads what was found meanwhile.
             found.retain(|known| known != user);
             found.push(user.clone());
@@ -176,7 +156,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
     let (kind, of_catalog) = if is_materialized { ("MATERIALIZED VIEW", "table") } else { ("VIEW", "view") };
     let back = if is_materialized {
         match rule.catalog.table(&key) {
-            Known::Table(table) => table.options.get("definition").map(|text| {
+            Known::Table(table) => Options::of(table).query.map(|text| {
                 let query = text.trim_end().trim_end_matches(';');
                 let made = format!("CREATE MATERIALIZED VIEW {} AS {query}", name.sql());
                 [made].into_iter().chain(table.indexes.values().map(|index| index.definition.clone())).collect()
@@ -184,7 +164,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
             _ => None,
         }
     } else {
-        object::known(rule, "view", &key).map(|old| vec![as_statement(name, &old)])
+        rule.object("view", &key).map(|old| vec![as_statement(name, &old)])
     };
     let forward = format!("DROP {kind} {}", name.sql());
     let mut drafts = object::dropping_known(rule, (of_catalog, &key), &format!("view {key}"), forward, back);
@@ -192,15 +172,10 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
         drafts = drafts.drop_object("view", &key, None);
     } else {
         for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
-            draft.step.targets.push(key.clone());
-            draft.impact.locks.push(Lock {
-                table: key.clone(),
-                mode: ACCESS_EXCLUSIVE.0,
-                blocks: ACCESS_EXCLUSIVE.1,
-            });
+            *draft = draft.clone().holds(name, ACCESS_EXCLUSIVE);
         }
     }
-    object::forget(rule, "view", &key);
+    rule.catalog.drop_object("view", &key);
     rule.catalog.drop_table(&key);
     drafts
 }
@@ -219,12 +194,9 @@ pub(crate) fn refresh(rule: &Rule<'_>, name: &Name) -> Planned {
         expand(&label, forward, None, "Nobody reads a view that was not there.")
     } else if is_unique {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
-        Draft::alone(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
+        Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
     } else {
-        return Err(Refusal::new(
-            format!("without a unique index REFRESH locks {key} against readers while its query runs"),
-            "create a unique index on it first",
-        ));
+        return Err(refusal!(RefreshBlocks(key)));
     };
     step.step.revert = Some(Action::Nothing);
     Ok(anywhere(vec![step]))

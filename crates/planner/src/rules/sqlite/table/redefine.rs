@@ -1,14 +1,14 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
-use crate::plan::Refusal;
-use crate::rules::sqlite::scope::{BLOCKS, Found, LOCK, tell, without_orphans};
+use crate::rules::sqlite::dialect::{Found, LOCK, without_orphans};
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
-use crate::rules::sqlite::text::{self, definition_of};
+use crate::rules::sqlite::text::{self, definition_of, quoted_list};
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 
@@ -30,60 +30,55 @@ pub(crate) fn copy_name(table: &str) -> String {
 
 impl Redefinition<'_> {
     /// The steps; `create` makes the copy under [`copy_name`].
-    pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refusal> {
+    pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refused> {
         let copy = self.copy()?;
         let name = &self.found.name;
         let mut steps = Vec::new();
         let tighter = self.tighter();
         if !tighter.is_empty() {
             let why = format!("Clients write only what the new definition takes: {}.", tighter.join(", "));
-            steps.push(tell(&format!("write {name} as it will be"), Phase::SwitchWrites, &why));
+            steps.push(switch(Phase::SwitchWrites, format!("write {name} as it will be")).why(&why));
         }
         let mut made = copy.steps(self.found, vec![create.clone()]);
         for (column, expression) in self.must_be_filled() {
-            let key = copy.key.iter().map(|column| quote(column)).collect::<Vec<_>>().join(", ");
+            let key = quoted_list(&copy.key);
             let query = format!("SELECT {key} FROM {} WHERE ({expression}) IS NULL", quote(name));
-            let first = made.remove(0).only_if(&format!("no row of {name} would have NULL in {column}"), query);
-            made.insert(0, first);
+            made.make.require([assertion(format!("no row of {name} would have NULL in {column}"), query)]);
         }
-        steps.extend(made);
+        steps.extend(made.steps());
         if !self.is_harmless() {
             let why = "Clients must be at home with both definitions when the one takes the other's place.";
-            steps.push(tell(&format!("be ready: {}", self.purpose), Phase::SwitchReads, why));
+            steps.push(switch(Phase::SwitchReads, format!("be ready: {}", self.purpose)).why(why));
         }
         steps.push(self.swap(&copy, create)?);
         Ok(steps)
     }
 
-    fn copy(&self) -> Result<Copy, Refusal> {
+    fn copy(&self) -> Result<Copy, Refused> {
         let key = key_for_copy(self.found)?;
         let is_kept = |column: &String| {
             self.values.iter().any(|value| value.column.eq_ignore_ascii_case(column) && is_plain(value, column))
         };
         if !key.iter().all(is_kept) {
-            return Err(Refusal::new(
-                format!("the key of `{}` ({}) would not be the key of its copy", self.found.name, key.join(", ")),
-                "make a new table with the other key, move clients to it, and drop this one later",
-            ));
+            return Err(refusal!(CopyChangesKey(self.found.name, key.join(", "))));
         }
         let (from, to) = (self.found.name.clone(), copy_name(&self.found.name));
         let replaces = replaceable(&self.found.table, &key);
         Ok(Copy { from, to, key, values: self.values.clone(), replaces, purpose: "forth" })
     }
 
-    fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refusal> {
+    fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refused> {
         let name = &self.found.name;
-        let mut forward = vec![copy.drop_view()];
-        forward.extend(copy.drop_triggers());
+        let mut forward = copy.stop();
         forward.extend(same_sequence(&self.becomes, name, &copy.to));
         forward.push(format!("DROP TABLE {}", quote(name)));
         forward.extend(rename_silently(&[(&copy.to, name)]));
         forward.extend(belongings(&self.becomes));
         let revert = self.back(copy, create);
         let has_revert = revert.is_some();
-        let draft = Draft::statements(&self.purpose, Phase::Contract, forward, revert);
+        let draft = step(&self.purpose, Phase::Contract, forward, revert);
         let mut draft = without_orphans(draft)
-            .locks(name, LOCK, BLOCKS)
+            .holds(name, LOCK)
             .why("The copy takes the table's place in one transaction; readers see the one or the other.");
         draft.step.needs_approval = !has_revert || !self.is_harmless();
         if self.is_harmless() {
@@ -112,14 +107,7 @@ impl Redefinition<'_> {
             return None;
         }
         let Ok(create) = write_table(&copy.to, old) else { return None };
-        let again = Copy {
-            from: self.found.name.clone(),
-            to: copy.to.clone(),
-            key: copy.key.clone(),
-            values: plain_values(old),
-            replaces: Vec::new(),
-            purpose: "back",
-        };
+        let again = Copy::new(&self.found.name, &copy.to, &copy.key, plain_values(old), "back");
         let mut statements = vec![create, again.insert("")];
         statements.extend(same_sequence(old, &again.from, &again.to));
         statements.push(format!("DROP TABLE {}", quote(&again.from)));
@@ -128,8 +116,7 @@ impl Redefinition<'_> {
         // The copy of before is there again, too.
         statements.push(create_copy);
         statements.push(copy.insert(""));
-        statements.extend(copy.triggers());
-        statements.extend(copy.view());
+        statements.extend(copy.start());
         Some(statements)
     }
 

@@ -1,0 +1,183 @@
+//! What the planner knows of the database: the schema as it will be when a statement's turn comes, and how large it is.
+//!
+//! A plan is made without touching a database. The catalog starts as what was introspected (or as nothing, offline) and is then
+//! moved on, statement by statement, by the file itself.
+//!
+//! A schema keeps definitions as text, because fingerprints are taken of it. The modules below read that text into types.
+
+pub(crate) mod column;
+pub(crate) mod postgres;
+pub(crate) mod table;
+pub(crate) mod trigger;
+
+use crate::name::is_helper;
+use lockstep_core::Schema;
+use lockstep_core::footprint::Object;
+pub use lockstep_core::schema::Size;
+use lockstep_core::schema::Table;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// What the planner knows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Catalog {
+    /// Tables and other objects, named as `lockstep-database` introspects them (`public.users` on PostgreSQL).
+    pub schema: Schema,
+    /// By table.
+    pub sizes: BTreeMap<String, Size>,
+    /// True: what is not in `schema` is not in the database. False: it may be (a plan without a cluster).
+    pub is_complete: bool,
+    /// The schema of the database that was looked at, before any change was planned. `None`: none was.
+    pub observed: Option<Arc<Schema>>,
+    /// What changes that have not ended are to make, alter or drop.
+    pub coming: Vec<Object>,
+    /// True: agents may keep triggers from firing when a column is copied into another form.
+    pub silences_triggers: bool,
+    /// Tables that this change makes: empty, and nobody uses them yet.
+    created: BTreeSet<String>,
+    /// Columns that this change adds, with their tables: no client uses them yet.
+    created_columns: BTreeSet<(String, String)>,
+    /// Objects that are no tables and that this change makes, by kind and name: no client uses them yet.
+    created_objects: BTreeSet<(String, String)>,
+    /// Tables that are there and whose form is not known.
+    formless: BTreeSet<String>,
+}
+
+/// What is known of a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Known<'a> {
+    /// The table as it stands.
+    Table(&'a Table),
+    /// It is not there.
+    Absent,
+    /// It may be there; nothing is known of it.
+    Unknown,
+}
+
+impl Catalog {
+    /// Of a database that was introspected.
+    #[must_use]
+    pub fn of(schema: Schema, sizes: BTreeMap<String, Size>) -> Self {
+        Self { schema, sizes, is_complete: true, ..Self::default() }
+    }
+
+    /// Of a database that nobody looked at.
+    #[must_use]
+    pub fn unknown() -> Self {
+        Self::default()
+    }
+
+    /// What is known of a table.
+    #[must_use]
+    pub fn table(&self, name: &str) -> Known<'_> {
+        match self.schema.tables.get(name) {
+            Some(table) => Known::Table(table),
+            None if self.formless.contains(name) => Known::Unknown,
+            None if self.is_complete => Known::Absent,
+            None => Known::Unknown,
+        }
+    }
+
+    /// True for a table that this change itself made: no client uses it, and it holds what the change put into it.
+    #[must_use]
+    pub fn is_created_here(&self, name: &str) -> bool {
+        self.created.contains(name)
+    }
+
+    /// Notes that the change made a table.
+    pub fn create_table(&mut self, name: &str, table: Table) {
+        self.created.insert(name.to_owned());
+        self.schema.tables.insert(name.to_owned(), table);
+    }
+
+    /// Notes that the change made a table whose columns its statement does not say.
+    pub fn create_formless_table(&mut self, name: &str) {
+        self.created.insert(name.to_owned());
+        self.formless.insert(name.to_owned());
+    }
+
+    /// Notes that a table is gone.
+    pub fn drop_table(&mut self, name: &str) -> Option<Table> {
+        self.formless.remove(name);
+        self.schema.tables.remove(name)
+    }
+
+    /// Notes that the change added a column to a table that was there; its name folded as the engine compares names.
+    pub fn create_column(&mut self, table: &str, column: &str) {
+        self.created_columns.insert((table.to_owned(), column.to_owned()));
+    }
+
+    /// True for a column that this change itself added.
+    #[must_use]
+    pub fn is_column_created_here(&self, table: &str, column: &str) -> bool {
+        self.created_columns.contains(&(table.to_owned(), column.to_owned()))
+    }
+
+    /// Notes that the change made an object that is no table.
+    pub fn create_object(&mut self, kind: &str, name: &str) {
+        self.created_objects.insert((kind.to_owned(), name.to_owned()));
+    }
+
+    /// True for an object that is no table and that this change itself made.
+    #[must_use]
+    pub fn is_object_created_here(&self, kind: &str, name: &str) -> bool {
+        self.created_objects.contains(&(kind.to_owned(), name.to_owned()))
+    }
+
+    /// The names and definitions of all objects of a kind.
+    pub(crate) fn objects(&self, kind: &str) -> impl Iterator<Item = (&String, &String)> + use<'_> {
+        self.schema.objects.get(kind).into_iter().flatten()
+    }
+
+    /// The definition of an object that is no table.
+    pub(crate) fn object(&self, kind: &str, name: &str) -> Option<&String> {
+        self.schema.objects.get(kind)?.get(name)
+    }
+
+    /// Sets the definition of an object that is no table.
+    pub(crate) fn put_object(&mut self, kind: &str, name: &str, definition: String) {
+        self.schema.objects.entry(kind.to_owned()).or_default().insert(name.to_owned(), definition);
+    }
+
+    /// Notes that an object is gone, and returns its definition.
+    pub(crate) fn drop_object(&mut self, kind: &str, name: &str) -> Option<String> {
+        self.schema.objects.get_mut(kind)?.remove(name)
+    }
+
+    /// Moves a table to another name. Definitions that mention it are left to the caller.
+    pub(crate) fn rename_table(&mut self, from: &str, to: &str) -> Option<&mut Table> {
+        let table = self.schema.tables.remove(from)?;
+        if self.is_created_here(from) {
+            self.created.insert(to.to_owned());
+        }
+        self.schema.tables.insert(to.to_owned(), table);
+        self.schema.tables.get_mut(to)
+    }
+
+    /// Rows of a table; `None` when nobody knows. A table that this change made has none.
+    #[must_use]
+    pub fn rows(&self, name: &str) -> Option<u64> {
+        if self.is_created_here(name) { Some(0) } else { self.sizes.get(name).map(|size| size.rows) }
+    }
+
+    /// Without the triggers, functions and the like by which changes keep two columns or tables equal.
+    #[must_use]
+    pub fn without_helpers(mut self) -> Self {
+        for table in self.schema.tables.values_mut() {
+            table.triggers.retain(|name, _| !is_helper(name));
+            table.constraints.retain(|name, _| !is_helper(name));
+            table.indexes.retain(|name, _| !is_helper(name));
+        }
+        for objects in self.schema.objects.values_mut() {
+            objects.retain(|name, _| !is_helper(name));
+        }
+        self
+    }
+
+    /// A new change begins: what the one before made is in use now.
+    pub fn end_change(&mut self) {
+        self.created.clear();
+        self.created_columns.clear();
+        self.created_objects.clear();
+    }
+}

@@ -1,0 +1,195 @@
+//! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
+
+use crate::catalog::column::Attributes;
+use crate::draft::Draft;
+use crate::name::{self, backquote as q};
+use crate::rules::mysql::algorithm::{self, Algorithm};
+use crate::rules::mysql::column::shadow::{self, Shadow};
+use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
+use crate::rules::mysql::lock::COPY;
+use crate::rules::mysql::sync::{self, Trigger};
+use crate::rules::mysql::text::same;
+use crate::rules::mysql::{apply_clause, revert_clause, schema};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::shadow_column;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
+
+/// A directive says how values go to and fro, and what the new form is called.
+pub(crate) fn called(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    there: &Column,
+    new: &New,
+    ways: (&str, &str, &str),
+) -> Planned {
+    let (called, using, back) = ways;
+    if same(called, &there.name) {
+        return Err(Refused::SameNameForBothForms);
+    }
+    refuse_taken(found, called)?;
+    let named = New { name: called.to_owned(), ..new.clone() };
+    Ok(rename_column::beside(rule, found, there, &named, &format!("({using})"), &format!("({back})"))?
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazard(hazard!(KeepsNewName(found.shown(called)))))
+}
+
+/// The new form takes the name over. Clients say one name all the time; the server converts what they write.
+pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
+    shadow::check(rule, found, there)?;
+    refuse_keys(found, there)?;
+    let made = apply_clause::in_place(rule.target, found, there, new);
+    conversion::check(found, there, &found.table, &made)?;
+    if new.not_null {
+        algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
+    }
+    if !Attributes::of(there).auto_increment && new.auto_increment {
+        return Err(refusal!(AutoIncrementCopies(found.shown(&there.name))));
+    }
+    let other = name::own("other", &[&found.name, &there.name]);
+    // Both directions are the same text, and names stay where they are when the columns change places: the triggers are right before
+    // that moment and after it.
+    // Before it, every value fits both. After it, the old form is only kept for a rollback, and gets NULL for a value that it cannot hold.
+    let written = format!("NEW.{}", q(&there.name));
+    let kept = match conversion::not_of(&there.data_type, &written) {
+        Some(is_new) => format!("IF({is_new}, NULL, {written})"),
+        None => written,
+    };
+    let body = format!("SET NEW.{} = {kept}", q(&other));
+    let triggers: Vec<Trigger> =
+        sync::EVENTS.map(|event| Trigger::new(&found.name, "follow", event, &there.name, &body)).into();
+    let is_hidden = column::can_be_invisible(rule.target);
+    let beside = |new: &New| New {
+        name: other.clone(),
+        invisible: is_hidden,
+        not_null: false,
+        default: None,
+        on_update: None,
+        check: None,
+        position: Some(Position::After(there.name.clone())),
+        ..new.clone()
+    };
+    let old = New::of(there);
+    let (coming, going) = (beside(new), beside(&old));
+    let carried = shadow::carried(found, &there.name, &other, |name| shadow::own(found, name))?;
+    let kept = shadow::carried(found, &there.name, &other, str::to_owned)?;
+    let new_moves = new.on_update.is_some();
+    let shown = found.shown(&there.name);
+    let shadow = |new: &New, form: &str, carried: &shadow::Carried| Shadow {
+        found,
+        new: new.clone(),
+        shown: format!("the {form} form of {shown}"),
+        using: q(&there.name),
+        only_where: format!("{} IS NULL AND {} IS NOT NULL", q(&other), q(&there.name)),
+        default: None,
+        triggers: &triggers,
+        carried: carried.clone(),
+        moving: new_moves.then(|| there.name.clone()),
+    };
+    let (come, go) = (shadow(&coming, "new", &carried), shadow(&going, "old", &kept));
+    let made = &new.data_type;
+    let (what, differs) = differs(there, new, &other);
+    let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(found.rows);
+    let mut steps = shadow::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
+    // Nobody wrote the parts of a second that the server itself puts in.
+    let is_set_by_server = new.on_update.is_some()
+        || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
+    let misfits = conversion::not_exactly(&there.data_type, &q(&there.name)).filter(|_| !is_set_by_server);
+    let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
+    let came_back = came_back(found, there, new, &other, is_set_by_server);
+    steps.extend([came_back.clone(), swap(rule, found, [&old, new], [&coming, &going]), came_back]);
+    let mut retired = shadow::build(rule, &go)?.retire();
+    retired.release.extend(fits.clone());
+    steps.extend(retired.steps());
+    steps.extend(shadow::renamed(rule, found, &carried, &kept));
+    let holds_more = fits.is_some();
+    steps.extend(fits);
+    let engine = rule.target.engine;
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
+    let mut drafts = on(found, steps)
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazard(match holds_more {
+            true => hazard!(WiderAfterSwap(shown, there.data_type)),
+            false => hazard!(WiderAfterDrop(shown, there.data_type)),
+        })
+        .with_hazard(hazard!(BothTypes(shown, there.data_type, made)));
+    if !is_hidden {
+        drafts.warn(hazard!(TwoFormsBreakInsert(shown)));
+    }
+    Ok(drafts.of_columns(&[&there.name]))
+}
+
+/// A rollback goes on only if both forms have the same: before they change places, and after that.
+fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_server: bool) -> Draft {
+    let (own, other) = (q(&there.name), q(other));
+    let kinds = [&there.data_type, &new.data_type].map(|data_type| types::parts(data_type).0);
+    // A float is rounded when it is kept, and not yet when a trigger sees it.
+    let is_inexact = kinds.iter().any(|kind| ["float", "double", "json"].contains(kind) || kind.ends_with("blob"));
+    let differs = match is_inexact || is_set_by_server {
+        true => format!("({own} IS NULL) <> ({other} IS NULL)"),
+        false => format!("NOT ({own} <=> {other})"),
+    };
+    shadow_column::came_back(found, &there.name, &differs)
+        .why("Nothing is done; a rollback goes on from here only if both columns have every value.")
+}
+
+/// A foreign key wants the same type on both sides.
+fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refused> {
+    match schema::foreign_keys_on(&found.table, &there.name).next() {
+        None => Ok(()),
+        Some((name, key)) => Err(refusal!(ForeignKeyNeedsType(name, found.shown(&there.name), key.target))),
+    }
+}
+
+/// The two columns change places in one statement.
+fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: [&New; 2]) -> Draft {
+    let (name, other) = (q(&old.name), q(&coming.name));
+    let change = |stays: &New, leaves: &New, place: String, algorithm| {
+        let clause = format!(
+            "CHANGE COLUMN {name} {other} {}, CHANGE COLUMN {other} {name} {}{place}",
+            leaves.definition(),
+            stays.definition()
+        );
+        vec![rule.alter(found, clause, algorithm)]
+    };
+    let is_catalog_only = !old.not_null && !new.not_null;
+    let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
+    let is_copied_back = old.not_null && algorithm::copies_for_not_null(rule.target, &old.data_type);
+    let back = if is_copied_back { Algorithm::Copy } else { algorithm };
+    let place = if new.position.is_some() { revert_clause::place(&found.table, &old.name) } else { String::new() };
+    let shown = found.shown(&old.name);
+    let mut draft = step(
+        format!("swap the forms of {shown}"),
+        Phase::Contract,
+        change(new, going, new.place(), algorithm),
+        change(old, coming, place, back),
+    )
+    .holds(found, algorithm.mode())
+    .goes_through(if is_catalog_only { None } else { found.rows })
+    .why("Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.");
+    if new.not_null {
+        draft.require([found.no_row(format!("every row has a value in {shown}"), format!("{other} IS NULL"))]);
+    }
+    draft = draft.restored_at_once();
+    draft.step.restores_at_once = is_catalog_only;
+    draft
+}
+
+/// Which rows do not hold the same in both forms, as far as the two can be compared.
+fn differs(there: &Column, new: &New, other: &str) -> (String, String) {
+    let (one, other) = (q(&there.name), q(other));
+    let is_alike = |is: fn(&str) -> bool| is(&there.data_type) && is(&new.data_type);
+    let floats = ["float", "double"].contains(&types::parts(&there.data_type).0)
+        || ["float", "double"].contains(&types::parts(&new.data_type).0);
+    let is_comparable = is_alike(types::is_text) || (is_alike(types::is_number) && !floats);
+    if is_comparable {
+        (format!("every row has the same in both forms of {}", there.name), format!("NOT ({other} <=> {one})"))
+    } else {
+        (
+            format!("every row has a value in both forms of {}, or in none", there.name),
+            format!("({other} IS NULL) <> ({one} IS NULL)"),
+        )
+    }
+}

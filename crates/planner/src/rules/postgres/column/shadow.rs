@@ -1,0 +1,458 @@
+//! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
+
+use crate::catalog::column::Attributes;
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
+use crate::draft::{Draft, step};
+use crate::name::quote as q;
+use crate::plan::Target;
+use crate::rules::postgres::column::incoming_keys::{self, IncomingKey};
+use crate::rules::postgres::column::key_swap::{self, Key};
+use crate::rules::postgres::column::{not_null, owned_sequences};
+use crate::rules::postgres::constraint::drop_constraint;
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::index::build;
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::object::statistics::{self, Statistics};
+use crate::rules::postgres::object::view;
+use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{dependents, references};
+use crate::rules::strategy::backfill;
+use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind};
+use lockstep_core::step::{Phase, RowWrite};
+use std::collections::BTreeSet;
+
+/// A column beside another one.
+pub(crate) struct Shadow<'a> {
+    pub(crate) found: &'a Found,
+    /// The column that is there.
+    pub(crate) there: &'a Column,
+    /// The column that comes beside it.
+    pub(crate) new: Column,
+    /// The second column, for messages.
+    pub(crate) shown: String,
+    /// What fills `new`, over the columns of the row.
+    pub(crate) using: String,
+    /// What `new` is called by, and what makes and drops the trigger that keeps both in step.
+    pub(crate) trigger: &'a Trigger,
+    /// Indexes and constraints that `new` gets.
+    pub(crate) carried: Carried,
+}
+
+/// Indexes and constraints on a column, as they are to be on another one.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Carried {
+    /// Name, and the statement that builds it.
+    pub(crate) indexes: Vec<(String, String)>,
+    /// Name, and what it is.
+    pub(crate) constraints: Vec<(String, Constraint)>,
+    /// Unique indexes that stand in for a primary key.
+    pub(crate) keys: Vec<(String, String)>,
+    /// Foreign keys that point at it.
+    pub(crate) pointing: Vec<IncomingKey>,
+    /// Extended statistics.
+    pub(crate) statistics: Vec<Statistics>,
+}
+
+/// What is on `column`, for a column `other`; `naming` gives the names.
+pub(crate) fn carried(
+    found: &Found,
+    column: &str,
+    other: &str,
+    naming: impl Fn(&str) -> String,
+) -> Result<Carried, Refused> {
+    let mut carried = Carried::default();
+    let unreadable = |what: &str| refusal!(UnreadableDefinition(what));
+    for (name, known) in &found.table.indexes {
+        let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
+        let index = index.ok_or_else(|| unreadable(name))?;
+        if references::mentions(&index.body, column) {
+            let body = references::with_column(&index.body, column, other).ok_or_else(|| unreadable(name))?;
+            let index =
+                IndexDefinition { name: q(&naming(name)), is_only: false, table: found.sql(), body, ..index };
+            carried.indexes.push((naming(name), build::concurrently(&index.to_string())));
+        }
+    }
+    for (name, known) in &found.table.constraints {
+        let key = ForeignKey::of(known);
+        let own = key.map_or(known.definition.as_str(), |key| key.own);
+        // There is one primary key: it is handed over.
+        if known.kind != ConstraintKind::PrimaryKey && references::mentions(own, column) {
+            let own = references::with_column(own, column, other).ok_or_else(|| unreadable(name))?;
+            let renamed = |known: &String| if known == column { other.to_owned() } else { known.clone() };
+            let columns = known.columns.iter().map(renamed).collect();
+            let definition = match key {
+                Some(key) => ForeignKey { own: &own, ..key }.definition(),
+                None => own,
+            };
+            carried.constraints.push((naming(name), Constraint { kind: known.kind, columns, definition }));
+        }
+    }
+    Ok(carried)
+}
+
+/// What the new form gets under names of our own, and what the old form has; `others` are the names of the new form before the old
+/// one goes, and of the old form then.
+pub(crate) fn both(
+    rule: &Rule<'_>,
+    found: &Found,
+    key: Option<&Key>,
+    column: &str,
+    [new, old]: [&str; 2],
+) -> Result<[Carried; 2], Refused> {
+    let mut come = carried(found, column, new, |name| own(found, name))?;
+    let mut kept = carried(found, column, old, str::to_owned)?;
+    for pointing in incoming_keys::at(rule.catalog, &found.name, column) {
+        come.pointing.push(pointing.at(&found.name, column, new, &pointing.own()));
+        if !key.is_some_and(|key| key.takes_along(&pointing)) {
+            kept.pointing.push(pointing.at(&found.name, column, old, &pointing.name));
+        }
+    }
+    for [coming, going] in statistics::of(rule, found, column, [new, old])? {
+        come.statistics.push(coming);
+        kept.statistics.push(going);
+    }
+    if let Some(key) = key {
+        come.keys.push(key.coming(found, column, new)?);
+        kept.keys.push(key.going(found, column, old)?);
+    }
+    Ok([come, kept])
+}
+
+/// Refuses what cannot have a shadow of the type `to`.
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
+    let shown = found.shown(&column.name);
+    if column.generated.is_some() {
+        return Err(refusal!(ComputedColumn(shown)));
+    }
+    key_swap::check(found, &column.name)?;
+    incoming_keys::check(rule, found, column, to)?;
+    refuse_within_partitions(rule, found, &column.name)?;
+    refuse_used(rule, found, &column.name)?;
+    dependents::check(rule, found, column, to)
+}
+
+/// Refuses a column that something else is made of.
+pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
+    let shown = found.shown(column);
+    let is_made_of_it =
+        |known: &&Column| known.generated.as_deref().is_some_and(|text| references::mentions(text, column));
+    if let Some(computed) = found.table.columns.iter().find(is_made_of_it) {
+        let (table, name) = (found.sql(), q(&computed.name));
+        return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
+    }
+    match mentioned_elsewhere(rule, found, column) {
+        Some(what) => Err(refusal!(ChangeUsed(what, shown))),
+        None => Ok(()),
+    }
+}
+
+/// What belongs to a whole of several tables cannot be built beside writes, and a trigger of one does not work for the others.
+pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
+    let shown = found.shown(column);
+    if let Some(whole) = found.table.parents().next() {
+        return Err(refusal!(InheritedColumn(shown, whole)));
+    }
+    let has_heirs =
+        rule.catalog.schema.tables.values().any(|table| table.parents().any(|parent| parent == found.name.key()));
+    let is_indexed = {
+        let carried = carried(found, column, column, str::to_owned)?;
+        let is_key = key_swap::key(rule, found, column).is_some();
+        is_key
+            || !carried.indexes.is_empty()
+            || !incoming_keys::at(rule.catalog, &found.name, column).is_empty()
+            || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check)
+    };
+    let by = Options::of(&found.table).partitioning.map(|by| by.text);
+    if by.is_some_and(|by| is_indexed || references::mentions(by, column)) {
+        return Err(refusal!(IndexedOverPartitions(shown)));
+    }
+    if by.is_none() && has_heirs {
+        return Err(refusal!(ColumnHasHeirs(shown)));
+    }
+    Ok(())
+}
+
+/// A foreign key of any table that points at this one: its table and its name.
+pub(crate) fn pointing_at(rule: &Rule<'_>, target: &Name, column: Option<&str>) -> Option<(String, String)> {
+    let is_meant = |key: ForeignKey<'_>| column.is_none_or(|column| references::mentions(key.columns, column));
+    foreign_key::pointing_at(rule.catalog, target, is_meant).next()
+}
+
+/// A view, trigger, policy or computed column that uses the column.
+pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
+    let mentions = |text: &str| references::mentions(text, column);
+    let computed = found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions));
+    let trigger = dependents::trigger_using(&found.table, column);
+    let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && mentions(text);
+    let option = found.table.options.iter().find(uses);
+    computed
+        .map(|known| found.shown(&known.name))
+        .or_else(|| trigger.map(|name| format!("trigger {name}")))
+        .or_else(|| option.map(|(name, _)| name.clone()))
+        .or_else(|| view_on(rule, &found.name, Some(column)))
+}
+
+/// A view that uses the table, and the column of it.
+pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Option<String> {
+    let schema = &rule.catalog.schema;
+    let keys = schema.tables.keys().chain(schema.objects.get("view").into_iter().flat_map(|views| views.keys()));
+    let relations: BTreeSet<String> = keys.filter_map(|key| Some(Name::from_key(key)?.name)).collect();
+    let reads = |text: &str, column: &str| {
+        references::may_read(text, &table.name, column, &|name| relations.contains(name))
+    };
+    let uses =
+        |text: &str| references::mentions(text, &table.name) && column.is_none_or(|column| reads(text, column));
+    view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
+}
+
+/// The steps that make the second column, all of its rows filled and everything on it.
+pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn, Refused> {
+    let Shadow { found, there, new, .. } = shadow;
+    // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
+    if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
+        return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
+    }
+    let table = &found.name;
+    let shown = &shadow.shown;
+    let collation = Attributes::of(new).collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
+    let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
+    if let Some(default) = &new.default {
+        make.push(table.set_default(&new.name, default));
+    }
+    make.extend(shadow.trigger.create());
+    make.push(copy_of_grants(table, &there.name, &new.name));
+    make.extend(shadow.carried.statistics.iter().flat_map(Statistics::create));
+    let mut unmake = shadow.trigger.drop();
+    unmake.extend(shadow.carried.statistics.iter().map(Statistics::drop));
+    unmake.push(table.alter_part("DROP COLUMN", &new.name));
+    let add = found
+        .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
+        .why("The new form beside the old one; a trigger writes each when a client writes the other.")
+        .as_scaffolding();
+    let mut not_null = not_null::step(found, &new.name);
+    not_null.step.name = format!("not null {shown}");
+    let Carried { indexes, keys, constraints, pointing, .. } = &shadow.carried;
+    let index = |(name, sql): &(String, String)| {
+        let step = build::build(table, sql.clone(), &table.beside(name));
+        step.scans(found.rows).why("What the old form has, the new one has too; built beside writes.")
+    };
+    let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
+    attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
+    attach.extend(pointing.iter().map(|key| carried_constraint(&key.found(), &key.name, &key.constraint)));
+    let (fill, not_null) = (filled(rule.target, shadow)?, (!there.nullable).then_some(not_null));
+    Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null, attach })
+}
+
+fn filled(target: Target, shadow: &Shadow<'_>) -> Result<Draft, Refused> {
+    // The key is on the form that is there.
+    let in_force = |column: String| if column == shadow.new.name { shadow.there.name.clone() } else { column };
+    let key = shadow.found.key_or_place(target)?.into_iter().map(in_force).collect();
+    let column = q(&shadow.new.name);
+    let write = RowWrite::Copy(format!("{column} = {}", shadow.using));
+    Ok(backfill::fill(
+        shadow.found,
+        &shadow.shown,
+        shadow.found.batches(key, write, Some(format!("{column} IS NULL"))),
+    ))
+}
+
+fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Draft {
+    let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
+    if matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey) {
+        revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
+    }
+    let forward = drop_constraint::back(found, name, constraint);
+    let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, forward, revert)
+        .holds(found, ACCESS_EXCLUSIVE)
+        .why("What holds of the old form holds of the new one; proven online.");
+    // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
+    step.holds_all(foreign_key::target_of(constraint), ACCESS_EXCLUSIVE)
+}
+
+/// Proof that both columns hold the same.
+pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
+    shadow_column::compare(shown, found.no_row(format!("every row has the same in {column} and {other}"), differs))
+}
+
+/// Takes a column away. Sequences that belong to it go over to the other one.
+pub(crate) fn retire_owner(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<Retirement, Refused> {
+    let mut built = build(rule, shadow)?;
+    owned_sequences::hand_over(rule, &shadow.found.name, (&shadow.new.name, &shadow.there.name), &mut built.add);
+    Ok(built.retire())
+}
+
+/// The names of each index and constraint on the new column and on the old one, and true for an index.
+fn pairs<'a>(come: &'a Carried, kept: &'a Carried) -> Vec<(&'a str, &'a str, bool)> {
+    let indexes = come.indexes.iter().zip(&kept.indexes).map(|(new, old)| (&*new.0, &*old.0, true));
+    let constraints = come.constraints.iter().zip(&kept.constraints).map(|(new, old)| (&*new.0, &*old.0, false));
+    indexes.chain(constraints).collect()
+}
+
+/// In the transaction that exchanges the columns, what is on the new one takes over the replica identity and the comments; and back.
+pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
+    let (pairs, identity) = (pairs(come, kept), Options::of(&found.table).replica_identity);
+    if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| identity == Identity::Index(old)) {
+        let set = |index| found.name.alter_part("REPLICA IDENTITY USING INDEX", index);
+        exchange.append(set(new), set(old));
+    }
+    if !pairs.is_empty() {
+        let block = |body: String| sync::do_block(&format!("\nDECLARE\n  remark text;\nBEGIN\n{body}END "));
+        let there = pairs.iter().map(|(new, old, is_index)| commented(found, old, new, *is_index));
+        let back = pairs.iter().map(|(new, old, is_index)| commented(found, new, old, *is_index));
+        exchange.append(block(there.collect()), block(back.collect()));
+    }
+}
+
+/// The comment of an index or constraint, for another one.
+fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
+    let table = found.sql();
+    let (remark, target) = if is_index {
+        let index = literal(&found.name.beside(from).sql());
+        (
+            format!("pg_catalog.obj_description({index}::pg_catalog.regclass, 'pg_class')"),
+            format!("INDEX {}", found.name.beside(to).sql()),
+        )
+    } else {
+        let constraint = format!(
+            "SELECT pg_catalog.obj_description(known.oid, 'pg_constraint') FROM pg_catalog.pg_constraint AS known \
+             WHERE known.conrelid = {}::pg_catalog.regclass AND known.conname = {}",
+            literal(&table),
+            literal(from)
+        );
+        (format!("({constraint})"), format!("CONSTRAINT {} ON {table}", q(to)))
+    };
+    let comment = literal(&format!("COMMENT ON {} IS %L", target.replace('%', "%%")));
+    format!(
+        "  remark := {remark};\n  IF remark IS NOT NULL THEN\n    EXECUTE pg_catalog.format({comment}, remark);\n  END IF;\n"
+    )
+}
+
+/// See [`shadow_column::fits`]. `again` is what becomes of a value that goes back and comes again.
+pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
+    let changes = again.map(|again| format!(" OR {}", sync::differs(&q(column), again))).unwrap_or_default();
+    let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", q(column));
+    shadow_column::fits(found, column, data_type, &misfits)
+}
+
+/// Gives what was carried its own names, now that they are free.
+pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
+    let rename = |from: &str, to: &str, is_index: bool| match is_index {
+        true => format!("ALTER INDEX {} RENAME TO {}", found.name.beside(from).sql(), q(to)),
+        false => found.name.rename_constraint(from, to),
+    };
+    let both_ways = |(own, wanted, is_index)| (rename(own, wanted, is_index), rename(wanted, own, is_index));
+    let (mut forward, mut revert): (Vec<_>, Vec<_>) = pairs(own, wanted).into_iter().map(both_ways).unzip();
+    forward.extend(wanted.pointing.iter().map(|key| key.renamed(&key.own(), &key.name)));
+    revert.extend(wanted.pointing.iter().map(|key| key.renamed(&key.name, &key.own())));
+    forward.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| own.renamed(wanted)));
+    revert.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| wanted.renamed(own)));
+    if forward.is_empty() {
+        return None;
+    }
+    let draft = step(format!("names of what is on {found}"), Phase::Contract, forward, revert)
+        .holds(found, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
+        .why("Indexes and constraints get the names that the statement leaves them.");
+    let others = wanted.pointing.iter().filter(|key| key.of != found.name);
+    Some(draft.holds_all(others.map(|key| &key.of), ACCESS_EXCLUSIVE).restored_at_once())
+}
+
+/// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
+fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
+    let body = format!(
+        "\nDECLARE\n  given record;\n  remark text;\n  setting text;\nBEGIN\n  FOR given IN\n    SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
+         CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
+         FROM pg_catalog.pg_attribute AS known, pg_catalog.aclexplode(known.attacl) AS one\n    \
+         WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
+         EXECUTE pg_catalog.format('GRANT %s (%I) ON %s TO %s%s', given.what, {to}, {sql}, given.whom,\n      \
+         CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\n  \
+         SELECT pg_catalog.col_description(known.attrelid, known.attnum) INTO remark FROM pg_catalog.pg_attribute AS known\n    \
+         WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from};\n  \
+         IF remark IS NOT NULL THEN\n    EXECUTE pg_catalog.format('COMMENT ON COLUMN %s.%I IS %L', {sql}, {to}, remark);\n  END IF;\n  \
+         FOR setting IN\n    SELECT CASE WHEN known.attstattarget >= 0 THEN 'SET STATISTICS ' || known.attstattarget END\n    \
+         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n    \
+         UNION ALL SELECT 'SET (' || pg_catalog.array_to_string(known.attoptions, ', ') || ')'\n    \
+         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
+         IF setting IS NOT NULL THEN\n      EXECUTE pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I %s', {sql}, {to}, setting);\n    END IF;\n  END LOOP;\nEND ",
+        regclass = literal(&table.sql()),
+        sql = literal(&table.sql()),
+        from = literal(from),
+        to = literal(to),
+    );
+    sync::do_block(&body)
+}
+
+/// What a trigger does with a value that the old column cannot hold.
+#[derive(Clone, Copy)]
+pub(crate) enum Misfit {
+    /// The client's write fails.
+    Fails,
+    /// The old column is only kept for a rollback, and gets NULL.
+    BecomesNull,
+}
+
+/// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
+pub(crate) fn trigger(
+    found: &Found,
+    [there, new]: [&Column; 2],
+    ways: [&str; 2],
+    of: &str,
+    misfit: Misfit,
+) -> Trigger {
+    let (old_form, new_form) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&new.name)));
+    let over = |expression: &str| match found
+        .table
+        .columns
+        .iter()
+        .chain([new, there])
+        .find(|known| q(&known.name) == expression)
+    {
+        Some(_) => format!("NEW.{expression}"),
+        None => sync::over_new(&found.name, expression),
+    };
+    let [using, back] = ways.map(over);
+    let declarations = match &new.default {
+        Some(default) => format!("  lockstep_initial {} := {default};\n", new.data_type),
+        None => format!("  lockstep_initial {};\n", new.data_type),
+    };
+    let is_given = sync::differs(&new_form, "lockstep_initial");
+    let new_changed = sync::differs(&new_form, &format!("OLD.{}", q(&new.name)));
+    let old_changed = sync::differs(&old_form, &format!("OLD.{}", q(&there.name)));
+    let mut is_other = sync::differs(&new_form, "lockstep_made");
+    if using.starts_with('(') {
+        // A value may be what becomes of NULL.
+        is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
+    }
+    let set_old = match misfit {
+        Misfit::BecomesNull => format!(
+            "BEGIN\n        {old_form} := {back};\n      EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN\n        \
+             {old_form} := NULL;\n      END"
+        ),
+        Misfit::Fails => format!("{old_form} := {back}"),
+    };
+    // Not every json is one for jsonb. What is missing is found before clients are told to switch.
+    let make = match there.data_type == "json" && new.data_type == "jsonb" {
+        true => format!(
+            "BEGIN\n    lockstep_made := {using};\n  EXCEPTION WHEN data_exception THEN\n    lockstep_made := NULL;\n  END"
+        ),
+        false => format!("lockstep_made := {using}"),
+    };
+    let body = format!(
+        "  {make};\n  IF TG_OP = 'INSERT' THEN\n    IF NOT ({is_given}) THEN\n      {new_form} := lockstep_made;\n    \
+         ELSIF {is_other} THEN\n      {set_old};\n    END IF;\n  ELSIF {new_changed} THEN\n    IF {is_other} THEN\n      \
+         {set_old};\n    END IF;\n  ELSIF {old_changed} OR ({new_form} IS NULL AND {old_form} IS NOT NULL) THEN\n    \
+         {new_form} := lockstep_made;\n  ELSIF {old_form} IS NULL AND {new_form} IS NOT NULL AND ({is_other}) THEN\n    \
+         {set_old};\n  END IF;\n"
+    );
+    let declarations = format!("{declarations}  lockstep_made {};\n", new.data_type);
+    Trigger::new(&found.name, "sync", of, &declarations, &body)
+}
+
+/// A name of our own for something that takes the place of another.
+pub(crate) fn own(found: &Found, name: &str) -> String {
+    found.name.own("twin", name)
+}

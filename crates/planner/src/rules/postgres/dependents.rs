@@ -1,0 +1,311 @@
+//! What the server knows of a table, and a second form of a column would not have, or would set in motion: what the catalog tells is
+//! refused, the rest is looked for on every node before the first step.
+
+use crate::catalog::postgres::{IndexDefinition, UserType};
+use crate::catalog::table::{Identity, Options};
+use crate::draft::{Draft, Drafts, catalog_assertion};
+use crate::name::{self, quote as q};
+use crate::rules::postgres::column::widening::{Kind, kind};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::{references, sync};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::step::{Action, Assertion};
+use sqlparser::ast::Statement;
+use std::collections::BTreeSet;
+
+/// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
+pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Result<(), Refused> {
+    if Options::of(known).replica_identity != Identity::Index(index) {
+        return Ok(());
+    }
+    Err(refusal!(ReplicaIdentity(index, table)))
+}
+
+/// Refuses a second form of the type `to`.
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
+    refuse_domain(rule, found, there, to)?;
+    if !there.nullable {
+        refuse_composite(rule, found, there)?;
+    }
+    let shown = found.shown(&there.name);
+    if kind(&there.data_type) != kind(to)
+        && let Some(name) = comparing(&found.table, &there.name)
+    {
+        return Err(refusal!(ComparedAsOldType(name, shown, there.data_type, to)));
+    }
+    refuse_whole_rows(rule, found)
+}
+
+/// Refuses a second column that would get more than its values from its type.
+pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
+    let shown = found.shown(&there.name);
+    for data_type in [&*there.data_type, to] {
+        if let Some(what) = domain_brings(rule, data_type) {
+            return Err(refusal!(ShadowOfDomain(shown, data_type, what)));
+        }
+    }
+    Ok(())
+}
+
+/// What a domain does to every column of its type.
+fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
+    let UserType::Domain { is_checked, has_default } = rule.catalog.user_type(data_type)? else { return None };
+    is_checked.then_some("constraint").or(has_default.then_some("default"))
+}
+
+/// NOT NULL of rows within a row cannot be proven beside writes: a check treats a row with a NULL in it as NULL.
+pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
+    let is_composite = matches!(rule.catalog.user_type(&column.data_type), Some(UserType::Composite))
+        || rule.catalog.schema.tables.contains_key(&column.data_type);
+    if !is_composite || found.is_empty_here() {
+        return Ok(());
+    }
+    let shown = found.shown(&column.name);
+    Err(refusal!(CompositeNotNull(shown, column.data_type, q(&column.name))))
+}
+
+/// An index or check in whose expressions the column stands.
+fn comparing(table: &Table, column: &str) -> Option<String> {
+    let compares = |index: IndexDefinition| index.expressions().any(|text| references::mentions(text, column));
+    let index = table.indexes.iter().find(|(_, index)| IndexDefinition::of(index).is_some_and(compares));
+    let check = table.constraints.iter().find(|(_, constraint)| {
+        constraint.kind == ConstraintKind::Check && references::mentions(&constraint.definition, column)
+    });
+    index.map(|(name, _)| format!("index {name}")).or_else(|| check.map(|(name, _)| format!("check {name}")))
+}
+
+/// A trigger that uses the column: by its name, or as a function finds it that gets the name as an argument.
+pub(crate) fn trigger_using<'a>(table: &'a Table, column: &str) -> Option<&'a str> {
+    let is_argument =
+        |text: &str| text.rsplit_once(" EXECUTE ").is_some_and(|(_, call)| call.contains(&literal(column)));
+    let uses = |text: &str| references::mentions(text, column) || is_argument(text);
+    table.triggers.iter().find(|(_, text)| uses(text)).map(|(name, _)| name.as_str())
+}
+
+/// The functions that a table's triggers call, with their text.
+fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<Item = (&'a String, &'a String)> {
+    let functions = rule.catalog.objects("function");
+    functions.filter(|(key, _)| {
+        let name = key.split('(').next().and_then(Name::from_key);
+        name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
+    })
+}
+
+/// True when the text says `NEW.column` or `OLD.column`.
+fn is_of_row(text: &str, column: &str) -> bool {
+    let plain: String =
+        text.to_lowercase().chars().filter(|character| !character.is_whitespace() && *character != '"').collect();
+    let is_part = |character: char| character.is_alphanumeric() || character == '_';
+    ["new.", "old."].iter().any(|row| {
+        let field = format!("{row}{}", column.to_lowercase());
+        plain.match_indices(&field).any(|(at, _)| !plain[at + field.len()..].starts_with(is_part))
+    })
+}
+
+/// Fails on a node where a trigger still uses a column that goes. What a cancelled change left behind is in no catalog.
+pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
+    let query = format!(
+        "SELECT pg_catalog.format('trigger %I calls %s, which uses the column', one.tgname, one.tgfoid::pg_catalog.regprocedure) AS problem, \
+         CASE WHEN one.tgname LIKE '~lockstep%' THEN pg_catalog.format('a cancelled or running change made it: roll that change back, or: \
+         DROP TRIGGER %I ON %s', one.tgname, one.tgrelid::pg_catalog.regclass) ELSE 'replace the function by one that does without it' END AS remedy \
+         FROM pg_catalog.pg_trigger AS one JOIN pg_catalog.pg_proc AS called ON called.oid = one.tgfoid \
+         WHERE one.tgrelid = {}::pg_catalog.regclass AND NOT one.tgisinternal AND one.tgenabled <> 'D' \
+         AND called.prosrc ~* {}",
+        literal(&found.sql()),
+        literal(&format!("\\m(new|old)\\s*\\.\\s*\"?{}\\M", escaped(column)))
+    );
+    catalog_assertion(format!("no trigger uses {}", found.shown(column)), query)
+}
+
+/// Fails on a node where the old type rounds the default: what the two forms begin with would differ.
+pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<Assertion> {
+    let may_round = matches!(kind(to), Kind::Number | Kind::Time) && kind(&there.data_type) == kind(to);
+    let is_checked = may_round && there.data_type != to && has_stable_value(there.default.as_deref());
+    let default = there.default.as_ref().filter(|_| is_checked)?;
+    let was = format!("(({default})::{})::{to}", there.data_type);
+    let query = format!(
+        "SELECT 'the default is rounded to ' || {was} AS problem, \
+         pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I SET DEFAULT %s', {}, {}, {was}) AS remedy WHERE {}",
+        literal(&found.sql()),
+        literal(&there.name),
+        sync::differs(&was, &format!("({default})::{to}"))
+    );
+    Some(catalog_assertion(format!("the default of {} fits {}", found.shown(&there.name), there.data_type), query))
+}
+
+/// For a regular expression.
+fn escaped(name: &str) -> String {
+    let escape = |character: char| match character.is_alphanumeric() || character == '_' {
+        true => character.to_string(),
+        false => format!("\\{character}"),
+    };
+    name.chars().map(escape).collect()
+}
+
+/// What stands between the quotes around a function's body.
+fn body(function: &str) -> &str {
+    let quoted = |tag: &str| Some(function.split_once(tag)?.1.rsplit_once(tag)?.0);
+    quoted("$function$").or_else(|| quoted("$$")).unwrap_or(function)
+}
+
+/// Refuses another column where a trigger writes whole rows into another table: it would not fit there.
+pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
+    let writes_rows = |text: &str| {
+        let text = body(text).to_lowercase();
+        ["new.*", "old.*"].iter().any(|row| text.contains(row))
+    };
+    match trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text)) {
+        None => Ok(()),
+        Some((name, _)) => Err(refusal!(TriggerWritesWholeRows(found, name))),
+    }
+}
+
+/// Refuses another name for a column, or none (`to`), when a trigger's function uses it; names other functions that may use it.
+pub(crate) fn functions_that_say(
+    rule: &Rule<'_>,
+    found: &Found,
+    column: &str,
+    to: Option<&str>,
+) -> Result<Vec<Hazard>, Refused> {
+    let shown = found.shown(column);
+    let says =
+        |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
+    // Of a column that goes, others may have the name.
+    let uses = |text: &str| match to {
+        Some(_) => references::mentions(body(text), column),
+        None => is_of_row(body(text), column) || (says(text, column) && says(text, &found.name.name)),
+    };
+    if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)) {
+        return Err(match to {
+            Some(to) => refusal!(TriggerNeedsName(found, name, column, literal(to), literal(column))),
+            None => refusal!(TriggerNeedsColumn(found, name, column)),
+        });
+    }
+    let functions = rule.catalog.objects("function");
+    let users = functions.filter(|(_, text)| says(text, column) && says(text, &found.name.name));
+    let hazard = |(name, _): (&String, &String)| hazard!(FunctionMayUseColumn(name, shown));
+    Ok(users.map(hazard).collect())
+}
+
+/// Words behind which a statement names a table.
+const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "table", "only", "truncate"];
+
+/// Functions that read or write the table by its name, each with a table that stays and whose triggers call it, if there is one: the server
+/// allows the name to go, and every write there fails. Those that say its `new` name as well know what to do.
+pub(crate) fn functions_on<'a>(
+    rule: &'a Rule<'_>,
+    table: &Name,
+    new: Option<&Name>,
+    going: &[Name],
+) -> Vec<(&'a str, Option<&'a str>)> {
+    let called_by = |function: &str| {
+        let name = function.split('(').next().and_then(Name::from_key)?;
+        let calls = |known: &Table| known.triggers.values().any(|trigger| references::calls(trigger, &name));
+        let stays = |key: &String| going.iter().all(|name| name.key() != *key);
+        let tables = &rule.catalog.schema.tables;
+        tables.iter().find(|(key, known)| stays(key) && calls(known)).map(|(key, _)| key.as_str())
+    };
+    let functions = rule.catalog.objects("function");
+    let concerned =
+        functions.filter(|(_, text)| has_table(text, table) && !new.is_some_and(|new| has_table(text, new)));
+    concerned.map(|(name, _)| (name.as_str(), called_by(name))).collect()
+}
+
+/// True when a statement of the function's body names the table.
+fn has_table(function: &str, table: &Name) -> bool {
+    let text = body(function).to_lowercase();
+    let words = name::words_in(&text);
+    let before = |at: usize| at.checked_sub(1).map_or("", |at| words[at]);
+    (0..words.len()).filter(|at| words[*at] == table.name.to_lowercase()).any(|at| {
+        let at = if before(at) == table.schema.to_lowercase() { at - 1 } else { at };
+        BEFORE_TABLE.contains(&before(at))
+    })
+}
+
+/// Fails on a node where something else needs the column: the catalog does not tell of publications.
+pub(crate) fn column_is_free(found: &Found, column: &str) -> Assertion {
+    let (table, name) = (literal(&found.sql()), literal(column));
+    let query = format!(
+        "SELECT pg_catalog.pg_describe_object(known.classid, known.objid, known.objsubid) AS problem, \
+         'drop it before, and create it again after' AS remedy \
+         FROM pg_catalog.pg_depend AS known JOIN pg_catalog.pg_attribute AS one ON one.attrelid = known.refobjid AND one.attnum = known.refobjsubid \
+         WHERE known.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass AND known.refobjid = {table}::pg_catalog.regclass \
+         AND one.attname = {name} AND known.classid NOT IN ('pg_catalog.pg_attrdef'::pg_catalog.regclass, \
+         'pg_catalog.pg_constraint'::pg_catalog.regclass, 'pg_catalog.pg_class'::pg_catalog.regclass, \
+         'pg_catalog.pg_statistic_ext'::pg_catalog.regclass)"
+    );
+    catalog_assertion(format!("nothing but keys, indexes and statistics needs {}", found.shown(column)), query)
+}
+
+/// Fails on a node where other tables or functions need what goes with the tables: their sequences, and the types of their rows.
+pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
+    let gone = tables.iter().map(|table| format!("pg_catalog.to_regclass({})", literal(&table.sql())));
+    let gone = gone.collect::<Vec<_>>().join(", ");
+    let (classes, types) =
+        ("'pg_catalog.pg_class'::pg_catalog.regclass", "'pg_catalog.pg_type'::pg_catalog.regclass");
+    let query = format!(
+        "SELECT DISTINCT pg_catalog.pg_describe_object(known.classid, known.objid, known.objsubid) || ' needs ' || \
+         pg_catalog.pg_describe_object(known.refclassid, known.refobjid, 0) AS problem, 'change it so that it does not' AS remedy \
+         FROM (SELECT classid AS class, objid AS id FROM pg_catalog.pg_depend WHERE classid = {classes} AND refclassid = {classes} \
+         AND refobjid IN ({gone}) AND deptype IN ('a', 'i') \
+         UNION ALL SELECT {types}, one.oid FROM pg_catalog.pg_type AS one LEFT JOIN pg_catalog.pg_type AS element ON element.oid = one.typelem \
+         WHERE one.typrelid IN ({gone}) OR element.typrelid IN ({gone})) AS going \
+         JOIN pg_catalog.pg_depend AS known ON known.refclassid = going.class AND known.refobjid = going.id AND known.deptype = 'n' \
+         LEFT JOIN pg_catalog.pg_attrdef AS given ON known.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass AND given.oid = known.objid \
+         WHERE coalesce(given.adrelid, CASE known.classid WHEN {classes} THEN known.objid END, 0) NOT IN ({gone})"
+    );
+    catalog_assertion(format!("nothing else needs what goes with {of}"), query)
+}
+
+/// What a statement sets in motion in tables in use.
+pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
+    let writes_rows = matches!(parsed, Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_));
+    let reads_rows = |draft: &Draft, table: &Name| {
+        let from = format!("FROM {}", table.sql());
+        let is_of_table = |assertion: &Assertion| assertion.violations_query.contains(&from);
+        let acts = |action: &Action| match action {
+            Action::Backfill(backfill) => backfill.table == table.sql(),
+            Action::Assert { assertions } => assertions.iter().any(is_of_table),
+            _ => false,
+        };
+        let mut actions = [Some(&draft.step.forward), draft.step.revert.as_ref()].into_iter().flatten();
+        draft.step.preconditions.iter().any(is_of_table) || actions.any(acts)
+    };
+    let mut tables = BTreeSet::new();
+    for draft in &drafts.steps {
+        let targets = draft.step.targets.iter().filter_map(|table| Name::from_key(table));
+        tables.extend(targets.filter(|table| writes_rows || reads_rows(draft, table)));
+    }
+    let is_restricted = |table: &&Name| {
+        let known = rule.catalog.schema.tables.get(&table.key());
+        !rule.catalog.is_created_here(&table.key())
+            && known.is_some_and(|known| Options::of(known).has_row_security)
+    };
+    for table in tables.iter().filter(is_restricted) {
+        if let Some(first) = drafts.steps.first_mut() {
+            let query = format!(
+                "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
+                     WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",
+                literal(&table.sql())
+            );
+            first.require([catalog_assertion(format!("the agent sees every row of {table}"), query)]);
+        }
+    }
+}
+
+/// A session remembers the types of a row's columns for the functions of triggers, and these fail when a type changes. Altering a function, even to
+/// the cost that it has, makes every session load it again.
+pub(crate) fn reload_functions(rule: &Rule<'_>, found: &Found) -> Option<String> {
+    trigger_functions(rule, &found.table).next()?;
+    let body = format!(
+        "\nDECLARE\n  one record;\nBEGIN\n  FOR one IN\n    SELECT DISTINCT called.oid::pg_catalog.regprocedure AS name, called.procost AS cost\n    \
+         FROM pg_catalog.pg_trigger AS known JOIN pg_catalog.pg_proc AS called ON called.oid = known.tgfoid\n    \
+         WHERE known.tgrelid = {}::pg_catalog.regclass AND NOT known.tgisinternal AND pg_catalog.pg_has_role(called.proowner, 'USAGE')\n  \
+         LOOP\n    EXECUTE pg_catalog.format('ALTER FUNCTION %s COST %s', one.name, one.cost);\n  END LOOP;\nEND ",
+        literal(&found.sql())
+    );
+    Some(sync::do_block(&body))
+}

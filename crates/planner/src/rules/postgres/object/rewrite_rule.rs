@@ -1,0 +1,63 @@
+//! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
+
+use crate::name::quote as q;
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::words::Words;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::step::Action;
+
+/// As the schema calls it.
+fn key(name: &str, table: &Name) -> String {
+    format!("{name} of {table}")
+}
+
+fn dropping(name: &str, table: &Name) -> String {
+    format!("DROP RULE {} ON {}", q(name), table.sql())
+}
+
+/// The words behind CREATE RULE.
+pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    let name = words.ident()?;
+    if !words.skip_past("TO") {
+        return Err(refusal!(TableOmitted("rule", "CREATE RULE ... AS ON ... TO")));
+    }
+    let found = rule.found_named(words.name()?)?;
+    if !found.is_new {
+        return Err(refusal!(RuleOnUsedTable(name, found)));
+    }
+    let sql = rule.statement.sql.clone();
+    object::put(rule, "rule", &key(&name, &found.name), sql.clone());
+    let why = "The table is new: nobody waits for it.";
+    let step = expand(format!("rule {name} of {found}"), sql, dropping(&name, &found.name), why);
+    Ok(anywhere(vec![step.holds(&found, ACCESS_EXCLUSIVE)]))
+}
+
+/// The words behind DROP RULE.
+pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    let if_exists = words.words(&["IF", "EXISTS"]);
+    let name = words.ident()?;
+    if !words.word("ON") {
+        return Err(refusal!(TableOmitted("rule", "DROP RULE ... ON")));
+    }
+    let found = rule.found_named(words.name()?)?;
+    let key = key(&name, &found.name);
+    let known = rule.object("rule", &key);
+    if known.is_none() && if_exists && rule.catalog.is_complete {
+        return Ok(nothing_at_all(hazard!(Absent("rule", key))));
+    }
+    let back = match known {
+        Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
+        None => rule.statement.revert_or(Refused::UnknownRule)?,
+    };
+    let forward = dropping(&name, &found.name);
+    let mut drafts = object::dropping_known(rule, ("rule", &key), &format!("rule {key}"), forward, back);
+    for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
+        *draft = draft.clone().holds(&found, ACCESS_EXCLUSIVE);
+    }
+    rule.catalog.drop_object("rule", &key);
+    Ok(drafts)
+}
