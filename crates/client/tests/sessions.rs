@@ -177,7 +177,7 @@ async fn lease_that_was_over_stays_over_until_reopened() {
 async fn announced_version_is_adopted_and_acknowledged() {
     let story = Story::begin().await;
     story.announce(8, 2);
-    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 2);
+    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 8);
     let guard = story.session.guard().unwrap();
     assert_eq!((guard.version(), guard.phase("0042")), (Version(2), Some(Phase::SwitchWrites)));
 }
@@ -191,7 +191,7 @@ async fn guard_on_the_old_version_delays_the_acknowledgement() {
     story.barrier().await;
     assert_eq!((old.version(), story.acknowledged()), (Version(1), vec![]));
     drop(old);
-    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 2);
+    assert_eq!(story.agent.called("acknowledge", 1).await[0].number, 8);
 }
 
 #[tokio::test(start_paused = true)]
@@ -313,7 +313,7 @@ async fn announcement_of_an_agent_that_lags_is_ignored() {
     story.barrier().await;
     story.announce(10, 4);
     story.agent.called("acknowledge", 2).await;
-    assert_eq!(story.acknowledged(), [3, 4]);
+    assert_eq!(story.acknowledged(), [9, 10]);
 }
 
 #[tokio::test(start_paused = true)]

@@ -21,7 +21,7 @@ pub struct InFlight {
     pub since: Timestamp,
     /// How far it is.
     pub stage: Stage,
-    /// Log index of an operator's newest order to try at once what waits for its next attempt. 0 if there was none.
+    /// Log index at which nodes were last told to try again at once: by an operator, or because their readiness was dropped. 0 if never.
     #[serde(default, skip_serializing_if = "LogIndex::is_none")]
     pub hurried_at: LogIndex,
     /// The newest announcement that concerns it: clients must acknowledge this one or a later one. 0 if there was none.

@@ -493,10 +493,11 @@ impl State {
     pub(crate) fn forget_readiness(&mut self, of_step: impl Fn(&Scope) -> bool, of_node: impl Fn(NodeId) -> bool) {
         for flight in self.flights.values_mut() {
             if let Stage::Preparing { reports } = &mut flight.stage
-                && !reports.is_empty()
+                && reports.keys().any(|node| of_node(*node))
                 && of_step(&Scope::of(self.changes[&flight.change].footprint.as_ref()))
             {
                 reports.retain(|node, _| !of_node(*node));
+                flight.hurried_at = self.applied;
             }
         }
     }

@@ -16,13 +16,15 @@ use sqlparser::ast::{self, AssignmentTarget};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The footprint of the change that moves the catalog from `before` to `after`; `None` if it may touch anything.
+/// `created` includes what one of its statements creates and a later one drops.
 pub(crate) fn of(
     engine: Engine,
     drafted: &[(&Statement, Drafts)],
     before: &Catalog,
     after: &Catalog,
+    created: BTreeSet<Object>,
 ) -> Option<Footprint> {
-    let mut claims = Claims { engine, before, after, writes: BTreeSet::new(), reads: BTreeSet::new() };
+    let mut claims = Claims { engine, before, after, writes: created, reads: BTreeSet::new() };
     claims.write_differences();
     for (statement, drafts) in drafted {
         claims.add(statement, drafts)?;
@@ -31,11 +33,24 @@ pub(crate) fn of(
     claims.read_carried();
     claims.widen_to_families();
     claims.add_dependents();
+    claims.add_sequences();
     let mut footprint = Footprint::of(claims.writes, claims.reads);
     if let Some(observed) = &before.observed {
         footprint.note_seen(observed, &before.schema);
     }
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
+}
+
+/// The tables and other objects that `now` has, and `before` has not.
+pub(crate) fn created(before: &Catalog, now: &Catalog) -> Vec<Object> {
+    let (made, before, now) = (now.created_tables(), &before.schema, &now.schema);
+    let tables = now.tables.keys().chain(made).filter(|name| !before.tables.contains_key(*name));
+    let is_new =
+        |object: &Object| before.objects.get(&object.kind).is_none_or(|known| !known.contains_key(&object.name));
+    tables
+        .map(|name| Object::whole("table", name))
+        .chain(others(now).map(|(object, _)| object).filter(is_new))
+        .collect()
 }
 
 /// The footprint of what a person says it has to do with.
@@ -99,6 +114,9 @@ impl Claims<'_> {
         let mut words = Words::default();
         words.add_written(&statement.sql);
         let verb = first_word(&statement.sql);
+        if verb == "alter" {
+            self.add_altered(&words)?;
+        }
         let writes_rows =
             ["insert", "update", "delete", "replace", "truncate", "with", "copy"].contains(&verb.as_str());
         let mut makes_table = false;
@@ -162,6 +180,44 @@ impl Claims<'_> {
             self.writes.insert(Object::part("options", &name, ""));
         }
         Some(())
+    }
+
+    /// What an `ALTER` does to types, functions and the like, of which the catalog does not follow every change. `None` if it moves
+    /// objects that it does not name.
+    fn add_altered(&mut self, statement: &Words) -> Option<()> {
+        let words: Vec<&str> = statement.text.split(is_between).filter(|word| !word.is_empty()).collect();
+        let new_name = match words[..] {
+            [_, "schema" | "extension", ..] | [.., "set", "schema", _] => return None,
+            [_, "table" | "index", ..] => return Some(()),
+            [.., "rename", "to", name] => Some(name),
+            _ => None,
+        };
+        let objects = others(&self.before.schema).map(|(object, _)| object);
+        for object in objects.filter(|object| object.kind != "schema" && statement.has(bare(&object.name))) {
+            self.reads
+                .extend(new_name.map(|name| Object::side_effect(&format!("{}{name}", prefix(&object.name)))));
+            self.writes.insert(object);
+        }
+        Some(())
+    }
+
+    /// PostgreSQL creates, alters and drops the sequence of a serial or identity column together with the column.
+    fn add_sequences(&mut self) {
+        let sequences: Vec<&String> = self.before.objects("sequence").map(|(name, _)| name).collect();
+        for (name, table) in &self.before.schema.tables {
+            let is_written = |column: &&Column| self.writes.contains(&Object::part("column", name, &column.name));
+            for column in table.columns.iter().filter(is_written) {
+                let mut words = Words::default();
+                words.add(&column.describe());
+                let usual = format!("{}_{}_seq", bare(name), column.name);
+                // An identity does not name its sequence, which keeps its name when the table or column is renamed.
+                let may_be_any =
+                    words.has("identity") && !sequences.iter().any(|sequence| bare(sequence) == usual);
+                let is_its =
+                    |sequence: &&&String| may_be_any || bare(sequence) == usual || words.has(bare(sequence));
+                self.reads.extend(sequences.iter().filter(is_its).map(|sequence| Object::side_effect(sequence)));
+            }
+        }
     }
 
     /// Tables that the words name, with their columns. What functions and views mention that are named counts as well.
@@ -275,8 +331,7 @@ impl Claims<'_> {
 
     /// Copies of tables and the like, which exist for some steps only. They are made beside the tables that they serve.
     fn add_helpers<'t>(&mut self, words: &Words, tables: impl Iterator<Item = &'t String>) {
-        let prefixes: BTreeSet<&str> =
-            tables.map(|table| table.rfind('.').map_or("", |dot| &table[..=dot])).collect();
+        let prefixes: BTreeSet<&str> = tables.map(|table| prefix(table)).collect();
         for helper in words.words.iter().filter(|word| name::is_helper(word)) {
             self.reads.extend(prefixes.iter().map(|prefix| Object::side_effect(&format!("{prefix}{helper}"))));
         }
@@ -406,6 +461,11 @@ fn first_word(sql: &str) -> String {
 fn bare(name: &str) -> &str {
     let name = name.split('(').next().unwrap_or(name);
     name.rsplit('.').next().unwrap_or(name).trim_matches('"')
+}
+
+/// The namespace of a name with its dot, if it has one.
+fn prefix(name: &str) -> &str {
+    name.split('(').next().and_then(|name| name.rfind('.')).map_or("", |dot| &name[..=dot])
 }
 
 /// What a step runs, forward and back, as far as it says which columns and tables it needs.

@@ -157,8 +157,10 @@ pub(crate) fn plan_script(
         return Err(Error::Change { file: file.to_owned(), problem });
     }
     let before = catalog.clone();
-    let drafted = draft(target, file, statements, catalog)?;
-    let footprint = footprint::of(target.engine, &drafted, &before, catalog);
+    let mut created = BTreeSet::new();
+    let drafted =
+        draft(target, file, statements, catalog, |now| created.extend(footprint::created(&before, now)))?;
+    let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
     let mut explained: Vec<Explained> =
         drafted.iter().map(|(statement, drafts)| explain(statement, drafts)).collect();
     let named =
@@ -212,6 +214,7 @@ fn draft<'a>(
     file: &str,
     statements: &'a [Statement],
     catalog: &mut Catalog,
+    mut after_each: impl FnMut(&Catalog),
 ) -> Result<Vec<(&'a Statement, Drafts)>, Error> {
     let mut drafted = Vec::with_capacity(statements.len());
     let mut names = names(catalog, catalog.schema.tables.keys());
@@ -221,6 +224,7 @@ fn draft<'a>(
         let refused = |refusal| Error::Refused { file: file.to_owned(), line: statement.line, refusal };
         let (taken, drafts) = rules::plan(target, rest, catalog);
         let mut drafts = drafts.map_err(refused)?;
+        after_each(catalog);
         let now = self::names(catalog, &drafts.touches);
         let is_gone = |name: &&(String, String)| drafts.touches.contains(&name.0) && !now.contains(*name);
         copies.name_lost(target, statement, &names.iter().filter(is_gone).cloned().collect(), &mut drafts);

@@ -45,7 +45,7 @@ fn refusals_keep_reason_names_and_class() {
             },
             Kind::NotNow,
             "CLIENT_INCOMPATIBLE",
-            ("version", "7"),
+            ("client", "shop/a"),
         ),
         (
             Refusal::SessionEvicting { session, by: by(), reason: reason() },

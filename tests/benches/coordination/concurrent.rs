@@ -21,12 +21,19 @@ const TABLES: usize = 8;
 const ROWS: u32 = 50_000;
 
 pub(crate) async fn run(options: &Options) -> Result<()> {
-    println!("\n(e) a new column on 3 nodes, from submission to Settled; {} rounds, min/median/max in ms", options.rounds);
+    println!(
+        "\n(e) a new column on 3 nodes, from submission to Settled; {} rounds, min/median/max in ms",
+        options.rounds
+    );
     for engine in [Engine::Sqlite, Engine::Postgres, Engine::Mariadb] {
         let cluster = Cluster::start_with(engine, 3, ROWS, Default::default()).await;
         let client = cluster.client().await;
         for table in 0..TABLES {
-            settle(&client, change(engine, table, "create", &format!("CREATE TABLE t{table} (id integer PRIMARY KEY)"))).await?;
+            settle(
+                &client,
+                change(engine, table, "create", &format!("CREATE TABLE t{table} (id integer PRIMARY KEY)")),
+            )
+            .await?;
         }
         let alone = add_columns(&client, engine, "alone", 1, options.rounds).await?;
         let eight = add_columns(&client, engine, "eight", TABLES, options.rounds).await?;
@@ -39,7 +46,9 @@ pub(crate) async fn run(options: &Options) -> Result<()> {
         ensure!(!status.settled.beyond.is_empty(), "the backfill ended before the measurement");
 
         let [of_eight, of_beside] = [&eight, &beside].map(|rounds| rounds.median() / alone.median());
-        println!("{engine}: alone {alone}; eight tables {eight} ({of_eight:.1} x); during a backfill {beside} ({of_beside:.1} x)");
+        println!(
+            "{engine}: alone {alone}; eight tables {eight} ({of_eight:.1} x); during a backfill {beside} ({of_beside:.1} x)"
+        );
     }
     Ok(())
 }
@@ -50,7 +59,8 @@ async fn add_columns(client: &Client, engine: Engine, case: &str, tables: usize,
     for round in 0..rounds {
         let (column, begin, mut changes) = (format!("{case}_{round}"), Instant::now(), JoinSet::new());
         for table in 0..tables {
-            let spec = change(engine, table, &column, &format!("ALTER TABLE t{table} ADD COLUMN {column} integer"));
+            let spec =
+                change(engine, table, &column, &format!("ALTER TABLE t{table} ADD COLUMN {column} integer"));
             let client = client.clone();
             changes.spawn(async move { settle(&client, spec).await.map(drop) });
         }

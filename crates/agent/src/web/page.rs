@@ -153,7 +153,7 @@ fn members(members: &[Member]) -> Markup {
             thead { tr { th { "Node" } th { "State" } th { "Version" } th { "Agent" } th { "Doing" } } }
             tbody {
                 @for member in members {
-                    @let (state_class, state) = node_state(&member.node.status);
+                    @let (state_class, state) = node_state(&member.node);
                     tr {
                         td { strong { (member.node.name) } @if member.is_leader { span.faint { " leader" } } }
                         td class=(state_class) { (state) }
@@ -173,8 +173,9 @@ fn members(members: &[Member]) -> Markup {
     }
 }
 
-fn node_state(status: &node::Status) -> (&'static str, &'static str) {
-    match status {
+fn node_state(node: &node::Node) -> (&'static str, &'static str) {
+    match node.status {
+        node::Status::Active if node.drift.is_some() => ("bad", "drift"),
         node::Status::Active => ("good", "active"),
         node::Status::CatchingUp { .. } => ("care", "catching up"),
         node::Status::Quarantined { .. } => ("bad", "quarantined"),

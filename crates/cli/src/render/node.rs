@@ -16,7 +16,7 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
     let mut lines = vec![
         ("node", look.paint(Tone::Strong, &node.name)),
         ("id", node.id.to_string()),
-        ("state", state(&node.status, look, now)),
+        ("state", state(node, look, now)),
         ("version", node.position.to_string()),
         ("schema", node.fingerprint.0.clone()),
         ("database", format!("{role}; database id {}", node.database_id)),
@@ -48,13 +48,12 @@ fn differences(drift: &Drift) -> Vec<String> {
     drift.differences.iter().map(ToString::to_string).chain(more).collect()
 }
 
-fn state(status: &node::Status, look: Look, now: Timestamp) -> String {
-    let (tone, name) = status::state(status);
-    let rest = match status {
-        node::Status::Active => String::new(),
-        node::Status::CatchingUp { since, .. } => format!(" for {}", time::age(*since, now)),
-        // Why, the health below says.
-        node::Status::Quarantined { since, .. } => format!(" for {}", time::age(*since, now)),
+fn state(node: &node::Node, look: Look, now: Timestamp) -> String {
+    let (tone, name) = status::state(node);
+    let since = match node.status {
+        node::Status::Active => node.drift.as_ref().map(|drift| drift.since),
+        node::Status::CatchingUp { since, .. } | node::Status::Quarantined { since, .. } => Some(since),
     };
+    let rest = since.map(|since| format!(" for {}", time::age(since, now))).unwrap_or_default();
     format!("{}{rest}", look.paint(tone, name))
 }

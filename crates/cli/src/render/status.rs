@@ -65,7 +65,7 @@ fn table(members: &[Member], is_silent: impl Fn(&Member) -> bool, look: Look) ->
 
 fn row(member: &Member, (health_tone, health): (Tone, String)) -> Vec<Cell> {
     let node = &member.node;
-    let (state_tone, state) = state(&node.status);
+    let (state_tone, state) = state(node);
     let seen = member.last_seen_age_ms.map_or("-".to_owned(), |ms| format!("{} ago", time::duration(ms)));
     let doing: Vec<String> = member.progress.iter().map(ToString::to_string).chain(lag(member)).collect();
     let doing = if doing.is_empty() { "-".to_owned() } else { doing.join(", ") };
@@ -91,8 +91,9 @@ fn short((tone, text): (Tone, String)) -> (Tone, String) {
 }
 
 /// Whether the node counts.
-pub(crate) fn state(status: &node::Status) -> (Tone, &'static str) {
-    match status {
+pub(crate) fn state(node: &node::Node) -> (Tone, &'static str) {
+    match node.status {
+        node::Status::Active if node.drift.is_some() => (Tone::Bad, "DRIFT"),
         node::Status::Active => (Tone::Good, "active"),
         node::Status::CatchingUp { .. } => (Tone::Care, "catching up"),
         node::Status::Quarantined { .. } => (Tone::Bad, "QUARANTINED"),

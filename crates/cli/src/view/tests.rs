@@ -100,9 +100,6 @@ fn answers_that_do_not_fit_together_are_found() {
     check([seen_by(2, None, 5, 1_200), leading(1, 4, 2)], &["cut_off"]);
     // An election: nobody is left behind.
     check([seen_by(2, None, 4, 1_300), seen_by(3, None, 4, 1_400)], &[]);
-    let mut drifted = cluster();
-    drifted.members[2].node.fingerprint.0 = "another".to_owned();
-    check([drifted], &["drift"]);
 }
 
 /// Where the texts of a value are, as JSON pointers.

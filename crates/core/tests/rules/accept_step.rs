@@ -70,7 +70,7 @@ fn nodes_that_are_left_with_different_schemas_are_quarantined() {
         why                                     | orders/expand queued: shard-1: drift in users; shard-3: drift in users
         # The old column may be gone on a node.
         open shop/a                             | no: client shop/a cannot run: it does not understand change users
-        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: the definition of users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-3 schema s0                 | ok; shard-3 repaired
         open shop/a                             | no: client shop/a cannot run: it does not understand change users
         drift shard-1 schema s0                 | ok; shard-1 repaired; v2 -> preparing

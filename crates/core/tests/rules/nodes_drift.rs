@@ -6,19 +6,19 @@ use crate::table::check;
 fn a_quarantined_node_stops_every_move_forward() {
     check(
         r#"
-        cluster 2                     | shard-1 v0, shard-2 v0
-        as client: lost shard-2       | no: client may not report for a node: that takes the role agent, and it has the role client
-        lost shard-9                  | no: there is no node named `#999`; `lockstep node list` shows those there are
-        lost shard-2                  | ok; shard-2 quarantined
-        submit users expand           | ok
-        why                           | users/expand queued: shard-2: quarantined: it was restored
-        caughtup shard-2 v0           | ok
-        all ready v1                  | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
-        lost shard-2                  | ok; shard-2 quarantined
-        all executed v1               | no: the report of node `shard-1` on version 1 is out of date: the version is not in flight
-        why                           | users/expand queued: shard-2: quarantined: it was restored; shard-2: drift in users
-        caughtup shard-2 v1           | no: the report of node `shard-2` on version 1 is out of date: no database may hold version 1
-        submit orders expand          | ok
+        cluster 2               | shard-1 v0, shard-2 v0
+        as client: lost shard-2 | no: client may not report for a node: that takes the role agent, and it has the role client
+        lost shard-9            | no: there is no node named `#999`; `lockstep node list` shows those there are
+        lost shard-2            | ok; shard-2 quarantined
+        submit users expand     | ok
+        why                     | users/expand queued: shard-2: quarantined: it was restored
+        caughtup shard-2 v0     | ok; shard-2 active; v1 -> preparing
+        all ready v1            | ok; v1 -> executing
+        lost shard-2            | ok; shard-2 quarantined
+        all executed v1         | ok
+        why                     | users/expand executing: shard-2: quarantined: it was restored
+        caughtup shard-2 v1     | ok; shard-2 active; v1 -> settling; clients are told v1; v1 -> settled
+        submit orders expand    | ok; v2 -> preparing
         "#,
     );
 }
@@ -179,9 +179,9 @@ fn a_schema_is_accepted_once_every_node_has_it() {
         as client: accept-node shard-1         | no: client may not accept the schema of node shard-1: that takes the role operator, and it has the role client
         accept-node shard-1 no-reason          | no: to accept the schema of node shard-1, give a reason: it goes into the audit trail
         accept-node shard-7                    | no: there is no node named `shard-7`; `lockstep node list` shows those there are
-        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-2 schema s8                | ok; shard-2 drifted
-        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-2 schema s9                | ok; shard-2 drifted
         submit more expand on users            | ok
         accept-node shard-1                    | ok; shard-1 drifted; shard-2 repaired; v2 -> preparing

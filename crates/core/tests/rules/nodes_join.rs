@@ -116,7 +116,7 @@ fn becoming_active_while_reverting() {
         caughtup shard-2 v0                                         | ok; shard-2 active
         why                                                         | users/expand reverting: shard-1: has not reverted yet; shard-2: has not reverted yet
         reverted shard-1 v1                                         | ok
-        reverted shard-2 v1 | 
+        reverted shard-2 v1                                         | ok; v1 -> reverted
         "#,
     );
 }
@@ -167,8 +167,8 @@ fn a_replaced_node_is_waited_for_while_reverting() {
         reverted shard-2 v2           | no: cannot take a report of node `shard-2`: it is catching up
         remove shard-2                | no: to remove node shard-2 would pass a gate that waits for shard-2 (took the place of a node, and has not reverted yet); repeat with force to override
         caughtup shard-2 v1           | ok; shard-2 active
-        reverted shard-2 v2 | 
-        status orders                 | reverting: expand in_flight v2
+        reverted shard-2 v2           | ok; v2 -> reverted
+        status orders                 | reverted: expand reverted v2
         "#,
     );
 }

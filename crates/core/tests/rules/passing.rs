@@ -90,15 +90,15 @@ fn changes_that_passed_each_other_are_rolled_back_in_any_order() {
         pass v2                                      | ok; v2 -> settling; clients are told v2; v2 -> settled
         rollback users                               | ok; v3 -> preparing
         all ready v3                                 | ok; v3 -> executing
-        executed shard-1 v3     | ok; v3 -> reverting
-        executed shard-2 v3     | ok
-        status users                                 | reverting: expand settled v1, contract cancelled, undo expand in_flight v3
-        why                                          | users/undo expand reverting: shard-1: has not reverted yet; shard-2: has not reverted yet // orders/more awaiting_approval: orders: step more needs an operator's approval: its plan asks for that
+        executed shard-1 v3                          | ok
+        executed shard-2 v3                          | ok; v3 -> settling; clients are told v3; v3 -> settled
+        status users                                 | rolled_back: expand rolled_back v1, contract cancelled, undo expand settled v3
+        why                                          | orders/more awaiting_approval: orders: step more needs an operator's approval: its plan asks for that
         rollback orders                              | ok; v4 -> preparing
         all ready v4                                 | ok; v4 -> executing
-        executed shard-1 v4                | ok; v4 -> reverting
-        executed shard-2 v4                | ok
-        status orders                                | reverting: expand settled v2, more cancelled, undo expand in_flight v4
+        executed shard-1 v4                          | ok
+        executed shard-2 v4                          | ok; v4 -> settling; clients are told v4; v4 -> settled
+        status orders                                | rolled_back: expand rolled_back v2, more cancelled, undo expand settled v4
         "#,
     );
 }

@@ -29,23 +29,23 @@ fn gates_wait_for_all_databases_and_a_ledger_that_is_ahead_may_join() {
 fn databases_that_are_ahead_of_a_backup_are_left_as_they_are_and_no_client_is_told_an_older_form() {
     check(
         r#"
-        cluster 2                    | shard-1 v0, shard-2 v0
-        submit users expand backfill | ok; v1 -> preparing
-        pass v1                      | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
-        all ready v2                 | ok; v2 -> executing
-        recover shard-1              | ok; #1 removed
-        open shop/a                  | no: cannot open a session for `shop/a`: the cluster was recovered, and no database has been compared with what it knows yet; lockstep cluster why says what to do
-        caughtup shard-1 v1 schema s9      | ok; shard-1 drifted
-        open shop/a                  | no: cannot open a session for `shop/a`: the cluster was recovered, and the schema of shard-1 is not what it knows; lockstep cluster why says what to do
-        cancel users                 | no: cannot cancel change `users`: the cluster was recovered, and the schema of shard-1 is not what it knows, so undoing its step could drop what is in use; to leave the databases as they are: lockstep change accept users --reason ...
-        rollback users               | no: change `users` cannot be rolled back: the cluster was recovered, and the schema of shard-1 is not what it knows, so undoing it could drop what is in use; lockstep cluster why says what to do
-        join shard-2 replace         | ok; #3 removed
-        remedies                     | users/backfill executing: cluster: start an agent, or see `lockstep node list` for what keeps those there are from being active; shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it); or make it on every node, then: lockstep change accept users --reason ..., then: lockstep node accept shard-1 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
-        caughtup shard-2 v1 schema s9      | ok; shard-2 drifted
-        accept users                 | ok; v2 -> accepting
-        all reverted v2 schema s9    | ok
-        accept-node shard-1          | no: cannot accept the schema of node `shard-1`: shard-1 must catch up first; lockstep node show shard-1 says why it has not
-        open shop/a                  | no: cannot open a session for `shop/a`: the cluster was recovered, and the schema of shard-1 is not what it knows; lockstep cluster why says what to do
+        cluster 2                     | shard-1 v0, shard-2 v0
+        submit users expand backfill  | ok; v1 -> preparing
+        pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        all ready v2                  | ok; v2 -> executing
+        recover shard-1               | ok; #1 removed
+        open shop/a                   | no: cannot open a session for `shop/a`: the cluster was recovered, and no database has been compared with what it knows yet; lockstep cluster why says what to do
+        caughtup shard-1 v1 schema s9 | ok; shard-1 active; shard-1 drifted
+        open shop/a                   | no: cannot open a session for `shop/a`: the cluster was recovered, and the schema of shard-1 is not what it knows; lockstep cluster why says what to do
+        cancel users                  | no: cannot cancel change `users`: the cluster was recovered, and the schema of shard-1 is not what it knows, so undoing its step could drop what is in use; to leave the databases as they are: lockstep change accept users --reason ...
+        rollback users                | no: change `users` cannot be rolled back: the cluster was recovered, and the schema of shard-1 is not what it knows, so undoing it could drop what is in use; lockstep cluster why says what to do
+        join shard-2 replace          | ok; #3 removed
+        remedies                      | users/backfill executing: shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it); or make it on every node, then: lockstep change accept users --reason ..., then: lockstep node accept shard-1 --reason ...; shard-2: lockstep node show shard-2
+        caughtup shard-2 v1 schema s9 | ok; shard-2 active; shard-2 drifted
+        accept users                  | ok; v2 -> accepting
+        all reverted v2 schema s9     | ok; v2 -> accepted; shard-1 repaired; shard-2 repaired
+        accept-node shard-1           | no change: it has the expected schema
+        open shop/a                   | ok
         "#,
     );
 }

@@ -92,7 +92,7 @@ fn a_time_that_has_come_is_not_named_beside_others() {
         pass v1                                         | ok; v1 -> settling; clients are told v1; v1 -> settled
         why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no application has a session, so nobody can say whether one still uses it; users: the old form is kept for 5 s after clients left it
         wait 10                                         | 
-        wake                                            | no: no time has come that the cluster waits for
+        wake                                            | ok
         why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no application has a session, so nobody can say whether one still uses it
         approve users                                   | ok; v2 -> preparing
         "#,

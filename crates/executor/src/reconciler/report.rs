@@ -31,9 +31,14 @@ impl Told {
     /// What was told under another duty says nothing about the present one.
     pub(super) fn forget_unless(&mut self, owed: &Duty) {
         if self.report.as_ref().is_some_and(|(duty, _, _)| duty != owed) {
-            self.report = None;
-            self.preparation = None;
+            self.forget();
         }
+    }
+
+    /// From now on, only the local state says what the cluster knows.
+    pub(super) fn forget(&mut self) {
+        self.report = None;
+        self.preparation = None;
     }
 
     fn lately(&self, duty: &Duty, report: &Command, interval: Duration) -> bool {

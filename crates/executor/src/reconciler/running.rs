@@ -150,6 +150,7 @@ impl Running {
         if ordered > self.hurried_at {
             self.hurried_at = ordered;
             self.held = None;
+            self.told.forget();
             self.drift_checked = None;
             self.out_of_reach = None;
             if let Some(attempts) = &mut self.attempts {
@@ -194,7 +195,7 @@ impl Running {
         if let Some(rest) = self.held_for(&duty) {
             return Next::After(rest);
         }
-        // What was held before says nothing any more: it is to be shown anew, even if it is owed again at once.
+        // What was held before says nothing any more: it is to be shown again, even if it is owed again at once.
         self.held = None;
         let next = self.perform(&duty).await;
         if let Next::After(pause) = next {

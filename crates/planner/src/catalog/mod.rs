@@ -96,6 +96,11 @@ impl Catalog {
         self.formless.insert(name.to_owned());
     }
 
+    /// The tables that this change has made so far, also those whose form is not known.
+    pub(crate) fn created_tables(&self) -> impl Iterator<Item = &String> {
+        self.created.iter()
+    }
+
     /// Notes that a table is gone.
     pub fn drop_table(&mut self, name: &str) -> Option<Table> {
         self.formless.remove(name);
