@@ -32,8 +32,9 @@ pub(crate) fn of(
     claims.read_triggers();
     claims.read_carried();
     claims.widen_to_families();
-    claims.add_dependents();
-    claims.add_sequences();
+    let definitions = before.schema.definitions();
+    claims.add_dependents(&definitions);
+    claims.add_sequences(&definitions);
     let mut footprint = Footprint::of(claims.writes, claims.reads);
     if let Some(observed) = &before.observed {
         footprint.note_seen(observed, &before.schema);
@@ -202,21 +203,17 @@ impl Claims<'_> {
     }
 
     /// PostgreSQL creates, alters and drops the sequence of a serial or identity column together with the column.
-    fn add_sequences(&mut self) {
+    fn add_sequences(&mut self, definitions: &BTreeMap<Object, String>) {
         let sequences: Vec<&String> = self.before.objects("sequence").map(|(name, _)| name).collect();
-        for (name, table) in &self.before.schema.tables {
-            let is_written = |column: &&Column| self.writes.contains(&Object::part("column", name, &column.name));
-            for column in table.columns.iter().filter(is_written) {
-                let mut words = Words::default();
-                words.add(&column.describe());
-                let usual = format!("{}_{}_seq", bare(name), column.name);
-                // An identity does not name its sequence, which keeps its name when the table or column is renamed.
-                let may_be_any =
-                    words.has("identity") && !sequences.iter().any(|sequence| bare(sequence) == usual);
-                let is_its =
-                    |sequence: &&&String| may_be_any || bare(sequence) == usual || words.has(bare(sequence));
-                self.reads.extend(sequences.iter().filter(is_its).map(|sequence| Object::side_effect(sequence)));
-            }
+        for column in self.writes.iter().filter(|object| object.kind == "column") {
+            let Some(definition) = definitions.get(column) else { continue };
+            let mut words = Words::default();
+            words.add(definition);
+            let usual = format!("{}_{}_seq", bare(column.owner()), column.name);
+            // An identity does not name its sequence, which keeps its name when the table or column is renamed.
+            let may_be_any = words.has("identity") && !sequences.iter().any(|sequence| bare(sequence) == usual);
+            let is_its = |sequence: &&&String| may_be_any || bare(sequence) == usual || words.has(bare(sequence));
+            self.reads.extend(sequences.iter().filter(is_its).map(|sequence| Object::side_effect(sequence)));
         }
     }
 
@@ -338,8 +335,7 @@ impl Claims<'_> {
     }
 
     /// Objects whose definition names something that the change alters: the engine rewrites a view or a foreign key by itself.
-    fn add_dependents(&mut self) {
-        let definitions = self.before.schema.definitions();
+    fn add_dependents(&mut self, definitions: &BTreeMap<Object, String>) {
         let is_altered = |object: &&Object| {
             definitions.contains_key(object) && (object.table.is_none() || object.kind == "column")
         };
