@@ -321,8 +321,10 @@ impl State {
             let reason = match &session.eviction {
                 Some(eviction) if session.carries_on => format!("being evicted by {}", eviction.by),
                 Some(eviction) => format!("being evicted by {}; gone when its lease has run out", eviction.by),
-                None if matches!(flight.stage, Stage::Settling { .. }) => format!("has not acknowledged version {version}"),
-None => format!("has not stepped back from version {version}"),
+                None if matches!(flight.stage, Stage::Settling { .. }) => {
+                    format!("has not acknowledged version {version}")
+                }
+                None => format!("has not stepped back from version {version}"),
             };
             let remedy = format!(
                 "see the log of {}; if it will not move, an administrator can: lockstep session evict {} --reason ...",

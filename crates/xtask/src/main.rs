@@ -1,8 +1,9 @@
-//! Developer chores: `cargo xtask verify|fix|quick|test|deploy|compatibility|model|soak|bench|rule|release`.
+//! Developer chores: `cargo xtask verify|fix|quick|test|deploy|compatibility|model|mutants|soak|bench|rule|release`.
 
 mod chore;
 mod compatibility;
 mod deploy;
+mod mutants;
 mod mysql;
 mod release;
 mod rule;
@@ -41,6 +42,8 @@ enum Chore {
     },
     /// Checks the invariants in every history of a bounded cluster, and in 10,000 random ones with more faults
     Model,
+    /// Removes guards of the core one at a time, and checks that a test fails for each
+    Mutants,
     /// Runs random changes, clients and faults on real processes, and checks all the time that nothing is lost
     Soak {
         /// How long
@@ -93,6 +96,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),
         Chore::Model => chore::model(),
+        Chore::Mutants => mutants::check(),
         Chore::Soak { minutes, seed, engine } => chore::soak(minutes, seed, &engine),
         Chore::Bench { name, rest } => chore::bench(&name, &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),
