@@ -135,6 +135,11 @@ impl Footprint {
         self.claims.iter().filter(|claim| claim.writes).map(|claim| &claim.object)
     }
 
+    /// True when it may insert, update or delete rows.
+    pub(crate) fn writes_rows(&self) -> bool {
+        self.written().any(|object| ["data", "rows", "object"].contains(&object.kind.as_str()))
+    }
+
     /// Objects that it only reads.
     pub fn read(&self) -> impl Iterator<Item = &Object> {
         let read = self.claims.iter().filter(|claim| !claim.writes).map(|claim| &claim.object);

@@ -84,7 +84,8 @@ impl State {
             Stage::Executing { executed, failures, .. } => {
                 let trial = self.trial(flight.version);
                 if let Some(trial) = trial.filter(|trial| executed.contains_key(&trial.node)) {
-                    return Box::new(self.unfit(change).chain(self.soaking(flight, trial)));
+                    let held = self.soaking(flight, trial).next().map(|_| self.held(change)).into_iter().flatten();
+                    return Box::new(held.chain(self.unfit(change)).chain(self.soaking(flight, trial)));
                 }
                 let is_due = move |node: &&Node| {
                     !executed.contains_key(&node.id) && trial.is_none_or(|trial| trial.node == node.id)
@@ -263,6 +264,10 @@ impl State {
     /// The ways out of a node's drift. An object can only be adopted while no step is changing it.
     #[must_use]
     pub fn repair(&self, node: &Node) -> String {
+        let undo = format!("undo the change that was made by hand (lockstep node repair {} shows it)", node.name);
+        if let Some(change) = node.drift.as_ref().and_then(|drift| self.copier_of(drift)) {
+            return format!("{undo}, and repeat it once change {} has ended", change.name);
+        }
         let (flight, node) = (node.drift.as_ref().and_then(|drift| self.flight_on(drift)), &node.name);
         let end = match flight.map(|flight| (&self.changes[&flight.change].name, &flight.stage)) {
             None => String::new(),
@@ -274,10 +279,7 @@ impl State {
                 format!("lockstep change cancel {name} --reason ..., wait until it is reverted, then: ")
             }
         };
-        format!(
-            "undo the change that was made by hand (lockstep node repair {node} shows it); \
-             or make it on every node, then: {end}lockstep node accept {node} --reason ..."
-        )
+        format!("{undo}; or make it on every node, then: {end}lockstep node accept {node} --reason ...")
     }
 
     fn unprepared<'a>(

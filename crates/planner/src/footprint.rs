@@ -114,6 +114,7 @@ impl Claims<'_> {
         }
         let mut words = Words::default();
         words.add_written(&statement.sql);
+        self.add_directives(statement);
         let verb = first_word(&statement.sql);
         if verb == "alter" {
             self.add_altered(&words)?;
@@ -134,14 +135,20 @@ impl Claims<'_> {
         self.add_helpers(&words, tables.keys());
         // A copy holds the columns that the table had when it was planned.
         let copies = makes_table && verb == "alter";
+        // Among them are those that keep the copies of other changes equal.
+        let switches_all_triggers =
+            verb == "alter" && words.has("trigger") && (words.has("user") || words.has("all"));
         let subject = self.subject(&statement.sql, &tables);
+        if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
+            self.add_consequences(table, verb == "update" || verb == "insert");
+        }
         let assigned = assigned(statement);
         for (name, columns) in &tables {
             let is_subject = subject.as_ref() == Some(name);
-            if copies && is_subject {
+            if (copies || switches_all_triggers) && is_subject {
                 self.writes.insert(Object::whole("table", name));
             }
-            if words.has_star {
+            if words.has_star || makes_table && verb == "create" && words.has("like") {
                 self.reads.insert(Object::whole("table", name));
             }
             for column in columns.iter().filter(|column| words.has(column)) {
@@ -181,6 +188,55 @@ impl Claims<'_> {
             self.writes.insert(Object::part("options", &name, ""));
         }
         Some(())
+    }
+
+    /// What the expressions and statements in a statement's directives depend on.
+    fn add_directives(&mut self, statement: &Statement) {
+        for directive in &statement.directives {
+            let mut words = Words::default();
+            match directive {
+                Directive::Backfill { expression, .. } => words.add_written(expression),
+                Directive::As { using, back, .. } => words.add_written(&format!("{using} {back}")),
+                Directive::Revert { statement } => words.add_written(statement),
+                _ => continue,
+            }
+            words.add(&statement.sql);
+            for (table, columns) in self.mentioned_tables(&mut words) {
+                let columns = columns.iter().filter(|column| words.has_star || words.has(column));
+                self.reads.extend(
+                    columns.flat_map(|column| ["column", "data"].map(|kind| Object::part(kind, &table, column))),
+                );
+                self.reads.insert(Object::part("rows", &table, ""));
+            }
+        }
+    }
+
+    /// What triggers and foreign keys may write when rows of a table are written, and so on from there.
+    fn add_consequences(&mut self, table: &str, keeps_rows: bool) {
+        let (tables, mut reached) = (&self.before.schema.tables, BTreeSet::from([table.to_owned()]));
+        let mut open = vec![table.to_owned()];
+        while let Some(name) = open.pop() {
+            let triggers = tables.get(&name).into_iter().flat_map(|known| &known.triggers);
+            let mut words = Words::default();
+            triggers
+                .filter(|(trigger, _)| !name::is_helper(trigger))
+                .for_each(|(_, definition)| words.add(definition));
+            let follows = |known: &Table| {
+                known
+                    .constraints
+                    .values()
+                    .any(|key| cascades_from(&key.definition, &name, keeps_rows && name == table))
+            };
+            tables.iter().filter(|(_, known)| follows(known)).for_each(|(child, _)| words.add(child));
+            for (other, columns) in self.mentioned_tables(&mut words) {
+                let columns = columns.iter().filter(|column| other != table || words.has(column));
+                self.writes.extend(columns.map(|column| Object::part("data", &other, column)));
+                if reached.insert(other.clone()) {
+                    self.writes.insert(Object::part("rows", &other, ""));
+                    open.push(other);
+                }
+            }
+        }
     }
 
     /// What an `ALTER` does to types, functions and the like, of which the catalog does not follow every change. `None` if it moves
@@ -313,7 +369,10 @@ impl Claims<'_> {
         let constraints = table.constraints.iter().filter(|(_, known)| is_key(known.kind));
         let indexes = table.indexes.iter().filter(|(_, index)| index.unique);
         let constraints = constraints.map(|(own, _)| Object::part("constraint", name, own));
-        constraints.chain(indexes.map(|(own, _)| Object::part("index", name, own))).collect()
+        // A foreign key without a list of columns means those of the primary key.
+        let primary = table.constraints.values().filter(|known| known.kind == ConstraintKind::PrimaryKey);
+        let columns = primary.flat_map(|key| &key.columns).map(|column| Object::part("column", name, column));
+        constraints.chain(indexes.map(|(own, _)| Object::part("index", name, own))).chain(columns).collect()
     }
 
     /// SQLite reads all views and triggers when a column or table gets another name, or goes.
@@ -373,6 +432,14 @@ impl Claims<'_> {
         let family: Vec<Object> = family.into_iter().map(|name| Object::whole("table", name)).collect();
         self.writes.extend(family);
     }
+}
+
+/// True for the definition of a foreign key that passes writes to `parent` on. `keeps_rows`: none of them is a delete.
+fn cascades_from(definition: &str, parent: &str, keeps_rows: bool) -> bool {
+    let mut words = Words::default();
+    words.add(definition);
+    let acts_on = |event| words.has(&format!("on {event} cascade")) || words.has(&format!("on {event} set"));
+    words.has(bare(parent)) && (acts_on("update") || !keeps_rows && acts_on("delete"))
 }
 
 /// Views, functions and whatever else is no table, with their definitions.

@@ -13,7 +13,12 @@ const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, mail text, name te
 const POSTGRES: &str = "CREATE TABLE events (id int, at int) PARTITION BY RANGE (at);
     CREATE TABLE events_1 PARTITION OF events FOR VALUES FROM (0) TO (9);
     CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.age := 1; RETURN NEW; END $$;
-    CREATE TRIGGER touched BEFORE UPDATE ON users FOR EACH ROW EXECUTE FUNCTION touch();";
+    CREATE TRIGGER touched BEFORE UPDATE ON users FOR EACH ROW EXECUTE FUNCTION touch();
+    CREATE TABLE carts (id int PRIMARY KEY);
+    CREATE TABLE sums (id int PRIMARY KEY, total int, bonus int);
+    CREATE TABLE lines (id int PRIMARY KEY, cart int REFERENCES carts (id) ON DELETE CASCADE, amount int);
+    CREATE FUNCTION tally() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN UPDATE sums SET total = total + 1; RETURN NULL; END $$;
+    CREATE TRIGGER tallied AFTER UPDATE OR DELETE ON lines FOR EACH ROW EXECUTE FUNCTION tally();";
 
 fn catalog(engine: Engine) -> (Target, Catalog) {
     let version = if engine == Engine::Mariadb { 1011 } else { 15 };
@@ -123,6 +128,29 @@ fn changes_of_one_object_meet() {
             ),
         ],
     );
+}
+
+#[test]
+fn what_a_statement_uses_without_naming_it_counts() {
+    let filled = "-- lockstep: backfill spent = (SELECT max(total + bonus) FROM sums)\nALTER TABLE carts ADD COLUMN spent int";
+    let doubled = "UPDATE sums SET total = total * 2";
+    let pairs = [
+        (filled, doubled),
+        (filled, "ALTER TABLE sums DROP COLUMN bonus"),
+        ("UPDATE lines SET amount = 1", doubled),
+        ("DELETE FROM carts", doubled),
+        (
+            RENAME,
+            "-- lockstep: revert ALTER TABLE users ENABLE TRIGGER USER\nALTER TABLE users DISABLE TRIGGER USER",
+        ),
+        (RENAME, "CREATE TABLE archive (LIKE users INCLUDING ALL)"),
+        (
+            "ALTER TABLE carts ALTER COLUMN id TYPE bigint",
+            "ALTER TABLE orders ADD FOREIGN KEY (buyer) REFERENCES carts",
+        ),
+    ];
+    check(Engine::Postgres, false, &pairs);
+    check(Engine::Postgres, true, &[("INSERT INTO carts (id) VALUES (1)", doubled)]);
 }
 
 #[test]

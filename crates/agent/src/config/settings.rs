@@ -124,7 +124,7 @@ settings! {
 }
 
 settings! {
-    /// Where changes are rehearsed; see [operating.md](operating.md#before-you-submit). Not used with SQLite.
+    /// Where changes are rehearsed; see [operating.md](operating.md#before-a-change-is-submitted). Not used with SQLite.
     struct Shadow in "shadow." {
         /// Data source name of a server that is for rehearsals only, as its superuser. Default: the agent starts one for each rehearsal, which
         /// takes the server's programs on the agent's machine.

@@ -83,7 +83,7 @@ pub(crate) fn judge_canary(state: &mut State, context: &mut Context<'_>, flight:
 }
 
 /// Placed once: an existing hold tells of the first breach.
-fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, name: &str, reason: String) {
+pub(super) fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, name: &str, reason: String) {
     let change = state.change_mut(id);
     if change.holds.contains_key(name) {
         return;

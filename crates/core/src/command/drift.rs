@@ -5,6 +5,7 @@
 
 use super::Reply;
 use super::change::wrong_state;
+use crate::change::{Change, StepRecord, StepStatus};
 use crate::drift::Drift;
 use crate::event::Event;
 use crate::ids::NodeId;
@@ -95,13 +96,24 @@ pub(super) fn accept(
     {
         return refuse(&format!("{0} must catch up first; lockstep node show {0} says why it has not", late.name));
     }
-    let Some(drift) = &node.drift else { return Ok(Reply::unchanged("it has the expected schema", None)) };
+    let Some(drift) = &node.drift else {
+        // The operator may know of a change that the agents have not seen yet.
+        state.schemas_asked_at = context.index;
+        return Ok(Reply::unchanged("it has the expected schema", None));
+    };
     let common = state.common_drift();
     if common.is_empty() {
         if let Some(flight) = state.flight_on(drift) {
             let change = &state.changes[&flight.change].name;
             return refuse(&format!(
                 "a step of change {change} is half way; wait until it is settled or reverted"
+            ));
+        }
+        if let Some(change) = state.copier_of(drift) {
+            return refuse(&format!(
+                "change {} has made a copy without it, which would replace it; undo it (lockstep node repair {name}), and \
+                 repeat it once that change has ended",
+                change.name
             ));
         }
         let differs = |other: &&Node| other.drift.as_ref().is_none_or(|its| its.objects != drift.objects);
@@ -184,7 +196,8 @@ impl State {
         for drift in drifts {
             common.retain(|name, hash| drift.is_some_and(|drift| drift.objects.get(name) == Some(hash)));
         }
-        for scope in self.changing().map(|flight| self.scope_of(flight.change)) {
+        let busy = self.changing().map(|flight| flight.change).chain(self.copying().map(|change| change.id));
+        for scope in busy.map(|change| self.scope_of(change)) {
             common.retain(|name, _| !scope.owns(name));
         }
         common
@@ -196,6 +209,24 @@ impl State {
             let scope = self.scope_of(flight.change);
             drift.objects.keys().any(|name| scope.owns(name))
         })
+    }
+
+    /// The change that would discard this drift if it were adopted.
+    pub(crate) fn copier_of(&self, drift: &Drift) -> Option<&Change> {
+        self.copying().find(|change| {
+            let scope = self.scope_of(change.id);
+            drift.objects.keys().any(|name| scope.owns(name))
+        })
+    }
+
+    /// Changes that have made a copy of a column or table, and are yet to put it in the place of the original.
+    fn copying(&self) -> impl Iterator<Item = &Change> {
+        let is_copy = |record: &StepRecord| {
+            record.step.is_scaffolding && matches!(record.status, StepStatus::Settled { .. })
+        };
+        let is_to_come = |record: &StepRecord| record.is_unfinished() && !record.is_rollback();
+        let open = self.open_changes.iter().map(|id| &self.changes[id]).filter(|_| !self.is_unproved);
+        open.filter(move |change| change.steps.iter().any(is_copy) && change.steps.iter().any(is_to_come))
     }
 
     /// Confirmed steps that change the schema. After a recovery, the databases may be far beyond any step.

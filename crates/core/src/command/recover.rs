@@ -1,7 +1,9 @@
 //! Going on from one survivor, or from a backup, after the majority was lost.
 
 use super::{Reply, Role, token};
+use crate::change::StepRecord;
 use crate::event::Event;
+use crate::footprint::Footprint;
 use crate::ids::NodeId;
 use crate::node::{Node, Status};
 use crate::refusal::Refusal;
@@ -27,10 +29,24 @@ pub(super) fn recover(
     state.nodes.insert(id, Node { id, status, joined_at: context.at, ..survivor });
     state.recovered_at = context.index;
     state.is_unproved = true;
+    pause_data_changes(state, context);
     token::add_after_recovery(state, context, admin_token_hash);
     context.record(state, action, reason, Vec::new());
     context.events.push(Event::NodeJoined { node: id });
     Ok(Reply::Joined { node: id, cluster_id })
+}
+
+/// A step that has not started here may have run since the backup. If it only wrote rows, no drift shows that.
+fn pause_data_changes(state: &mut State, context: &mut Context<'_>) {
+    for id in state.open_changes.clone() {
+        let change = &state.changes[&id];
+        if change.footprint.as_ref().is_none_or(Footprint::writes_rows)
+            && change.steps.iter().any(StepRecord::has_not_started)
+        {
+            let reason = "it may have run before the recovery; check the data, and cancel it if it has".to_owned();
+            super::breach::hold(state, context, id, "recovery", reason);
+        }
+    }
 }
 
 /// Ends the doubt once every database was compared.

@@ -245,3 +245,19 @@ fn what_is_configured_for_it_is_adopted_once_every_node_has_it() {
         "#,
     );
 }
+
+#[test]
+fn drift_is_not_accepted_while_a_copy_would_replace_it() {
+    check(
+        r#"
+        cluster 1                               | shard-1 v0
+        submit users expand^ contract? on users | ok; v1 -> preparing
+        pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
+        drift shard-1 schema s9                 | ok; shard-1 drifted
+        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: change users has made a copy without it, which would replace it; undo it (lockstep node repair shard-1), and repeat it once that change has ended
+        remedies                                | users/contract awaiting_approval: users: lockstep change approve users; shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it), and repeat it once change users has ended
+        cancel users                            | ok
+        accept-node shard-1                     | ok; shard-1 repaired; v2 -> preparing
+        "#,
+    );
+}

@@ -49,3 +49,18 @@ fn databases_that_are_ahead_of_a_backup_are_left_as_they_are_and_no_client_is_to
         "#,
     );
 }
+
+#[test]
+fn a_change_that_may_have_written_rows_since_the_backup_does_not_run_by_itself() {
+    check(
+        r#"
+        cluster 1             | shard-1 v0
+        submit first expand   | ok; v1 -> preparing
+        submit raise backfill | ok
+        recover shard-1       | ok; #1 removed
+        caughtup shard-1 v0   | ok; shard-1 active
+        pass v1               | ok; v1 -> settling; clients are told v1; v1 -> settled
+        why                   | raise/backfill queued: raise: paused by admin (recovery): it may have run before the recovery; check the data, and cancel it if it has
+        "#,
+    );
+}

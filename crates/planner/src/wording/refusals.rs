@@ -174,6 +174,8 @@ messages! {
     OnlyOnPartitioned(name): "ONLY on the partitioned table {name} leaves its partitions as they are", "leave ONLY out";
     PartOfIndex(index, name, whole): "{index} belongs to index {name} of {whole}",
         "drop {name}, which drops it from all partitions";
+    OwnOfPartition(what, partition): "{what} of partition {partition} would be lost with the old column",
+        "drop it in a change before this one, and add it again afterwards";
     PartitionLacksIndex(child, name, parent):
         "{child} has nothing like {name} of {parent}: it would be built or checked while the table is locked",
         "make the same index or constraint on {child} before";

@@ -17,7 +17,14 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { name, reason } = arguments;
-    let revision = context.client().await?.accept_node(name, reason).await?;
+    let client = context.client().await?;
+    let has_drift = client.node(name).await?.node.drift.is_some();
+    let revision = client.accept_node(name, reason).await?;
+    if !has_drift {
+        let next =
+            "the agents compare their schemas now; if you have just changed one by hand, repeat this command";
+        return took_effect(context, "had no known drift", name, revision, next);
+    }
     let next = "a node that is brought up from an older version needs the same change by hand";
     took_effect(context, "accepted", name, revision, next)
 }

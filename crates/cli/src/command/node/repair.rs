@@ -16,5 +16,5 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let member = context.client().await?.node(&arguments.name).await?;
     context.output.print(&member.node, |_| render::repair(&member.node))?;
-    Ok(if member.node.is_active() { Exit::Ok } else { Exit::Blocked })
+    Ok(if member.node.is_active() && member.node.drift.is_none() { Exit::Ok } else { Exit::Blocked })
 }

@@ -22,7 +22,7 @@ use crate::rules::postgres::{dependents, references};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Phase, RowWrite};
 use std::collections::BTreeSet;
 
@@ -132,8 +132,30 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
     key_swap::check(found, &column.name)?;
     incoming_keys::check(rule, found, column, to)?;
     refuse_within_partitions(rule, found, &column.name)?;
+    refuse_own_of_partitions(rule, &found.name.key(), &found.table, column)?;
     refuse_used(rule, found, &column.name)?;
     dependents::check(rule, found, column, to)
+}
+
+/// What a partition has on a column, and its parent has not, would be dropped with the old column.
+fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: &Column) -> Result<(), Refused> {
+    let tables = rule.catalog.schema.tables.iter();
+    for (partition, table) in tables.filter(|(_, table)| table.parents().any(|parent| parent == name)) {
+        let indexes = table.indexes.iter().map(|(own, index)| (own, &index.definition));
+        let constraints = table.constraints.iter().filter(|(own, _)| !whole.constraints.contains_key(*own));
+        let mut parts = indexes.chain(constraints.map(|(own, constraint)| (own, &constraint.definition)));
+        if let Some((own, _)) = parts.find(|(_, definition)| references::mentions(definition, &column.name)) {
+            return Err(refusal!(OwnOfPartition(own, partition)));
+        }
+        let differs = |own: &Column| {
+            own.nullable != column.nullable || own.default.is_some() && own.default != column.default
+        };
+        if table.columns.iter().any(|own| own.name == column.name && differs(own)) {
+            return Err(refusal!(OwnOfPartition("the default or NOT NULL", partition)));
+        }
+        refuse_own_of_partitions(rule, partition, table, column)?;
+    }
+    Ok(())
 }
 
 /// Refuses a column that something else is made of.
