@@ -67,7 +67,7 @@ fn a_table_that_is_only_read_is_taken_too() {
     check(
         r#"
         cluster 1                             | shard-1 v0
-        submit fill backfill on users.mail    | ok; v1 -> preparing
+        submit fill backfill on log,~users.id | ok; v1 -> preparing
         all ready v1                          | ok; v1 -> executing
         submit key expand on orders,~users.id | ok; v2 -> preparing
         why key                               | key/expand preparing: fill: is working on the same table: step backfill is executing
