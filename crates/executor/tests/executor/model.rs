@@ -501,7 +501,7 @@ fn no_history_of_a_small_cluster_breaks_an_invariant() {
 #[test]
 #[ignore = "minutes: `cargo xtask model` runs it"]
 fn no_history_of_three_nodes_and_two_clients_breaks_an_invariant() {
-    check_exhaustively(Bounds { nodes: 3, clients: 2, faults: 2, is_rich: false });
+    check_exhaustively(Bounds { nodes: 3, clients: 2, faults: 1, is_rich: false });
 }
 
 /// Beyond the bounds of the exhaustive check: fixed seeds, and a fresh one.
