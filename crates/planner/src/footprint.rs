@@ -387,8 +387,12 @@ impl Claims<'_> {
 
     /// Copies of tables and the like, which exist for some steps only. They are made beside the tables that they serve.
     fn add_helpers<'t>(&mut self, words: &Words, tables: impl Iterator<Item = &'t String>) {
-        let prefixes: BTreeSet<&str> = tables.map(|table| prefix(table)).collect();
-        for helper in words.words.iter().filter(|word| name::is_helper(word)) {
+        let prefixes: BTreeSet<&str> = match self.engine {
+            Engine::Postgres => tables.map(|table| prefix(table)).collect(),
+            _ => [""].into(),
+        };
+        // These names have no namespace: a dot is part of the name.
+        for helper in words.words.iter().filter(|word| name::is_helper(&word.replace('.', "_"))) {
             self.reads.extend(prefixes.iter().map(|prefix| Object::side_effect(&format!("{prefix}{helper}"))));
         }
     }
@@ -528,7 +532,8 @@ fn bare(name: &str) -> &str {
 
 /// The namespace of a name with its dot, if it has one.
 fn prefix(name: &str) -> &str {
-    name.split('(').next().and_then(|name| name.rfind('.')).map_or("", |dot| &name[..=dot])
+    let is_unquoted = |dot: &usize| name[..*dot].matches('"').count().is_multiple_of(2);
+    name.match_indices('.').map(|(dot, _)| dot).find(is_unquoted).map_or("", |dot| &name[..=dot])
 }
 
 /// What a step runs, forward and back, as far as it says which columns and tables it needs.
