@@ -12,7 +12,7 @@
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none.
 
-use crate::golden::{Golden, Ground, Stand};
+use crate::golden::{Golden, Ground, Stand, all_hold};
 use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
@@ -152,15 +152,18 @@ pub async fn run_all(target: Target) {
     let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
     let ground = ground.of_own_version().await.expect("the server says its version");
     let wanted = std::env::var("LOCKSTEP_GOLDEN").unwrap_or_default();
-    let mut failures = Vec::new();
-    for case in Case::all(target.engine).unwrap_or_else(|error| panic!("{error:#}")) {
-        if case.golden.name().contains(&wanted) {
-            let ended = case.run(&ground).await;
-            println!("{}: {}", case.golden.name(), if ended.is_ok() { "holds" } else { "does not hold" });
-            failures.extend(ended.err().map(|error| format!("{}: {error:#}", case.golden.name())));
-        }
+    let cases = Case::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
+    let one = async |case: Case| {
+        let ended = ground.tidily(async |ground| case.run(ground).await).await;
+        ended.err().map(|error| format!("{}: {error:#}", case.golden.name()))
+    };
+    let cases = cases.into_iter().filter(|case| case.golden.name().contains(&wanted));
+    // Rights on parameters belong to the whole server.
+    let (alone, together): (Vec<_>, Vec<_>) = cases.partition(|case| case.text.contains(" ON PARAMETER "));
+    all_hold(together.into_iter().map(&one)).await;
+    for case in alone {
+        all_hold(std::iter::once(one(case))).await;
     }
-    assert!(failures.is_empty(), "{} cases do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
 }
 
 /// Runs statements as whoever owns the tables, for the application.

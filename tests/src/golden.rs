@@ -597,16 +597,20 @@ where
     let of_superuser = ground.of_superuser();
     let one = async |golden: Golden| {
         let ground = if golden.needs_superuser { &of_superuser } else { &ground };
-        let ended = run(&golden, ground).await;
+        let ended = ground.tidily(async |ground| run(&golden, ground).await).await;
         ended.err().map(|error| format!("{}: {error:#}", golden.name()))
     };
-    let failures: Vec<String> = futures_util::stream::iter(goldens)
-        .map(one)
+    all_hold(goldens.into_iter().map(one)).await;
+}
+
+/// Runs tests, several at a time. Each returns its failure, if any.
+pub(crate) async fn all_hold(tests: impl Iterator<Item = impl Future<Output = Option<String>>>) {
+    let failures: Vec<String> = futures_util::stream::iter(tests)
         .buffer_unordered(AT_ONCE_MAX)
         .filter_map(std::future::ready)
         .collect()
         .await;
-    assert!(failures.is_empty(), "{} goldens do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
+    assert!(failures.is_empty(), "{} do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
 }
 
 /// What a step changes outside of its scope would count as drift.

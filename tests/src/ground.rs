@@ -7,7 +7,7 @@ use lockstep_database::local_server::{LocalServer, Settings};
 use lockstep_database::plain::{self, Connection};
 use lockstep_planner::{Target, name};
 use std::sync::Arc;
-use tokio::sync::OnceCell;
+use tokio::sync::{Mutex, OnceCell};
 
 /// Who owns the tables, and whom the agent is: as docs/grants.md has them.
 const ROLES: &str = "CREATE ROLE shop_owner; CREATE ROLE lockstep LOGIN; GRANT shop_owner TO lockstep; GRANT pg_read_all_stats TO lockstep;
@@ -23,6 +23,7 @@ pub struct Ground {
     directory: Arc<tempfile::TempDir>,
     /// On PostgreSQL: whoever owns the tables, and the agent, may do everything.
     is_of_superuser: bool,
+    created: Arc<Mutex<Vec<String>>>,
 }
 
 impl Ground {
@@ -47,6 +48,7 @@ impl Ground {
             has_roles: Arc::default(),
             directory: Arc::new(directory),
             is_of_superuser: false,
+            created: Arc::default(),
         }
     }
 
@@ -60,6 +62,24 @@ impl Ground {
     /// The same, for what PostgreSQL lets a superuser do only.
     pub(crate) fn of_superuser(&self) -> Self {
         Self { is_of_superuser: true, ..self.clone() }
+    }
+
+    /// Runs a test, then drops the databases that it created: a server with hundreds of them is slow.
+    pub(crate) async fn tidily(&self, test: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
+        let ground = Self { created: Arc::default(), ..self.clone() };
+        test(&ground).await?;
+        let (created, engine) = (ground.created.lock().await, self.target.engine);
+        if created.is_empty() {
+            return Ok(());
+        }
+        let is_postgres = engine == Engine::Postgres;
+        let connection = plain::connect(engine, &self.dsn(if is_postgres { "postgres" } else { "mysql" })).await?;
+        for name in created.iter() {
+            let name = if is_postgres { format!("\"{name}\" WITH (FORCE)") } else { format!("`{name}`") };
+            // One that something else refers to may stay.
+            let _ = connection.batch(&format!("DROP DATABASE {name}")).await;
+        }
+        Ok(())
     }
 
     /// The target of the engine that runs here, in its own version.
@@ -99,6 +119,7 @@ impl Ground {
     pub(crate) async fn database(&self, database: &str) -> Result<(String, Connection)> {
         if let Some(server) = &self.server {
             server.create_database(database).await?;
+            self.created.lock().await.push(database.to_owned());
         }
         let connection = plain::connect(self.target.engine, &self.dsn(database)).await?;
         if self.target.engine == Engine::Postgres {

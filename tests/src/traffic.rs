@@ -70,7 +70,7 @@ impl Traffic {
         let ttl = format!("{}ms", ttl.as_millis());
         let mut process = Command::new(program().expect("the program was built"))
             .args(["demo-app", "--instance", instance, "--release", release, "--ttl", &ttl])
-            .args(["--row", &row.to_string()])
+            .args(["--row", &row.to_string(), "--interval", "25ms"])
             .args(arguments)
             .env("LOCKSTEP_TOKEN", ADMIN_TOKEN)
             .stdin(Stdio::piped())

@@ -11,6 +11,9 @@ pub const PATIENCE: Duration = Duration::from_secs(120);
 /// Between two looks at a condition that nothing announces.
 const INTERVAL: Duration = Duration::from_millis(25);
 
+/// The same on a busy machine, where looking would take the time that the work needs.
+const INTERVAL_MAX: Duration = Duration::from_millis(200);
+
 /// Looks until `look` gives a value, and returns it.
 ///
 /// # Panics
@@ -24,10 +27,11 @@ where
 {
     let deadline = Instant::now() + PATIENCE;
     loop {
+        let began = Instant::now();
         match look().await {
             Ok(value) => return value,
             Err(seen) if Instant::now() > deadline => panic!("waited in vain for: {what}\nlast seen: {seen}"),
-            Err(_) => tokio::time::sleep(INTERVAL).await,
+            Err(_) => tokio::time::sleep((began.elapsed() * 8).clamp(INTERVAL, INTERVAL_MAX)).await,
         }
     }
 }

@@ -36,6 +36,7 @@ mod retry;
 mod row_values;
 pub mod sizes;
 mod span;
+mod spare;
 mod sqlite;
 pub mod stage;
 mod statement;

@@ -56,31 +56,40 @@ pub(crate) async fn one_shard_under_strain_reverts_the_step_on_all() {
 }
 
 pub(crate) async fn one_shard_under_strain_stops_its_backfill_until_it_is_over() {
-    let mut cluster = cluster(20_000, "").await;
+    // Far above what a busy machine causes by itself.
+    let mut cluster = cluster(2_000, "[throttle]\nprobe_p99 = \"600ms\"\n").await;
     let traffic = cluster.traffic("new", Release::New);
-    cluster.submit(Spec { block_deadline_ms: 1_000, ..all_phases(Engine::Postgres, 20) }).await;
+    let mut change = Spec { block_deadline_ms: 1_000, ..all_phases(Engine::Postgres, 100) };
+    change.steps[1].needs_approval = true;
+    cluster.submit(change).await;
+    cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
+    // A locked row keeps the backfill from ending before the strain shows.
+    let writer = cluster.shards.connect(&node(2)).await;
+    writer.batch("BEGIN; SELECT FROM users WHERE id = 1000 FOR UPDATE").await.expect("the row exists");
+    cluster.client().await.approve(ALL_PHASES).await.expect("an operator may approve");
     cluster.wait_stage(ALL_PHASES, "fill email", "executing").await;
-    strain(&cluster, &node(2), "0.3").await;
+    // Probes end at their time limit.
+    strain(&cluster, &node(2), "2").await;
     let status = cluster
         .wait_status("shard-2 says why its work waits", |status| {
             let of_node = status.members.iter().filter(|member| member.node.name == node(2));
             let stops =
                 of_node.filter_map(|member| member.progress.first()).flat_map(|progress| &progress.stop_reasons);
-            // A busy machine is slow by itself, for a while.
-            stops.map(ToString::to_string).any(|stop| stop.starts_with("probe_p99 is 3"))
+            stops.map(ToString::to_string).any(|stop| stop.starts_with("probe_p99 is"))
         })
         .await;
+    writer.batch("COMMIT").await.expect("it holds a lock only");
     let gate = status.gates.first().expect("the step waits");
     let said =
         gate.gate.holdouts.iter().find(|holdout| holdout.name == node(2)).map(|holdout| holdout.reason.clone());
-    assert!(said.as_ref().is_some_and(|reason| reason.contains("waits: probe_p99 is 3")), "{said:?}");
-    assert!(said.as_ref().is_some_and(|reason| reason.contains("(limit 100 ms)")), "{said:?}");
+    assert!(said.as_ref().is_some_and(|reason| reason.contains("waits: probe_p99 is")), "{said:?}");
+    assert!(said.as_ref().is_some_and(|reason| reason.contains("(limit 600 ms)")), "{said:?}");
     let is_blocked = |status: &ClusterStatus| status.gates.iter().any(|gate| gate.is_blocked);
     cluster.wait_status("that is shown as blocked", is_blocked).await;
     let (exit, why) = cluster.program(&["cluster", "why"]).await;
     assert_eq!(exit, Some(4), "{why}");
     for wanted in
-        ["BLOCKED", "node shard-2", "waits: probe_p99 is 3", "(limit 100 ms)", "see what makes the probe slow"]
+        ["BLOCKED", "node shard-2", "waits: probe_p99 is", "(limit 600 ms)", "see what makes the probe slow"]
     {
         assert!(why.contains(wanted), "{wanted} is missing: {why}");
     }

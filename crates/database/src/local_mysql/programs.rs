@@ -90,7 +90,7 @@ impl Programs {
         let mut command = account.command(program);
         // It comes first, or it is not understood.
         command.arg("--no-defaults").arg(option("datadir", directory.join("data"))).args(options);
-        command.arg("--innodb-flush-method=nosync").env("TMPDIR", directory);
+        command.arg("--innodb-flush-method=nosync").args(self.unsynced_definitions()).env("TMPDIR", directory);
         let name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         account.run(command, &name, directory)
     }
@@ -126,7 +126,9 @@ impl Programs {
             option("max-connections", settings.connections_max.to_string()),
         ];
         arguments.extend(ALWAYS.iter().chain(self.own()).map(OsString::from));
-        arguments.extend(UNSAFE_BUT_FAST.iter().filter(|_| !settings.fsync).map(OsString::from));
+        if !settings.fsync {
+            arguments.extend(UNSAFE_BUT_FAST.into_iter().chain(self.unsynced_definitions()).map(OsString::from));
+        }
         if matches!(self, Self::Mysql { .. })
             && !settings.more.iter().any(|setting| setting.starts_with("log-bin="))
         {
@@ -135,6 +137,11 @@ impl Programs {
         }
         arguments.extend(settings.more.iter().map(|setting| OsString::from(format!("--{setting}"))));
         arguments
+    }
+
+    /// MariaDB keeps definitions outside of InnoDB, and syncs them several times in each DDL statement.
+    fn unsynced_definitions(&self) -> Option<&'static str> {
+        matches!(self, Self::Mariadb { .. }).then_some("--debug-no-sync")
     }
 
     fn own(&self) -> &'static [&'static str] {

@@ -4,8 +4,10 @@ use super::tls;
 use crate::dsn::{take_from_pairs, take_from_url};
 use crate::error::{Error, beginning};
 use crate::row_values::{only_said, without_postgres_values};
+use crate::spare::Spare;
 use crate::tls::{Mode, Settings};
 use lockstep_core::Engine;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio_postgres::config::{Host, SslMode};
 use tokio_postgres::error::SqlState;
@@ -24,7 +26,8 @@ const SETTINGS: &str = "
     SET statement_timeout = 0;
     SET row_security = off;
     SET idle_in_transaction_session_timeout = '3s';
-    SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN ('idle_session_timeout', 'transaction_timeout');
+    SELECT set_config('idle_session_timeout', '0', false) WHERE current_setting('idle_session_timeout', true) IS NOT NULL;
+    SELECT set_config('transaction_timeout', '0', false) WHERE current_setting('transaction_timeout', true) IS NOT NULL;
     SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'";
 
 /// A schema that is called like the agent's role, as the ledger's may be, is not where statements without a schema mean to make their tables.
@@ -34,6 +37,8 @@ const SEARCH_PATH: &str = "SELECT set_config('search_path', regexp_replace(curre
 pub(crate) struct Server {
     config: Config,
     tls: Settings,
+    /// Left by the watchdog of the previous execution.
+    pub(super) watcher: Spare<Arc<Client>>,
     /// Host, port and database name.
     pub(crate) place: String,
 }
@@ -64,7 +69,7 @@ impl Server {
         if config.get_connect_timeout().is_none() {
             config.connect_timeout(CONNECT_TIMEOUT);
         }
-        Ok(Self { place: place(&config), config, tls })
+        Ok(Self { place: place(&config), config, tls, watcher: Spare::default() })
     }
 
     /// The data source name, read.

@@ -3,8 +3,10 @@
 use super::connect::{Server, meaning};
 use super::printed::{in_order, settled};
 use crate::error::Error;
+use crate::spare::Spare;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
-use tokio_postgres::{IsolationLevel, Row, Transaction};
+use std::collections::HashMap;
+use tokio_postgres::{Client, IsolationLevel, Row, Statement, Transaction};
 
 /// With an empty search path the server prints every name with its schema, so that no session's setting shows.
 pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeout = '2s'";
@@ -16,8 +18,23 @@ const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s
 const OURS: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
     AND n.nspname NOT LIKE 'pg\\_temp\\_%' AND n.nspname NOT LIKE 'pg\\_toast\\_temp\\_%'";
 
-pub(super) async fn schema(server: &Server) -> Result<Schema, Error> {
-    crate::retry::introspection(|| read(server)).await
+/// A connection with its prepared queries. Connecting and planning cost several times more than reading a small schema.
+pub(super) struct Session {
+    client: Client,
+    prepared: HashMap<String, Statement>,
+}
+
+pub(super) async fn schema(server: &Server, spare: &Spare<Session>) -> Result<Schema, Error> {
+    crate::retry::introspection(|| async {
+        let mut session = match spare.take() {
+            Some(session) if session.client.check_connection().await.is_ok() => session,
+            _ => Session { client: server.connect().await?, prepared: HashMap::new() },
+        };
+        let schema = read(server, &mut session).await?;
+        spare.keep(session);
+        Ok(schema)
+    })
+    .await
 }
 
 /// The server prints definitions from its present catalogue, not from the snapshot: there is none of what was dropped meanwhile.
@@ -25,8 +42,7 @@ fn printed(row: &Row, column: usize) -> String {
     row.get::<_, Option<&str>>(column).map(settled).unwrap_or_default()
 }
 
-async fn read(server: &Server) -> Result<Schema, Error> {
-    let mut client = server.connect().await?;
+async fn read(server: &Server, Session { client, prepared }: &mut Session) -> Result<Schema, Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
     let snapshot = client
         .build_transaction()
@@ -36,7 +52,7 @@ async fn read(server: &Server) -> Result<Schema, Error> {
         .await
         .map_err(failed)?;
     snapshot.batch_execute(SETTINGS).await.map_err(failed)?;
-    let catalogue = Catalogue { place: &server.place, snapshot };
+    let mut catalogue = Catalogue { place: &server.place, snapshot, prepared };
     let mut schema = Schema::default();
     catalogue.tables(&mut schema).await?;
     catalogue.columns(&mut schema).await?;
@@ -47,6 +63,7 @@ async fn read(server: &Server) -> Result<Schema, Error> {
     for (kind, sql) in objects() {
         catalogue.objects(&mut schema, kind, &sql).await?;
     }
+    catalogue.snapshot.rollback().await.map_err(failed)?;
     // What was dropped meanwhile has only its number left.
     schema.tables.retain(|name, _| name.parse::<u32>().is_err());
     schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
@@ -56,14 +73,19 @@ async fn read(server: &Server) -> Result<Schema, Error> {
 struct Catalogue<'a> {
     place: &'a str,
     snapshot: Transaction<'a>,
+    prepared: &'a mut HashMap<String, Statement>,
 }
 
 impl Catalogue<'_> {
-    async fn rows(&self, sql: &str) -> Result<Vec<Row>, Error> {
-        self.snapshot.query(sql, &[]).await.map_err(|error| meaning(self.place, sql, &error))
+    async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
+        let failed = |error| meaning(self.place, sql, &error);
+        if !self.prepared.contains_key(sql) {
+            self.prepared.insert(sql.to_owned(), self.snapshot.prepare(sql).await.map_err(failed)?);
+        }
+        self.snapshot.query(&self.prepared[sql], &[]).await.map_err(failed)
     }
 
-    async fn tables(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn tables(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text,
                 CASE c.relkind WHEN 'f' THEN 'foreign' WHEN 'm' THEN pg_get_viewdef(c.oid) END,
@@ -98,7 +120,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn columns(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn columns(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text, a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull,
                 pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text,
@@ -118,7 +140,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn constraints(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn constraints(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text, k.conname::text, k.contype::text, pg_get_constraintdef(k.oid),
                 coalesce((SELECT array_agg(a.attname::text ORDER BY p.position)
@@ -143,7 +165,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn indexes(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn indexes(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text, x.relname::text, i.indisunique, i.indisvalid AND i.indisready,
                 pg_get_indexdef(i.indexrelid)
@@ -160,7 +182,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn triggers(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn triggers(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text, t.tgname::text, pg_get_triggerdef(t.oid) ||
                 CASE t.tgenabled WHEN 'O' THEN '' WHEN 'D' THEN ' (disabled)' ELSE ' (' || t.tgenabled::text || ')' END
@@ -182,7 +204,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn policies(&self, schema: &mut Schema) -> Result<(), Error> {
+    async fn policies(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT c.oid::regclass::text, p.polname::text, concat_ws(' ', p.polcmd::text,
                 CASE WHEN p.polpermissive THEN 'permissive' ELSE 'restrictive' END,
@@ -200,7 +222,7 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn objects(&self, schema: &mut Schema, kind: &str, sql: &str) -> Result<(), Error> {
+    async fn objects(&mut self, schema: &mut Schema, kind: &str, sql: &str) -> Result<(), Error> {
         for row in self.rows(sql).await? {
             let mut definition: Option<String> = row.get::<_, Option<&str>>(1).map(settled);
             if kind == "statistics" {

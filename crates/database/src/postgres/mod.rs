@@ -1,7 +1,7 @@
 //! PostgreSQL 13 and later.
 //!
 //! Four kinds of connections: one is kept for the claim (a session advisory lock lives as long as its connection), one is
-//! shared for short reads, one belongs to the probe, and each introspection, preflight and execution has its own. Locks of applications' tables are
+//! shared for short reads, one belongs to the probe, and each introspection, preflight and execution has its own (that of an introspection is kept briefly for the next). Locks of applications' tables are
 //! waited for shortly and often, never long: everything queues behind a waiting `ALTER TABLE`.
 //!
 //! Deliberately absent: connection poolers that share a server's sessions (they break session locks; see [`pooler`]).
@@ -41,6 +41,7 @@ use crate::ledger::{Ledger, Owner, Row};
 use crate::preflight::Limits;
 use crate::probe::Probe;
 use crate::sizes::Sizes;
+use crate::spare::Spare;
 use crate::volume::Volume;
 use connect::APPLICATION_NAME;
 pub(crate) use connect::{Server, meaning};
@@ -60,6 +61,7 @@ pub(crate) struct Postgres {
     reader: Mutex<Option<Arc<Client>>>,
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Client>>,
+    introspection: Spare<introspect::Session>,
 }
 
 impl std::fmt::Debug for Postgres {
@@ -71,7 +73,13 @@ impl std::fmt::Debug for Postgres {
 impl Postgres {
     pub(crate) fn new(dsn: &str) -> Result<Self, Error> {
         let server = Server::new(dsn, APPLICATION_NAME)?;
-        Ok(Self { server, claim: Mutex::new(None), reader: Mutex::new(None), prober: Mutex::new(None) })
+        Ok(Self {
+            server,
+            claim: Mutex::new(None),
+            reader: Mutex::new(None),
+            prober: Mutex::new(None),
+            introspection: Spare::default(),
+        })
     }
 
     async fn reader(&self) -> Result<Arc<Client>, Error> {
@@ -121,7 +129,7 @@ impl Database for Postgres {
     }
 
     async fn schema(&self) -> Result<Schema, Error> {
-        introspect::schema(&self.server).await
+        introspect::schema(&self.server, &self.introspection).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

@@ -4,6 +4,7 @@ use super::connect::{Server, meaning};
 use crate::error::Error;
 use crate::job::Patience;
 use crate::queue::Queue;
+use crate::spare::Spare;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -31,6 +32,7 @@ pub(super) struct Watchdog {
     is_running: Arc<watch::Sender<bool>>,
     watching: JoinHandle<()>,
     client: Arc<Client>,
+    spare: Spare<Arc<Client>>,
     pid: i32,
 }
 
@@ -39,7 +41,11 @@ impl Watchdog {
         let failed = |error: &tokio_postgres::Error| meaning(&server.place, "SELECT pg_backend_pid()", error);
         let pid: i32 =
             watched.query_one("SELECT pg_backend_pid()", &[]).await.map_err(|error| failed(&error))?.get(0);
-        let client = Arc::new(server.connect_for_own().await?);
+        let spare = server.watcher.clone();
+        let client = match spare.take() {
+            Some(client) if client.check_connection().await.is_ok() => client,
+            _ => Arc::new(server.connect_for_own().await?),
+        };
         let blocked_sessions_max = Arc::new(AtomicU32::new(0));
         let (ring, alarm) = watch::channel(());
         let (is_running, running) = watch::channel(false);
@@ -50,7 +56,7 @@ impl Watchdog {
             blocked_sessions_max: Arc::clone(&blocked_sessions_max),
         };
         let watching = tokio::spawn(watch(watched, Queue::new(patience), ring));
-        Ok(Self { blocked_sessions_max, alarm, is_running: Arc::new(is_running), watching, client, pid })
+        Ok(Self { blocked_sessions_max, alarm, is_running: Arc::new(is_running), watching, client, spare, pid })
     }
 
     /// The connection that watches, and the server process that it watches.
@@ -119,5 +125,6 @@ async fn watch(mut watched: Watched, mut queue: Queue<i32>, ring: watch::Sender<
 impl Drop for Watchdog {
     fn drop(&mut self) {
         self.watching.abort();
+        self.spare.keep(Arc::clone(&self.client));
     }
 }
