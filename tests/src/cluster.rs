@@ -35,6 +35,8 @@ pub struct Cluster {
     pub agents: BTreeMap<String, Agent>,
     /// Tables of every agent's configuration, beside those that a story does not care for.
     tables: toml::Table,
+    /// The databases of each agent, beside the one with its own name.
+    tenants: BTreeMap<String, Vec<String>>,
     rows: u32,
     next_row: i64,
     expected_errors: Vec<String>,
@@ -73,6 +75,7 @@ impl Cluster {
             network: Network::default(),
             agents: BTreeMap::new(),
             tables,
+            tenants: BTreeMap::new(),
             rows,
             next_row: 1_000_000_000,
             expected_errors: Vec::new(),
@@ -130,7 +133,7 @@ impl Cluster {
         let via = self.agents.values().find(|agent| agent.is_running()).expect("an agent runs");
         // Where others reach it: an agent that is cut off must not get past the proxy.
         let status = self.wait_status("it is a member", |status| member(status, &via.name).is_some()).await;
-        let peer = &member(&status, &via.name).expect("it is a member").node.addresses.peer;
+        let peer = &member(&status, &via.name).expect("it is a member").agent.addresses.peer;
         let peers = vec![toml::Value::from(peer.clone())];
         toml::Table::from_iter([
             ("join".to_owned(), toml::Value::Array(peers)),
@@ -154,19 +157,41 @@ impl Cluster {
     }
 
     fn settings(&self, name: &str, cluster: &toml::Table, advertised_peer: &str) -> toml::Table {
-        let database = [("engine", self.shards.engine.name().to_owned()), ("dsn", self.shards.agent_dsn(name))];
         let table = |pairs: &[(&str, String)]| -> toml::Value {
             let pairs = pairs.iter().map(|(key, value)| ((*key).to_owned(), value.clone().into()));
             toml::Value::Table(pairs.collect())
         };
         let mut settings = toml::Table::from_iter([
             ("cluster".to_owned(), toml::Value::Table(cluster.clone())),
-            ("database".to_owned(), table(&database)),
+            ("database".to_owned(), self.databases(name)),
             ("advertise".to_owned(), table(&[("peer", advertised_peer.to_owned())])),
             ("log".to_owned(), table(&[("format", "json".to_owned())])),
         ]);
         settings.extend(self.tables.clone());
         settings
+    }
+
+    fn databases(&self, agent: &str) -> toml::Value {
+        let own = self.shards.settings(agent);
+        let Some(tenants) = self.tenants.get(agent) else { return own };
+        toml::Value::Array(
+            [own].into_iter().chain(tenants.iter().map(|name| self.shards.settings(name))).collect(),
+        )
+    }
+
+    /// Kills an agent, and starts it with these databases beside its own.
+    ///
+    /// # Panics
+    ///
+    /// When it does not run.
+    pub fn restart_with_tenants(&mut self, agent: &str, tenants: &[&str]) {
+        self.kill(agent);
+        self.tenants.insert(agent.to_owned(), tenants.iter().map(ToString::to_string).collect());
+        let written = std::fs::read_to_string(self.agent(agent).configuration()).expect("it was written");
+        let mut settings: toml::Table = written.parse().expect("it is TOML");
+        settings.insert("database".to_owned(), self.databases(agent));
+        self.agent(agent).configure(settings).expect("the configuration can be written");
+        self.start_agent(agent, &[]);
     }
 
     /// Starts an agent that does not run, with these variables in its environment.
@@ -416,7 +441,7 @@ impl Cluster {
     /// The node that leads now.
     pub async fn leader(&self) -> String {
         let leads = |status: &view::ClusterStatus| {
-            let leader = status.members.iter().find(|member| Some(member.node.id) == status.leader);
+            let leader = status.members.iter().find(|member| member.is_leader);
             leader.map(|leader| leader.node.name.clone())
         };
         // An agent that has just started may know who leads before it knows the members.

@@ -218,6 +218,13 @@ impl Shards {
         self.connect(replica).await.batch(sql).await.unwrap_or_else(|error| panic!("{replica}: {error}"));
     }
 
+    /// A node's table `database` in the configuration of its agent.
+    #[must_use]
+    pub fn settings(&self, node: &str) -> toml::Value {
+        let pairs = [("name", node), ("engine", self.engine.name()), ("dsn", &self.agent_dsn(node))];
+        toml::Value::Table(pairs.into_iter().map(|(key, value)| (key.to_owned(), value.into())).collect())
+    }
+
     /// Makes a node's database with the table and `rows` users: ids from 1, mail `User<id>@Example.org`.
     ///
     /// # Panics

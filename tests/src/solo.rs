@@ -51,6 +51,7 @@ impl Solo {
         let owner = Owner { cluster_id: cluster_id.clone(), node_id: Some(NODE), node_name: node_name.clone() };
         let ledger = database.claim(&owner).await?;
         let candidate = Candidate {
+            agent: node_name.clone(),
             name: node_name,
             engine: database.engine(),
             role: Role::Primary,
@@ -269,6 +270,7 @@ fn reconciler(log: &Arc<Log>, owner: &Owner, database: &Arc<dyn Database>) -> Re
         neighbours: log.clone(),
         sink: log.clone(),
         memory: Arc::new(()),
+        slots: lockstep_executor::Slots::new(1).into(),
         settings: quick(),
     }
 }
@@ -315,7 +317,7 @@ impl Reporter for Log {
 }
 
 impl Neighbours for Log {
-    fn replicas(&self) -> Vec<Replica> {
+    fn replicas(&self, _: NodeId) -> Vec<Replica> {
         Vec::new()
     }
 

@@ -105,6 +105,7 @@ stories! {
     others_settle_while_a_table_is_filled in migrations,
     migrations_of_another_tool_are_marked_and_not_run in migrations,
     secrets_stay_where_they_belong in secrets,
+    one_agent_changes_several_databases in tenants,
 }
 
 stories_of_agents! {
@@ -112,6 +113,8 @@ stories_of_agents! {
     client_that_never_acknowledges_blocks_until_evicted in client,
     incompatible_client_is_refused in client,
     seven_nodes_have_five_voters in membership,
+    a_database_moves_to_another_agent in tenants,
+    an_agent_is_replaced_and_removed_with_all_its_databases in tenants,
     snapshot_installs_in_mid_change in membership,
     partitioned_leader_steps_back_and_the_change_goes_on in partition,
 }

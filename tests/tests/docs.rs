@@ -53,6 +53,7 @@ pages! {
     applications: "docs/guide/applications.md",
     nodes: "docs/guide/nodes.md",
     pgbouncer: "docs/guide/pgbouncer.md",
+    tenants: "docs/guide/tenants.md",
     upgrade: "docs/guide/upgrade.md",
 }
 

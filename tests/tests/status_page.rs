@@ -3,8 +3,8 @@
 //! `LOCKSTEP_WRITE_SCREENSHOTS=1` writes the pictures that the README shows.
 
 use lockstep_core::Engine;
+use lockstep_core::blocker::{Blocker, Gate, Subject};
 use lockstep_core::change::Status;
-use lockstep_core::holdout::{Gate, Holdout, Subject};
 use lockstep_tests::agent::ADMIN_TOKEN;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::{ALL_PHASES, all_phases};
@@ -55,7 +55,7 @@ async fn a_browser_shows_who_blocks_a_change() {
             let gate = view.gate.as_ref().map(|gate| &gate.gate);
             let is_last = |gate: &&Gate| gate.step + 1 == view.change.steps.len();
             gate.filter(is_last)
-                .is_some_and(|gate| matches!(gate.holdouts[..], [Holdout { subject: Subject::Session(_), .. }]))
+                .is_some_and(|gate| matches!(gate.blockers[..], [Blocker { subject: Subject::Session(_), .. }]))
         })
         .await;
     let address = cluster.agent(&node(1)).management_address.to_string();

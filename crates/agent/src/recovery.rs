@@ -87,8 +87,8 @@ async fn begin(
     actor: &str,
     reason: &str,
 ) -> Result<Recovered, Error> {
-    let others = backup.state().nodes().values().filter(|node| node.name != config.name);
-    let others = others.map(|node| node.name.clone()).collect();
+    let others = backup.state().agents().values().filter(|agent| agent.name != config.name);
+    let others = others.map(|agent| agent.name.clone()).collect();
     // The database may have been used with a newer directory than this one: that is accepted here.
     take_over_database(store).await?;
     let admin_token_hash = admin_token_hash(&config.data_dir)?;
@@ -120,8 +120,8 @@ async fn refuse_while_led(config: &Config, store: &Store, backup: &Backup) -> Re
 
 /// Two other nodes can be a majority without this one.
 fn refuse_while_others_may_decide(config: &Config, backup: &Backup) -> Result<(), Error> {
-    let others = backup.state().nodes().values().filter(|node| node.name != config.name);
-    let others: Vec<&str> = others.map(|node| node.name.as_str()).collect();
+    let others = backup.state().agents().values().filter(|agent| agent.name != config.name);
+    let others: Vec<&str> = others.map(|agent| agent.name.as_str()).collect();
     if others.len() < 2 { Ok(()) } else { Err(Error::OthersMayDecide { others: others.join(", ") }) }
 }
 

@@ -1,73 +1,121 @@
 //! Soft state: what an agent tells the others about itself without agreement. Lost with the process, and that is all right.
 
+use crate::Config;
 use lockstep_consensus::Consensus;
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use lockstep_database::Health;
 use lockstep_executor::Progress;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use tokio::sync::watch;
+
+/// Hundreds of nodes report all the time, and all their reports are serialised together.
+const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What one agent tells. Every field may be missing: the sender may run another release.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Told {
+pub(crate) struct AgentReport {
     pub(crate) program_version: String,
+    pub(crate) clock_warning: Option<String>,
+    /// Whether its clients on other machines may do without encryption.
+    pub(crate) accepts_plaintext: bool,
+    /// Every database in its configuration, by name.
+    pub(crate) nodes: BTreeMap<String, NodeReport>,
+}
+
+/// What an agent tells of one database.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct NodeReport {
     pub(crate) work: Vec<Progress>,
-    /// Why its database does not answer; `None` when it does.
+    /// Why it is not a node of the cluster.
+    pub(crate) join_problem: Option<String>,
+    /// Why it does not answer; `None` when it does.
     pub(crate) database_problem: Option<String>,
     pub(crate) replication_lag_ms: Option<u64>,
     /// Why there is no lag, where it should follow another database.
     pub(crate) replication_problem: Option<String>,
-    pub(crate) clock_warning: Option<String>,
-    /// Whether its clients on other machines may do without encryption.
-    pub(crate) accepts_plaintext: bool,
 }
 
 /// What was told, and how long ago it arrived here.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Heard {
     pub(crate) age: Duration,
-    pub(crate) told: Told,
+    pub(crate) told: AgentReport,
 }
 
-/// The newest that each member told.
-pub(crate) fn heard(consensus: &Consensus) -> BTreeMap<NodeId, Heard> {
+impl Heard {
+    /// True when the agent lists its databases, and this one is not among them.
+    pub(crate) fn lacks(&self, node: &str) -> bool {
+        !self.told.nodes.is_empty() && !self.told.nodes.contains_key(node)
+    }
+}
+
+/// The newest that each agent told.
+pub(crate) fn heard(consensus: &Consensus) -> BTreeMap<AgentId, Heard> {
     let known = consensus.soft_state().into_iter();
     known
-        .map(|(node, (at, value))| {
+        .map(|(agent, (at, value))| {
             // What another release tells and this one cannot read counts as a sign of life all the same.
-            let told = serde_json::from_value(value).unwrap_or_default();
-            (node, Heard { age: at.elapsed(), told })
+            let told = AgentReport::deserialize(&*value).unwrap_or_default();
+            (agent, Heard { age: at.elapsed(), told })
         })
         .collect()
 }
 
-/// Gathers what this agent tells.
-pub(crate) struct Teller {
-    consensus: Consensus,
-    told: Mutex<Told>,
+/// The newest that an agent told of one node, and its age.
+pub(crate) fn heard_of(consensus: &Consensus, agent: AgentId, node: &str) -> Option<(Duration, NodeReport)> {
+    let (at, value) = consensus.soft_state().remove(&agent)?;
+    Some((at.elapsed(), NodeReport::deserialize(&value["nodes"][node]).ok()?))
 }
+
+/// Gathers what this agent tells.
+#[derive(Clone)]
+pub(crate) struct Teller(watch::Sender<AgentReport>);
 
 impl Teller {
-    pub(crate) fn new(consensus: Consensus) -> Self {
-        let told = Told { program_version: crate::PROGRAM_VERSION.to_owned(), ..Told::default() };
-        Self { consensus, told: Mutex::new(told) }
+    pub(crate) fn new(config: &Config) -> Self {
+        let names = config.database.iter().map(|database| config.node_name(database).to_owned());
+        Self(watch::Sender::new(AgentReport {
+            program_version: crate::PROGRAM_VERSION.to_owned(),
+            clock_warning: None,
+            accepts_plaintext: config.security.plaintext,
+            nodes: names.map(|name| (name, NodeReport::default())).collect(),
+        }))
     }
 
-    /// Tells something new.
-    pub(crate) fn tell(&self, change: impl FnOnce(&mut Told)) {
-        let mut told = self.told.lock().unwrap_or_else(PoisonError::into_inner);
-        change(&mut told);
-        told.clock_warning = self.consensus.clock_warning();
-        let value = serde_json::to_value(&*told);
-        drop(told);
-        self.consensus.publish_soft(value.expect("texts and numbers always serialise"));
+    pub(crate) fn of(&self, node: &str) -> NodeTeller {
+        NodeTeller { teller: self.clone(), node: node.to_owned() }
+    }
+
+    /// Runs for as long as the agent.
+    pub(crate) async fn publish(self, consensus: Consensus) {
+        let mut reports = self.0.subscribe();
+        reports.mark_changed();
+        while reports.changed().await.is_ok() {
+            let report =
+                AgentReport { clock_warning: consensus.clock_warning(), ..reports.borrow_and_update().clone() };
+            consensus.publish_soft(serde_json::to_value(report).expect("texts and numbers always serialise"));
+            tokio::time::sleep(PUBLISH_INTERVAL).await;
+        }
     }
 }
 
-impl lockstep_executor::ProgressSink for Teller {
+/// Gathers what this agent tells of one database.
+pub(crate) struct NodeTeller {
+    teller: Teller,
+    node: String,
+}
+
+impl NodeTeller {
+    pub(crate) fn tell(&self, change: impl FnOnce(&mut NodeReport)) {
+        self.teller.0.send_if_modified(|report| report.nodes.get_mut(&self.node).map(change).is_some());
+    }
+}
+
+impl lockstep_executor::ProgressSink for NodeTeller {
     fn progress(&self, progress: Vec<Progress>) {
         self.tell(|told| told.work = progress);
     }

@@ -14,7 +14,7 @@ pub(crate) enum Exit {
     Usage = 2,
     /// What was waited for has not happened in time.
     NotYet = 3,
-    /// A gate stands in the way: its holdouts were named.
+    /// A gate stands in the way: its blockers were named.
     Blocked = 4,
     /// No agent could be reached, or those that could have no quorum.
     NoQuorum = 5,

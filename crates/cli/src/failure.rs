@@ -77,7 +77,7 @@ pub(crate) fn exit(problem: &Problem) -> Exit {
         Kind::Conflict => Exit::Conflict,
         Kind::Invalid => Exit::Usage,
         Kind::Denied => Exit::Denied,
-        Kind::NotNow if !problem.holdouts.is_empty() => Exit::Blocked,
+        Kind::NotNow if !problem.blockers.is_empty() => Exit::Blocked,
         Kind::NotNow if GATE_REASONS.contains(&problem.reason.as_str()) => Exit::Blocked,
         Kind::NotLeader | Kind::NoQuorum | Kind::Overloaded | Kind::Unreachable | Kind::OutcomeUnknown => {
             Exit::NoQuorum

@@ -8,7 +8,7 @@ use futures_util::StreamExt as _;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use lockstep_client::{Client, Kind, Options, view::ClusterStatus};
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -110,12 +110,12 @@ async fn ask(options: &Options, endpoint: String) -> Answer {
 /// Client addresses of members that did not answer yet.
 fn unasked(answers: &[Answer]) -> Vec<String> {
     let statuses: Vec<&ClusterStatus> = answers.iter().filter_map(|answer| answer.result.as_ref().ok()).collect();
-    let answered: BTreeSet<NodeId> = statuses.iter().map(|status| status.this_node).collect();
+    let answered: BTreeSet<AgentId> = statuses.iter().map(|status| status.this_agent).collect();
     let asked: BTreeSet<&str> = answers.iter().map(|answer| bare(&answer.endpoint)).collect();
     let members = statuses.iter().flat_map(|status| &status.members);
     let addresses: BTreeSet<&str> = members
-        .filter(|member| !answered.contains(&member.node.id))
-        .map(|member| member.node.addresses.client.as_str())
+        .filter(|member| !answered.contains(&member.agent.id))
+        .map(|member| member.agent.addresses.client.as_str())
         .filter(|address| !asked.contains(bare(address)))
         .collect();
     addresses.into_iter().map(str::to_owned).collect()

@@ -36,8 +36,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
     while let Some(change) = watch.next().await {
         let change = change?;
         println!("{} at log index {}", change.status.name(), change.revision);
-        for holdout in change.gate.iter().flat_map(|gate| &gate.gate.holdouts) {
-            println!("  waits for {}: {}", holdout.name, holdout.reason);
+        for blocker in change.gate.iter().flat_map(|gate| &gate.gate.blockers) {
+            println!("  waits for {}: {}", blocker.name, blocker.reason);
         }
     }
     Ok(())

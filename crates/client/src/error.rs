@@ -47,7 +47,7 @@ impl Error {
         self.problem.kind
     }
 
-    /// The newest answer, with its reason, names and holdouts.
+    /// The newest answer, with its reason, names and blockers.
     #[must_use]
     pub fn problem(&self) -> &Problem {
         &self.problem

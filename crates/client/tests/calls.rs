@@ -118,7 +118,10 @@ async fn retries_reuse_the_request_id_and_calls_do_not() {
 #[tokio::test]
 async fn refusal_is_final() {
     let agent = Fake::start().await;
-    let refusal = Refusal::InvalidChange { name: "0042".into(), problem: "it has no steps".into() };
+    let refusal = Refusal::InvalidChange {
+        name: "0042".into(),
+        problem: lockstep_core::message::Flaw::StepCount { steps: 0 },
+    };
     agent.refuse("submit_change", status::from_refusal(&refusal));
     let error = Client::connect(options(&[&agent])).await.unwrap().submit(spec()).await.unwrap_err();
     assert_eq!((error.kind(), error.outcome(), error.retryable()), (Kind::Invalid, Outcome::Failed, false));

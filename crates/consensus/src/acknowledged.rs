@@ -3,7 +3,7 @@
 
 use crate::consensus::Inner;
 use crate::raft::Vote;
-use lockstep_core::{LogIndex, NodeId};
+use lockstep_core::{AgentId, LogIndex};
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -35,7 +35,7 @@ impl Acknowledged {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Forgotten {
     /// The leader that remembers.
-    pub leader: NodeId,
+    pub leader: AgentId,
     /// The last entry that this agent acknowledged to it.
     pub acknowledged: LogIndex,
     /// The last entry that it holds.
@@ -51,7 +51,7 @@ impl Inner {
             return Ok(());
         }
         let forgotten =
-            Forgotten { leader: NodeId(leader), acknowledged: LogIndex(acknowledged), held: LogIndex(held) };
+            Forgotten { leader: AgentId(leader), acknowledged: LogIndex(acknowledged), held: LogIndex(held) };
         self.forgotten.send_replace(Some(forgotten.clone()));
         if let Ok(running) = self.running() {
             running.raft.runtime_config().elect(false);

@@ -12,7 +12,7 @@ use crate::raft::{LogId, Member, Membership, SnapshotMeta, StoredMembership, Vot
 use crate::{Config, Error, snapshot};
 use lockstep_core::command::{Actor, Role};
 use lockstep_core::node::Addresses;
-use lockstep_core::{Command, LogIndex, NodeId, Stamped, State, Timestamp};
+use lockstep_core::{AgentId, Command, LogIndex, Stamped, State, Timestamp};
 use lockstep_proto::v1;
 use lockstep_storage::{Identity, Store};
 use openraft::EntryPayload;
@@ -103,13 +103,13 @@ impl Backup {
     /// Name of another node that leads and has a majority, as far as the nodes can be reached. They answer a member only: `None`
     /// where the store has no certificate.
     pub async fn leader_beside(&self, store: &Store, node: &str, config: &Config) -> Option<String> {
-        let (cluster, me) = (self.state.cluster()?, self.state.node_named(node)?);
+        let (cluster, me) = (self.state.cluster()?, self.state.agent_named(node)?);
         let certificates = Certificates::open(store, Arc::new(SystemClock::default())).ok()?;
         certificates.current().credentials()?;
         let peers = Peers::new(config);
         let identity = Identity { cluster_id: cluster.id.clone(), node_id: me.id.0, name: node.to_owned() };
         peers.identify(identity, certificates.current());
-        let others = self.state.nodes().values().filter(|node| node.id != me.id);
+        let others = self.state.agents().values().filter(|node| node.id != me.id);
         let peers = &peers;
         let asked = others.map(|node| async move {
             let request = v1::ReadIndexRequest { header: Some(peers.header(node.id.0)) };
@@ -164,7 +164,7 @@ impl Backup {
         let index = recovery.now.0.max(last + 1).max(self.state.applied().0 + 1);
         let actor = Actor { name: recovery.actor.to_owned(), role: Role::Admin };
         let command = Command::RecoverCluster {
-            node: recovery.node.to_owned(),
+            agent: recovery.node.to_owned(),
             reason: recovery.reason.to_owned(),
             admin_token_hash: recovery.admin_token_hash.clone(),
         };
@@ -173,7 +173,7 @@ impl Backup {
 
         let leader_id = LeaderId { term: self.term + 1, node_id: index };
         let id = LogId { leader_id, index };
-        let addresses = self.state.nodes().get(&NodeId(index)).map(|node| node.addresses.clone());
+        let addresses = self.state.agents().get(&AgentId(index)).map(|node| node.addresses.clone());
         let membership = StoredMembership::new(Some(id), self.alone(index)?);
         let meta = SnapshotMeta { last_log_id: Some(id), last_membership: membership };
         snapshot::write(store, &meta, self.state.into()).await.map_err(unusable)?;
@@ -190,7 +190,7 @@ impl Backup {
     }
 
     fn alone(&self, node: u64) -> Result<Membership, Error> {
-        let member = self.state.nodes().get(&NodeId(node)).map(|node| Member::from(&node.addresses));
+        let member = self.state.agents().get(&AgentId(node)).map(|node| Member::from(&node.addresses));
         let members = BTreeMap::from([(node, member.unwrap_or_default())]);
         Membership::new(vec![BTreeSet::from([node])], members).map_err(unusable)
     }

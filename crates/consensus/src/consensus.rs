@@ -19,7 +19,7 @@ use crate::{
     service, snapshotting, upkeep, watchdog,
 };
 use lockstep_core::node::{Addresses, Candidate};
-use lockstep_core::{LogIndex, NodeId, State, Timestamp};
+use lockstep_core::{AgentId, LogIndex, State, Timestamp};
 use lockstep_storage::{Identity, Store};
 use lockstep_tls::Current;
 use openraft::Instant as _;
@@ -198,7 +198,7 @@ impl Consensus {
         cluster_id: &str,
         candidate: Candidate,
         admin_token_hash: &str,
-    ) -> Result<NodeId, Error> {
+    ) -> Result<AgentId, Error> {
         join::bootstrap(&self.inner, cluster_id, candidate, admin_token_hash).await
     }
 
@@ -214,7 +214,7 @@ impl Consensus {
         candidate: Candidate,
         token: &JoinToken,
         replace: bool,
-    ) -> Result<NodeId, Error> {
+    ) -> Result<AgentId, Error> {
         join::join(&self.inner, via, candidate, token, replace).await
     }
 
@@ -406,7 +406,7 @@ impl Consensus {
     /// The newest that each member told, with the moment of arrival here.
     #[must_use]
     pub fn soft_state(&self) -> SoftState {
-        self.inner.soft.known_of(|node| self.with_state(|state| state.nodes().contains_key(&node)))
+        self.inner.soft.known_of(|node| self.with_state(|state| state.agents().contains_key(&node)))
     }
 
     /// Counts up whenever soft state arrives.
@@ -426,13 +426,13 @@ impl Consensus {
 
     /// Whether this agent refuses calls of the node because it was removed.
     #[cfg(test)]
-    pub(crate) fn knows_as_removed(&self, node: NodeId) -> bool {
+    pub(crate) fn knows_as_removed(&self, node: AgentId) -> bool {
         self.inner.is_removed(node.0)
     }
 
     /// Lets this agent believe that another one has moved.
     #[cfg(test)]
-    pub(crate) fn hear_move(&self, node: NodeId, to: &str) {
+    pub(crate) fn hear_move(&self, node: AgentId, to: &str) {
         self.inner.hear_move(node.0, to);
     }
 
@@ -568,7 +568,7 @@ impl Inner {
         let Ok(running) = self.running() else { return false };
         let applied = self.replica.applied().borrow().0;
         let is_in =
-            |state: &State| state.nodes().contains_key(&NodeId(node)) && !state.is_left_behind(NodeId(node));
+            |state: &State| state.agents().contains_key(&AgentId(node)) && !state.is_left_behind(AgentId(node));
         let gone = |state: &State| state.cluster().is_some() && !is_in(state);
         let is_member =
             running.look(|metrics| metrics.committed_membership_config.membership().get_node(&node).is_some());
@@ -578,7 +578,7 @@ impl Inner {
     /// A new certificate for a member; `None` when this agent does not keep the authority.
     pub(crate) fn certify(&self, node: u64, public_key: &[u8]) -> Result<Option<String>, Error> {
         let running = self.running()?;
-        let known = self.replica.with_state(|state| Some(state.nodes().get(&NodeId(node))?.addresses.clone()));
+        let known = self.replica.with_state(|state| Some(state.agents().get(&AgentId(node))?.addresses.clone()));
         let addresses = known.unwrap_or_else(|| Addresses {
             peer: self.peer_address(node).unwrap_or_default(),
             client: String::new(),
@@ -621,7 +621,7 @@ impl Inner {
     fn agreed_address(&self, node: u64) -> Option<String> {
         let known = self
             .replica
-            .with_state(|state| state.nodes().get(&NodeId(node)).map(|node| node.addresses.peer.clone()));
+            .with_state(|state| state.agents().get(&AgentId(node)).map(|node| node.addresses.peer.clone()));
         known.or_else(|| {
             let address =
                 |metrics: &Metrics| Some(metrics.membership_config.membership().get_node(&node)?.peer.clone());
@@ -631,7 +631,7 @@ impl Inner {
 
     pub(crate) fn no_quorum(&self) -> Error {
         let members = self.replica.with_state(|state| {
-            state.nodes().values().map(|node| format!("{} ({})", node.name, node.addresses.peer)).collect()
+            state.agents().values().map(|node| format!("{} ({})", node.name, node.addresses.peer)).collect()
         });
         Error::NoQuorum { members, waited: self.config.request_timeout }
     }
@@ -682,7 +682,7 @@ const CONFIRM_INTERVAL: Duration = Duration::from_millis(5);
 const TASKS_END_WITHIN: Duration = Duration::from_secs(5);
 
 /// The other voter that answers and is furthest ahead; `None` when this agent does not lead or is alone.
-fn successor(status: &Status, answers_within: Duration) -> Option<NodeId> {
+fn successor(status: &Status, answers_within: Duration) -> Option<AgentId> {
     let answers = |last_contact: Option<Duration>| last_contact.is_some_and(|ago| ago < answers_within);
     let able = status.peers.iter().filter(|peer| status.voters.contains(&peer.node) && answers(peer.last_contact));
     able.filter(|_| status.leader == Some(status.me)).max_by_key(|peer| peer.matched).map(|peer| peer.node)

@@ -4,7 +4,7 @@ use crate::consensus::{Inner, Running};
 use crate::peers::Client;
 use crate::{Error, JoinToken, Proposal, in_term};
 use lockstep_core::node::Candidate;
-use lockstep_core::{Command, NodeId, Refusal, Reply, RequestId, token};
+use lockstep_core::{AgentId, Command, NodeId, Refusal, Reply, RequestId, token};
 use lockstep_proto::v1;
 use lockstep_storage::Identity;
 use lockstep_tls::{Connector, PrivateKey, Trust};
@@ -15,7 +15,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The id under which the first agent initialises Raft. Entries 0 and 1 are Raft's own, so no join can ever get it.
-pub(crate) const FIRST_NODE: NodeId = NodeId(1);
+pub(crate) const FIRST_AGENT: AgentId = AgentId(1);
 /// The private file with the request that an agent has sent and not seen answered.
 const PENDING: &str = "join.json";
 /// How often a request is passed on before somebody has to be the leader.
@@ -52,7 +52,7 @@ pub(crate) enum JoinAnswer {
 /// What makes an agent a member.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Joined {
-    node: NodeId,
+    node: AgentId,
     cluster_id: String,
     /// PEM: its own, then that of the authority.
     certificates: String,
@@ -64,30 +64,34 @@ pub(crate) async fn bootstrap(
     cluster_id: &str,
     candidate: Candidate,
     admin_token_hash: &str,
-) -> Result<NodeId, Error> {
+) -> Result<AgentId, Error> {
     let identity =
-        Identity { cluster_id: cluster_id.to_owned(), node_id: FIRST_NODE.0, name: candidate.name.clone() };
+        Identity { cluster_id: cluster_id.to_owned(), node_id: FIRST_AGENT.0, name: candidate.agent.clone() };
     check_unused(inner, &identity)?;
-    let first = lockstep_tls::Identity::node(cluster_id, FIRST_NODE.0);
+    let first = lockstep_tls::Identity::node(cluster_id, FIRST_AGENT.0);
     inner.certificates.found(&first, &candidate.addresses, inner.config.authority_file.as_deref())?;
     inner.store.set_identity(&identity).await?;
     let running = inner.run_as(identity).await?;
     let member = (&candidate.addresses).into();
     if !running.raft.is_initialized().await.map_err(Error::stopped)? {
-        let members = std::collections::BTreeMap::from([(FIRST_NODE.0, member)]);
+        let members = std::collections::BTreeMap::from([(FIRST_AGENT.0, member)]);
         running.raft.initialize(members).await.map_err(Error::stopped)?;
     }
-    let node_name = candidate.name.clone();
+    let agent_name = candidate.agent.clone();
     let (cluster_id, admin_token_hash) = (cluster_id.to_owned(), admin_token_hash.to_owned());
     let request = Some(RequestId(format!("bootstrap-{cluster_id}")));
-    let command =
-        Command::Bootstrap { cluster_id: cluster_id.clone(), node: FIRST_NODE, candidate, admin_token_hash };
-    let committed = inner.propose(Proposal { request, ..Proposal::of_agent(&node_name, command) }).await?;
+    let command = Command::Bootstrap {
+        cluster_id: cluster_id.clone(),
+        node: NodeId(FIRST_AGENT.0),
+        candidate,
+        admin_token_hash,
+    };
+    let committed = inner.propose(Proposal { request, ..Proposal::of_agent(&agent_name, command) }).await?;
     match committed.result {
-        Ok(_) => Ok(FIRST_NODE),
-        Err(Refusal::AlreadyBootstrapped { cluster_id: found }) if found == cluster_id => Ok(FIRST_NODE),
+        Ok(_) => Ok(FIRST_AGENT),
+        Err(Refusal::AlreadyBootstrapped { cluster_id: found }) if found == cluster_id => Ok(FIRST_AGENT),
         // Nothing but this cluster's bootstrap has that id: it was done, and what the agent tells of itself has changed since.
-        Err(Refusal::RequestReused { .. }) => Ok(FIRST_NODE),
+        Err(Refusal::RequestReused { .. }) => Ok(FIRST_AGENT),
         Err(refusal) => Err(refusal.into()),
     }
 }
@@ -108,13 +112,13 @@ pub(crate) async fn join(
     candidate: Candidate,
     token: &JoinToken,
     replace: bool,
-) -> Result<NodeId, Error> {
+) -> Result<AgentId, Error> {
     if let Some(identity) = inner.store.identity() {
-        let node = NodeId(identity.node_id);
+        let node = AgentId(identity.node_id);
         inner.run_as(identity).await?;
         return Ok(node);
     }
-    let name = candidate.name.clone();
+    let name = candidate.agent.clone();
     let trust = Trust::fingerprint(token.authority);
     inner.peers.connect_with(Connector::to_join(trust, &token.cluster_id));
     let request = JoinRequest { candidate, secret: token.secret.clone(), replace };
@@ -236,21 +240,19 @@ async fn decide(inner: &Arc<Inner>, running: &Running, request: JoinRequest, pub
         true => Ok(None),
         false => state
             .check_join_token(&candidate.name, &token_hash, now)
-            .map(|()| state.node_named(&candidate.name).map(|node| node.id.0)),
+            .map(|()| state.agent_named(&candidate.agent).map(|node| node.id.0)),
     });
     match checked {
         Err(refusal) => return JoinAnswer::Refused(refusal),
         Ok(Some(replaced)) if replace && running.hears_member(replaced) => {
-            let name = &candidate.name;
-            return later(&format!(
-                "node {name}, which is to be replaced, is still running: stop its agent first"
-            ));
+            let name = &candidate.agent;
+            return later(&format!("agent {name}, which is to be replaced, is still running: stop it first"));
         }
         Ok(_) => {}
     }
-    let (node_name, addresses) = (candidate.name.clone(), candidate.addresses.clone());
+    let (agent_name, addresses) = (candidate.agent.clone(), candidate.addresses.clone());
     let command = Command::JoinNode { candidate, token_hash, replace };
-    let proposal = Proposal { request: Some(request), ..Proposal::of_agent(&node_name, command) };
+    let proposal = Proposal { request: Some(request), ..Proposal::of_agent(&agent_name, command) };
     // Never passed on to another leader: agents accept a new node from nobody but itself.
     let committed = match in_term::propose(inner, term, proposal).await {
         Ok(committed) => committed,
@@ -260,7 +262,9 @@ async fn decide(inner: &Arc<Inner>, running: &Running, request: JoinRequest, pub
         Ok(Reply::Joined { node, cluster_id }) => {
             let identity = lockstep_tls::Identity::node(&cluster_id, node.0);
             match inner.certificates.issue(&identity, &addresses, public_key) {
-                Ok(Some(certificates)) => JoinAnswer::Joined(Joined { node, cluster_id, certificates }),
+                Ok(Some(certificates)) => {
+                    JoinAnswer::Joined(Joined { node: AgentId(node.0), cluster_id, certificates })
+                }
                 Ok(None) => later(&"the leader has handed over the key of the cluster's authority"),
                 Err(error) => later(&error),
             }

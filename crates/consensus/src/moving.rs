@@ -7,7 +7,7 @@ use crate::peers::WHOEVER;
 use crate::propose::{self, Outcome};
 use crate::{Committed, Error, Proposal};
 use lockstep_core::node::Addresses;
-use lockstep_core::{Command, NodeId};
+use lockstep_core::{AgentId, Command};
 use lockstep_proto::v1;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,8 +17,8 @@ use std::time::Duration;
 pub(crate) async fn move_to(inner: &Arc<Inner>, addresses: Addresses) -> Result<Committed, Error> {
     let running = inner.running()?;
     inner.peers.move_to(&addresses.peer);
-    let node = NodeId(running.identity.node_id);
-    let proposal = Proposal::of_agent(&running.identity.name, Command::MoveNode { node, addresses });
+    let node = AgentId(running.identity.node_id);
+    let proposal = Proposal::of_agent(&running.identity.name, Command::MoveAgent { agent: node, addresses });
     if running.leader().is_some() {
         return inner.propose(proposal).await;
     }
@@ -27,7 +27,7 @@ pub(crate) async fn move_to(inner: &Arc<Inner>, addresses: Addresses) -> Result<
     // The membership is in the log; the state may not have been read back yet.
     let mut others: BTreeSet<u64> =
         running.look(|metrics| metrics.membership_config.membership().nodes().map(|(id, _)| *id).collect());
-    others.extend(inner.replica.with_state(|state| state.nodes().keys().map(|id| id.0).collect::<Vec<_>>()));
+    others.extend(inner.replica.with_state(|state| state.agents().keys().map(|id| id.0).collect::<Vec<_>>()));
     others.remove(&node.0);
     for other in others {
         // Whoever does not lead says so, and nothing is done.

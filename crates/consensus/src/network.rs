@@ -11,7 +11,7 @@ use crate::snapshot::Body;
 use crate::vouching;
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt};
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use lockstep_proto::v1;
 use openraft::RPCTypes;
 use openraft::base::BoxFuture;
@@ -75,7 +75,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 impl Connection {
     pub(crate) fn address(&self) -> String {
         let moved = |state: &lockstep_core::State| {
-            state.nodes().get(&NodeId(self.target)).map(|node| node.addresses.peer.clone())
+            state.agents().get(&AgentId(self.target)).map(|node| node.addresses.peer.clone())
         };
         let agreed = self.network.replica.with_state(moved).unwrap_or_else(|| self.member.peer.clone());
         self.network.peers.address_of(self.target, agreed)

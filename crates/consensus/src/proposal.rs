@@ -1,7 +1,7 @@
 //! What is proposed, and what comes of it.
 
 use lockstep_core::command::{Actor, Command, Role};
-use lockstep_core::{Event, LogIndex, NodeId, Refusal, Reply, RequestId, State};
+use lockstep_core::{AgentId, Event, LogIndex, Refusal, Reply, RequestId, State};
 use serde::{Deserialize, Serialize};
 
 /// A command on its way to the leader, who adds the time.
@@ -56,17 +56,17 @@ impl std::fmt::Debug for Proof {
 impl Proposal {
     /// What an agent of the cluster asks by itself.
     #[must_use]
-    pub fn of_agent(node_name: &str, command: Command) -> Self {
-        let actor = Actor { name: format!("node {node_name}"), role: Role::Agent };
+    pub fn of_agent(agent_name: &str, command: Command) -> Self {
+        let actor = Actor { name: format!("agent {agent_name}"), role: Role::Agent };
         Self { request: None, actor, proof: Proof::default(), command }
     }
 
     /// Why node `sender` may not forward it; `None` if it may.
-    pub(crate) fn objection(&self, state: &State, sender: NodeId, is_voter: bool) -> Option<String> {
+    pub(crate) fn objection(&self, state: &State, sender: AgentId, is_voter: bool) -> Option<String> {
         let Actor { name, role } = &self.actor;
         if *role == Role::Agent {
-            let is_own = state.nodes().get(&sender).is_none_or(|node| *name == format!("node {}", node.name));
-            let is_own = is_own && self.is_report_of(sender);
+            let is_own = state.agents().get(&sender).is_none_or(|agent| *name == format!("agent {}", agent.name));
+            let is_own = is_own && self.is_report_of(state, sender);
             return (!is_own).then(|| format!("node {sender} does not speak for {name}"));
         }
         (!self.proof.proves(&self.actor, state, is_voter))
@@ -86,11 +86,11 @@ pub struct Committed {
 }
 
 impl Proposal {
-    /// Whether an agent may propose this for its own node through another agent. All else that agents propose, they propose as leaders.
-    fn is_report_of(&self, sender: NodeId) -> bool {
+    /// Whether an agent may propose this for its own nodes through another agent. All else that agents propose, they propose as leaders.
+    fn is_report_of(&self, state: &State, sender: AgentId) -> bool {
         match &self.command {
-            Command::MoveNode { node, .. }
-            | Command::ReportCaughtUp { node, .. }
+            Command::MoveAgent { agent, .. } | Command::AddNode { agent, .. } => *agent == sender,
+            Command::ReportCaughtUp { node, .. }
             | Command::ReportDrift { node, .. }
             | Command::ReportLedgerMismatch { node, .. }
             | Command::ReportObservation { node, .. }
@@ -99,7 +99,11 @@ impl Proposal {
             | Command::ReportExecuteFailed { node, .. }
             | Command::ReportReverted { node, .. }
             | Command::ReportRevertFailed { node, .. }
-            | Command::ReportBreach { node, .. } => *node == sender,
+            | Command::ReportBreach { node, .. } => match state.nodes().get(node) {
+                Some(node) => node.agent_id == sender,
+                // A new leader may not have read its state yet. An agent's first node has the agent's id.
+                None => node.0 == sender.0,
+            },
             // Every agent sees callers of its own.
             Command::RecordTokenUse { .. } => true,
             // Of an agent that led a moment ago. The state knows by itself whether the time has come.
@@ -115,7 +119,7 @@ impl Proposal {
         self.request.is_some()
             || matches!(
                 self.command,
-                Command::MoveNode { .. }
+                Command::MoveAgent { .. }
                     | Command::ReportCaughtUp { .. }
                     | Command::ReportDrift { .. }
                     | Command::ReportPreparation { .. }

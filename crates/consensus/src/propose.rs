@@ -6,7 +6,7 @@ use crate::raft::{Proposed, Raft};
 use crate::{Committed, Error, Proposal};
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
-use lockstep_core::{Command, NodeId, Stamped};
+use lockstep_core::{AgentId, Command, Stamped};
 use lockstep_proto::v1;
 use openraft::errors::ClientWriteError;
 use serde::{Deserialize, Serialize};
@@ -178,7 +178,7 @@ async fn dispatch(inner: &Arc<Inner>, mut batch: Vec<Queued>) {
 }
 
 /// Commits on this agent, if it leads, what node `sender` forwarded and may forward.
-pub(crate) async fn commit_forwarded(inner: &Inner, sender: NodeId, proposals: Vec<Proposal>) -> Vec<Outcome> {
+pub(crate) async fn commit_forwarded(inner: &Inner, sender: AgentId, proposals: Vec<Proposal>) -> Vec<Outcome> {
     let is_voter = inner.running().is_ok_and(|running| running.is_voter(sender.0));
     let objections: Vec<Option<String>> = inner.replica.with_state(|state| {
         proposals.iter().map(|proposal| proposal.objection(state, sender, is_voter)).collect()

@@ -54,8 +54,8 @@ async fn step(inner: &Inner, running: &Running, leader_since: Instant) {
 fn view(inner: &Inner, running: &Running, leader_since: Instant) -> View {
     let nodes = inner.replica.with_state(|state| {
         // Before the bootstrap command is applied there is nothing to go by.
-        let belongs = |node: &&lockstep_core::node::Node| !state.is_left_behind(node.id);
-        let nodes = state.nodes().values().filter(belongs);
+        let belongs = |node: &&lockstep_core::node::Agent| !state.is_left_behind(node.id);
+        let nodes = state.agents().values().filter(belongs);
         state.cluster().map(|_| nodes.map(|node| (node.id.0, (&node.addresses).into())).collect())
     });
     running.look(|metrics| view_of(inner, metrics, nodes, leader_since))

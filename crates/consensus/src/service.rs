@@ -9,7 +9,7 @@ use crate::snapshot::Body;
 use crate::soft::Order;
 use crate::{Asked, Error, Proposal, append, certificates, join, propose, vouching};
 use bytes::Bytes;
-use lockstep_core::{Command, NodeId};
+use lockstep_core::{AgentId, Command};
 use lockstep_proto::v1;
 use lockstep_proto::v1::peer_service_server::{PeerService, PeerServiceServer};
 use lockstep_tls::{Certificate, ConnectInfo, Limits, Port};
@@ -83,7 +83,7 @@ impl Service {
         Ok(running)
     }
 
-    fn admit_node(&self, sender: NodeId, header: Option<&v1::PeerHeader>) -> Result<&Running, Status> {
+    fn admit_node(&self, sender: AgentId, header: Option<&v1::PeerHeader>) -> Result<&Running, Status> {
         let header = header.ok_or_else(|| Status::invalid_argument("the call has no header"))?;
         let running = self.running()?;
         let identity = &running.identity;
@@ -125,13 +125,13 @@ pub(crate) fn caller<Message>(request: &Request<Message>) -> Certificate {
 }
 
 /// The node whose certificate it is, also when it has expired.
-fn node_of(caller: &Certificate) -> Result<NodeId, Status> {
+fn node_of(caller: &Certificate) -> Result<AgentId, Status> {
     let identity = match caller {
         Certificate::None | Certificate::Client { .. } => None,
         Certificate::Valid(identity) | Certificate::Expired(identity) => Some(identity),
     };
     // Strangers are told nothing.
-    let node = identity.map(|identity| NodeId(identity.node_id));
+    let node = identity.map(|identity| AgentId(identity.node_id));
     node.ok_or_else(|| Status::unauthenticated("only members of the cluster may call this"))
 }
 
@@ -227,7 +227,7 @@ impl PeerService for Service {
         let proposals =
             request.proposals.iter().map(|proposal| decode(proposal)).collect::<Result<Vec<Proposal>, _>>()?;
         for proposal in &proposals {
-            if let Command::MoveNode { node, addresses } = &proposal.command
+            if let Command::MoveAgent { agent: node, addresses } = &proposal.command
                 && *node == sender
             {
                 self.inner.hear_move(sender.0, &addresses.peer);
@@ -312,8 +312,10 @@ impl PeerService for Service {
         let caller = caller(&request);
         let running = self.admit(&caller, request.get_ref().header.as_ref())?;
         let node = node_of(&caller)?;
-        let is_leaving =
-            self.inner.replica.with_state(|state| state.cluster().is_some() && !state.nodes().contains_key(&node));
+        let is_leaving = self
+            .inner
+            .replica
+            .with_state(|state| state.cluster().is_some() && !state.agents().contains_key(&node));
         // Who is on the way out still votes.
         if is_leaving || !running.is_voter(node.0) {
             return Err(Status::permission_denied("only voters keep the cluster's authority"));

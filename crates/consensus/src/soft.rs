@@ -1,7 +1,7 @@
 //! Soft state: what agents tell each other without agreeing on it. Lost with the process, and that is all right.
 
 use crate::consensus::Inner;
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use lockstep_proto::v1;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -15,19 +15,19 @@ const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 const PUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The newest that is known of each node, with the moment of its arrival here.
-pub type SoftState = BTreeMap<NodeId, (Instant, serde_json::Value)>;
+pub type SoftState = BTreeMap<AgentId, (Instant, Arc<serde_json::Value>)>;
 
 /// What this agent tells, and what it was told.
 pub(crate) struct Soft {
     own: watch::Sender<serde_json::Value>,
-    known: Mutex<BTreeMap<NodeId, Received>>,
+    known: Mutex<BTreeMap<AgentId, Received>>,
     arrived: watch::Sender<u64>,
 }
 
 struct Received {
     order: Order,
     at: Instant,
-    value: serde_json::Value,
+    value: Arc<serde_json::Value>,
 }
 
 /// Which of two messages of one agent is newer.
@@ -60,18 +60,18 @@ impl Soft {
     }
 
     /// Takes what another agent tells, unless something newer of it came first.
-    pub(crate) fn received(&self, sender: NodeId, order: Order, value: serde_json::Value) {
+    pub(crate) fn received(&self, sender: AgentId, order: Order, value: serde_json::Value) {
         let mut known = self.known();
         let is_late = |newest: Order| newest.life == order.life && newest.sequence >= order.sequence;
         if known.get(&sender).is_some_and(|received| is_late(received.order)) {
             return;
         }
-        known.insert(sender, Received { order, at: Instant::now(), value });
+        known.insert(sender, Received { order, at: Instant::now(), value: value.into() });
         drop(known);
         self.arrived.send_modify(|count| *count += 1);
     }
 
-    pub(crate) fn known_of(&self, is_member: impl Fn(NodeId) -> bool) -> SoftState {
+    pub(crate) fn known_of(&self, is_member: impl Fn(AgentId) -> bool) -> SoftState {
         let mut known = self.known();
         known.retain(|node, _| is_member(*node));
         known.iter().map(|(node, received)| (*node, (received.at, received.value.clone()))).collect()
@@ -82,7 +82,7 @@ impl Soft {
         self.arrived.subscribe()
     }
 
-    fn known(&self) -> std::sync::MutexGuard<'_, BTreeMap<NodeId, Received>> {
+    fn known(&self) -> std::sync::MutexGuard<'_, BTreeMap<AgentId, Received>> {
         // Whole values are put in: a panic elsewhere leaves the map good.
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -101,7 +101,7 @@ pub(crate) async fn run_pushes(inner: Arc<Inner>) {
         let value = own.borrow_and_update().clone();
         order.sequence += 1;
         if let Ok(running) = inner.running() {
-            let me = NodeId(running.identity.node_id);
+            let me = AgentId(running.identity.node_id);
             if !value.is_null() {
                 inner.soft.received(me, order, value.clone());
             }
@@ -114,9 +114,9 @@ pub(crate) async fn run_pushes(inner: Arc<Inner>) {
     }
 }
 
-async fn push_to_all(inner: &Inner, me: NodeId, order: Order, value: &serde_json::Value) {
-    let others: Vec<(NodeId, String)> = inner.replica.with_state(|state| {
-        let others = state.nodes().values().filter(|node| node.id != me);
+async fn push_to_all(inner: &Inner, me: AgentId, order: Order, value: &serde_json::Value) {
+    let others: Vec<(AgentId, String)> = inner.replica.with_state(|state| {
+        let others = state.agents().values().filter(|node| node.id != me);
         others.map(|node| (node.id, inner.peers.address_of(node.id.0, node.addresses.peer.clone()))).collect()
     });
     let payload = bytes::Bytes::from(value.to_string());
@@ -145,24 +145,24 @@ mod tests {
     #[test]
     fn what_arrives_late_does_not_undo_what_is_newer() {
         let soft = Soft::default();
-        soft.received(NodeId(1), SECOND, json!("newer"));
-        soft.received(NodeId(1), FIRST, json!("late"));
-        assert_eq!(soft.known_of(|_| true)[&NodeId(1)].1, json!("newer"));
+        soft.received(AgentId(1), SECOND, json!("newer"));
+        soft.received(AgentId(1), FIRST, json!("late"));
+        assert_eq!(*soft.known_of(|_| true)[&AgentId(1)].1, json!("newer"));
     }
 
     #[test]
     fn an_agent_is_heard_again_after_a_restart() {
         let soft = Soft::default();
-        soft.received(NodeId(1), SECOND, json!("before"));
-        soft.received(NodeId(1), Order { life: 3, sequence: 1 }, json!("after"));
-        assert_eq!(soft.known_of(|_| true)[&NodeId(1)].1, json!("after"));
+        soft.received(AgentId(1), SECOND, json!("before"));
+        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, json!("after"));
+        assert_eq!(*soft.known_of(|_| true)[&AgentId(1)].1, json!("after"));
     }
 
     #[test]
     fn nodes_that_are_gone_are_forgotten() {
         let soft = Soft::default();
-        soft.received(NodeId(1), FIRST, json!(1));
-        soft.received(NodeId(2), FIRST, json!(2));
-        assert!(soft.known_of(|node| node == NodeId(2)).keys().eq([&NodeId(2)]));
+        soft.received(AgentId(1), FIRST, json!(1));
+        soft.received(AgentId(2), FIRST, json!(2));
+        assert!(soft.known_of(|node| node == AgentId(2)).keys().eq([&AgentId(2)]));
     }
 }

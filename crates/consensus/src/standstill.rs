@@ -1,7 +1,7 @@
 //! Members that answer the leader and lack entries, but get no further.
 
 use crate::raft::Metrics;
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -26,7 +26,7 @@ impl Standstill {
     }
 
     /// For how long the member has got no further.
-    pub(crate) fn of(&self, member: NodeId) -> Duration {
+    pub(crate) fn of(&self, member: AgentId) -> Duration {
         let members = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         members.get(&member.0).map_or(Duration::ZERO, |(_, since)| since.elapsed())
     }

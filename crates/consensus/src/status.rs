@@ -2,7 +2,7 @@
 
 use crate::consensus::Running;
 use crate::raft::Metrics;
-use lockstep_core::{LogIndex, NodeId};
+use lockstep_core::{AgentId, LogIndex};
 use openraft::Instant as _;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,11 +11,11 @@ use std::time::Duration;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
     /// This agent.
-    pub me: NodeId,
+    pub me: AgentId,
     /// Its cluster.
     pub cluster_id: String,
     /// Who leads, as far as this agent knows.
-    pub leader: Option<NodeId>,
+    pub leader: Option<AgentId>,
     /// The Raft term.
     pub term: u64,
     /// The last entry of the log here.
@@ -27,11 +27,11 @@ pub struct Status {
     /// The last entry that is gone from the log here.
     pub purged: LogIndex,
     /// Who votes.
-    pub voters: BTreeSet<NodeId>,
+    pub voters: BTreeSet<AgentId>,
     /// Of those, who votes whatever fails: the others have agreed on that.
-    pub settled_voters: BTreeSet<NodeId>,
+    pub settled_voters: BTreeSet<AgentId>,
     /// Who follows without a vote.
-    pub learners: BTreeSet<NodeId>,
+    pub learners: BTreeSet<AgentId>,
     /// A change of the voters is under way: two sets of voters are in force, and a majority of each is needed.
     pub changing: bool,
     /// The other members as the leader sees them; empty on other agents.
@@ -44,7 +44,7 @@ pub struct Status {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
     /// Which.
-    pub node: NodeId,
+    pub node: AgentId,
     /// Where it listens for other agents, `host:port`.
     pub peer_address: String,
     /// How long ago it last answered this leader; `None` when it has not yet.
@@ -58,7 +58,7 @@ pub struct PeerStatus {
 }
 
 pub(crate) fn of(running: &Running) -> Status {
-    let leader = running.leader().map(NodeId);
+    let leader = running.leader().map(AgentId);
     Status { leader, ..running.look(|metrics| of_metrics(running, metrics)) }
 }
 
@@ -75,7 +75,7 @@ fn of_metrics(running: &Running, metrics: &Metrics) -> Status {
     let peer = |(id, member): (&u64, &crate::raft::Member)| {
         let matched = matched.get(id).copied().flatten().map_or(0, |id| id.index);
         PeerStatus {
-            node: NodeId(*id),
+            node: AgentId(*id),
             peer_address: member.peer.clone(),
             last_contact: last_contact(metrics, *id),
             matched: LogIndex(matched),
@@ -88,7 +88,7 @@ fn of_metrics(running: &Running, metrics: &Metrics) -> Status {
     let leads = metrics.replication.is_some();
     let others = membership.nodes().filter(|(id, _)| leads && **id != running.identity.node_id);
     Status {
-        me: NodeId(running.identity.node_id),
+        me: AgentId(running.identity.node_id),
         cluster_id: running.identity.cluster_id.clone(),
         leader: None,
         term: metrics.current_term,
@@ -96,9 +96,9 @@ fn of_metrics(running: &Running, metrics: &Metrics) -> Status {
         last_applied: index(&metrics.last_applied),
         snapshot: index(&metrics.snapshot),
         purged: index(&metrics.purged),
-        voters: membership.voter_ids().map(NodeId).collect(),
-        settled_voters: agreed.voter_ids().filter(is_settled).map(NodeId).collect(),
-        learners: membership.learner_ids().map(NodeId).collect(),
+        voters: membership.voter_ids().map(AgentId).collect(),
+        settled_voters: agreed.voter_ids().filter(is_settled).map(AgentId).collect(),
+        learners: membership.learner_ids().map(AgentId).collect(),
         changing: membership.get_joint_config().len() > 1,
         peers: others.map(peer).collect(),
         stopped: None,

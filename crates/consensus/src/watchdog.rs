@@ -41,6 +41,6 @@ fn misses_a_member(inner: &Inner, running: &Running) -> bool {
 
 /// True when the state here shows the removal already; the Raft group may still need this node's vote for it.
 fn is_leaving(inner: &Inner, running: &Running) -> bool {
-    let me = lockstep_core::NodeId(running.identity.node_id);
-    inner.replica.with_state(|state| state.cluster().is_some() && !state.nodes().contains_key(&me))
+    let me = lockstep_core::AgentId(running.identity.node_id);
+    inner.replica.with_state(|state| state.cluster().is_some() && !state.agents().contains_key(&me))
 }

@@ -34,6 +34,7 @@ impl World {
     fn bootstrap() -> Self {
         let mut world = Self::default();
         let candidate = Candidate {
+            agent: "shard-1".to_owned(),
             name: "shard-1".to_owned(),
             engine: Engine::Sqlite,
             role: lockstep_core::node::Role::Primary,
@@ -173,7 +174,7 @@ fn main() {
         let session = state.sessions().values().next().expect("a session");
         session.compatibility.understands.iter().filter(|name| state.announced_phase(name).is_some()).count()
     });
-    timed("what the gate waits for", || state.gates().pop().map(|gate| gate.holdouts.len()));
+    timed("what the gate waits for", || state.gates().pop().map(|gate| gate.blockers.len()));
     timed("the spread of versions", || state.spread());
     timed("the digest", || state.digest());
     let stored = timed("a snapshot is written", || serde_json::to_vec(state).expect("a state serialises"));

@@ -1,6 +1,7 @@
 //! Who did what: the trail that operators and auditors read.
 
 use crate::ids::{LogIndex, Timestamp};
+use crate::message::{Action, Objection, Reason};
 use serde::{Deserialize, Serialize};
 
 /// How many records the state keeps; older ones are only in the log stream of the agents.
@@ -15,10 +16,10 @@ pub struct Record {
     pub at: Timestamp,
     /// Who.
     pub actor: String,
-    /// What, e.g. `evict session 17 (shop/a)`.
-    pub action: String,
+    /// What.
+    pub action: Action,
     /// Why, if the command gave a reason.
-    pub reason: String,
-    /// Names of the holdouts that the command overrode; empty unless it was forced.
-    pub overridden: Vec<String>,
+    pub reason: Reason,
+    /// What the command overrode; empty unless it was forced.
+    pub overridden: Vec<Objection>,
 }

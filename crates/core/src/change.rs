@@ -6,6 +6,7 @@ use crate::footprint::Footprint;
 use crate::ids::{ChangeId, Timestamp, Version};
 use crate::in_flight::{Measurement, RevertReason};
 use crate::limits::Limits;
+use crate::message::{Flaw, Reason};
 use crate::source::Source;
 use crate::step::{ClientRequirement, Phase, Step};
 use crate::text;
@@ -120,7 +121,7 @@ pub struct Change {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
     /// Why.
-    pub reason: String,
+    pub reason: Reason,
     /// Who placed it.
     pub by: String,
     /// When.
@@ -498,26 +499,25 @@ impl Spec {
 
     /// What is wrong with it, naming the place; `None` if nothing is.
     #[must_use]
-    pub fn problem(&self) -> Option<String> {
+    pub fn problem(&self) -> Option<Flaw> {
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte);
         if self.name.is_empty() || self.name.len() > NAME_BYTES_MAX || !self.name.bytes().all(is_plain) {
-            return Some(format!("a name has 1 to {NAME_BYTES_MAX} letters, digits, `_`, `-` or `.`"));
+            return Some(Flaw::ChangeName);
         }
         if self.steps.is_empty() || self.steps.len() > STEPS_MAX {
-            return Some(format!("a change has 1 to {STEPS_MAX} steps, this one has {}", self.steps.len()));
+            return Some(Flaw::StepCount { steps: self.steps.len() });
         }
         let parts = [self.source.as_ref().and_then(Source::problem), self.limits.problem()];
         if let Some(problem) = parts.into_iter().flatten().next() {
             return Some(problem);
         }
         if let Some(text::Problem { field, problem }) = text::problem(self) {
-            return Some(format!("`{field}` {problem}"));
+            return Some(Flaw::Text { field, flaw: problem });
         }
         let mut names = BTreeSet::new();
         self.steps.iter().enumerate().find_map(|(index, step)| {
-            let problem =
-                if names.insert(&step.name) { step.problem() } else { Some("its name is taken".to_owned()) };
-            problem.map(|problem| format!("step {} (`{}`): {problem}", index + 1, step.name))
+            let problem = if names.insert(&step.name) { step.problem() } else { Some(Flaw::NameTaken) };
+            problem.map(|flaw| Flaw::Step { number: index + 1, step: step.name.clone(), flaw: flaw.into() })
         })
     }
 }

@@ -87,21 +87,22 @@ impl Drift {
         self.objects.keys().any(|name| scope.uses(name))
     }
 
-    /// The part that concerns a scope, in one sentence.
-    pub(crate) fn describe(&self, scope: &Scope) -> String {
-        const SHOWN_MAX: usize = 5;
-        let names = listed(self.objects.keys().filter(|name| scope.uses(name)));
-        let mut differences = self.differences.iter().filter(|difference| scope.uses(&difference.owner));
-        let mut facts: Vec<String> = differences.by_ref().take(SHOWN_MAX).map(ToString::to_string).collect();
-        facts.extend(differences.next().map(|_| "and more".to_owned()));
-        let colon = if facts.is_empty() { "" } else { ": " };
-        format!("drift in {names}{colon}{}", facts.join("; "))
+    /// The part that concerns a scope.
+    pub(crate) fn within(&self, scope: &Scope) -> Self {
+        let mut part = self.clone();
+        part.objects.retain(|name, _| scope.uses(name));
+        part.differences.retain(|difference| scope.uses(&difference.owner));
+        part
     }
 }
 
 impl fmt::Display for Drift {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.describe(&Scope::default()))
+        const SHOWN_MAX: usize = 5;
+        let mut facts: Vec<String> = self.differences.iter().take(SHOWN_MAX).map(ToString::to_string).collect();
+        facts.extend(self.differences.get(SHOWN_MAX).map(|_| "and more".to_owned()));
+        let colon = if facts.is_empty() { "" } else { ": " };
+        write!(formatter, "drift in {}{colon}{}", listed(self.objects.keys()), facts.join("; "))
     }
 }
 

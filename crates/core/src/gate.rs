@@ -3,12 +3,12 @@
 //! One question serves both the machine and people: whom does the present stage of a step wait for? The stage is left when that
 //! list is empty, and [`State::gates`] shows the same list, so nothing can wait for something that an operator does not see.
 
+use crate::blocker::Subject;
 use crate::canary::Trial;
 use crate::change::StepStatus;
 use crate::command::{adopt_leftovers, adopt_where_allowed, judge_canary, note_proved, note_repaired};
 use crate::event::Event;
-use crate::holdout::Subject;
-use crate::ids::{ChangeId, LogIndex, NodeId, Version};
+use crate::ids::{ChangeId, LogIndex, Version};
 use crate::in_flight::{InFlight, RevertReason, Stage};
 use crate::objects::Patch;
 use crate::state::{Context, State};
@@ -31,7 +31,7 @@ pub(crate) fn advance(state: &mut State, context: &mut Context<'_>) {
 
 /// Moves the oldest step in flight that waits for nobody to its next stage; false if there is none.
 fn move_one(state: &mut State, context: &mut Context<'_>) -> bool {
-    let Some(flight) = state.flights().find(|flight| state.flight_holdouts(flight).next().is_none()).cloned()
+    let Some(flight) = state.flights().find(|flight| state.flight_blockers(flight).next().is_none()).cloned()
     else {
         return false;
     };
@@ -59,7 +59,7 @@ fn start_one(state: &mut State, context: &mut Context<'_>) -> bool {
         }
         // A time that has come is shown until a command is accepted after it, and this is such a command.
         let is_due = state.kept_until(change).is_some_and(|until| until <= state.clock);
-        if state.turn_holdouts(change, step).all(|holdout| is_due && holdout.subject == Subject::Time(change)) {
+        if state.turn_blockers(change, step).all(|blocker| is_due && blocker.subject == Subject::Time(change)) {
             start_preparing(state, context, change, step);
             return true;
         }
@@ -221,12 +221,4 @@ fn end(state: &mut State, flight: &InFlight, status: StepStatus, outcome: Outcom
     state.entry_mut(flight.version).outcome = outcome;
     state.flights.remove(&flight.version);
     state.version = state.settled().version;
-}
-
-/// What the gates now wait for from this node, in words.
-pub(crate) fn node_holdouts(state: &State, id: NodeId) -> Vec<String> {
-    let holdouts = state.gates().into_iter().flat_map(|gate| gate.holdouts);
-    let own = holdouts.filter(|holdout| holdout.subject == Subject::Node(id));
-    let own: BTreeSet<String> = own.map(|holdout| format!("{} ({})", holdout.name, holdout.reason)).collect();
-    own.into_iter().collect()
 }

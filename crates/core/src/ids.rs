@@ -32,6 +32,10 @@ number!(
     LogIndex
 );
 number!(
+    /// An agent's id, also in Raft: the log index of the command that let it join. Never reused.
+    AgentId
+);
+number!(
     /// A node's id: the log index of the command that let it join. Never reused.
     NodeId
 );

@@ -2,6 +2,7 @@
 
 use crate::ids::{ChangeId, LogIndex, NodeId, SessionId, Timestamp, Version};
 use crate::limits::Breach;
+use crate::message::Reason;
 use crate::objects::{Delta, listed};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -168,7 +169,7 @@ pub struct Measurement {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
     /// What failed, with names, and what to do.
-    pub message: String,
+    pub message: Reason,
     /// When.
     pub at: Timestamp,
 }

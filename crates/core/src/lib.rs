@@ -9,6 +9,7 @@
 //! progress of long work (soft state), data source names (never replicated).
 
 pub mod audit;
+pub mod blocker;
 pub mod canary;
 pub mod change;
 pub mod command;
@@ -18,14 +19,13 @@ pub mod engine;
 pub mod event;
 pub mod footprint;
 pub mod gate;
-pub mod holdout;
 pub mod ids;
 pub mod in_flight;
 pub mod limits;
+pub mod message;
 pub mod node;
 pub mod objects;
 mod position;
-pub mod refusal;
 pub mod rehearsal;
 pub mod request;
 mod role;
@@ -45,10 +45,10 @@ pub use drift::{Difference, Drift};
 pub use engine::Engine;
 pub use event::Event;
 pub use footprint::Footprint;
-pub use ids::{ChangeId, Fence, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
+pub use ids::{AgentId, ChangeId, Fence, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
+pub use message::Refusal;
 pub use objects::Objects;
 pub use position::Position;
-pub use refusal::Refusal;
 pub use schema::Schema;
 pub use source::Source;
 pub use state::{Applied, State};

@@ -1,8 +1,8 @@
-//! Nodes: database nodes with their agents.
+//! Nodes and agents. A node is a database. An agent is a process and a member of the Raft group, and looks after one node or many.
 
 use crate::drift::Drift;
 use crate::engine::Engine;
-use crate::ids::{NodeId, Timestamp, Version};
+use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::objects::Objects;
 use crate::position::Position;
 use serde::{Deserialize, Serialize};
@@ -65,7 +65,21 @@ pub struct Addresses {
     pub client: String,
 }
 
-/// A member of the cluster.
+/// How many nodes one agent may look after.
+pub const NODES_PER_AGENT_MAX: usize = 1_000;
+
+/// A member of the Raft group. It joins with its first node, and leaves with its last.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Agent {
+    /// Log index of its join.
+    pub id: AgentId,
+    /// Stable, and unique among agents.
+    pub name: String,
+    /// Where it listens.
+    pub addresses: Addresses,
+}
+
+/// A database of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Node {
     /// Log index of its join.
@@ -74,8 +88,8 @@ pub struct Node {
     pub name: String,
     /// What the database is.
     pub role: Role,
-    /// Where its agent listens.
-    pub addresses: Addresses,
+    /// Who looks after it.
+    pub agent_id: AgentId,
     /// Written into the database when an agent first saw it; no two nodes may have the same.
     pub database_id: String,
     /// Whether it counts.
@@ -143,6 +157,8 @@ pub struct Candidate {
     pub engine: Engine,
     /// What the database is.
     pub role: Role,
+    /// The name of its agent.
+    pub agent: String,
     /// Where its agent listens.
     pub addresses: Addresses,
     /// From the database's ledger.

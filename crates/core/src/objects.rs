@@ -133,10 +133,10 @@ impl State {
 
 /// The first few names, for a message.
 #[must_use]
-pub fn listed<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+pub fn listed(names: impl IntoIterator<Item = impl ToString>) -> String {
     const SHOWN_MAX: usize = 5;
-    let mut names = names.into_iter().map(String::as_str);
-    let shown = names.by_ref().take(SHOWN_MAX).collect::<Vec<_>>().join(", ");
+    let mut names = names.into_iter();
+    let shown = names.by_ref().take(SHOWN_MAX).map(|name| name.to_string()).collect::<Vec<_>>().join(", ");
     match names.count() {
         0 => shown,
         more => format!("{shown} and {more} more"),

@@ -2,7 +2,7 @@
 
 use crate::command::Reply;
 use crate::ids::{LogIndex, Timestamp};
-use crate::refusal::Refusal;
+use crate::message::Refusal;
 use serde::{Deserialize, Serialize};
 
 /// How long an answer is kept for repeats, in milliseconds of the log's own time: one day.

@@ -1,5 +1,6 @@
 //! The file that a change was made of: kept in the log, so that an applied file that changed is noticed.
 
+use crate::message::Flaw;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -24,13 +25,13 @@ impl Source {
 
     /// What is wrong with it; `None` if nothing is.
     #[must_use]
-    pub fn problem(&self) -> Option<String> {
+    pub fn problem(&self) -> Option<Flaw> {
         if self.file.is_empty() || self.file.len() > FILE_BYTES_MAX {
-            return Some(format!("the name of its file has 1 to {FILE_BYTES_MAX} bytes"));
+            return Some(Flaw::FileName);
         }
         let is_hash = self.sha256.len() == 64
             && self.sha256.bytes().all(|byte| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte));
-        (!is_hash).then(|| "the hash of its file is no SHA-256 in lower-case hex".to_owned())
+        (!is_hash).then_some(Flaw::FileHash)
     }
 }
 
@@ -50,7 +51,7 @@ mod tests {
         let text = r#"{"name":"a","engine":"sqlite","steps":[{"name":"a","phase":"switch_reads","forward":{"kind":"nothing"},
             "revert":null}],"source":{"file":"a.sql","sha256":"none"}}"#;
         let mut spec: crate::change::Spec = serde_json::from_str(text).unwrap();
-        assert!(spec.problem().is_some_and(|problem| problem.contains("no SHA-256")));
+        assert!(spec.problem().is_some_and(|problem| problem.to_string().contains("no SHA-256")));
         spec.source = None;
         assert_eq!(spec.problem(), None);
     }
@@ -64,7 +65,7 @@ mod tests {
             (Source { sha256: "ABC".to_owned(), ..source() }, "no SHA-256"),
             (Source { sha256: "A".repeat(64), ..source() }, "no SHA-256"),
         ] {
-            assert!(broken.problem().is_some_and(|problem| problem.contains(expected)), "{broken:?}");
+            assert!(broken.problem().is_some_and(|problem| problem.to_string().contains(expected)), "{broken:?}");
         }
     }
 }

@@ -8,11 +8,11 @@ use crate::engine::Engine;
 use crate::event::Event;
 use crate::footprint::Scope;
 use crate::gate;
-use crate::ids::{ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
+use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{InFlight, Stage};
-use crate::node::Node;
+use crate::message::{Action, Objection, Reason, Refusal};
+use crate::node::{Agent, Node};
 use crate::objects::{Adoption, Objects, Patch};
-use crate::refusal::Refusal;
 use crate::request;
 use crate::session::{Session, Usage};
 use crate::step::Step;
@@ -48,6 +48,7 @@ pub struct State {
     pub(crate) change_names: BTreeMap<String, ChangeId>,
     /// Changes that have an unfinished step: all others need not be looked at to find whose turn it is.
     pub(crate) open_changes: BTreeSet<ChangeId>,
+    pub(crate) agents: BTreeMap<AgentId, Agent>,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) sessions: BTreeMap<SessionId, Session>,
     /// By owner; none without sessions.
@@ -267,7 +268,24 @@ impl State {
         &self.changes
     }
 
-    /// All members.
+    /// All agents. Each has at least one node, and each node has one of them.
+    #[must_use]
+    pub fn agents(&self) -> &BTreeMap<AgentId, Agent> {
+        &self.agents
+    }
+
+    /// The agent with this name.
+    #[must_use]
+    pub fn agent_named(&self, name: &str) -> Option<&Agent> {
+        self.agents.values().find(|agent| agent.name == name)
+    }
+
+    /// The nodes that an agent looks after, oldest first.
+    pub fn nodes_of(&self, agent: AgentId) -> impl Iterator<Item = &Node> {
+        self.nodes.values().filter(move |node| node.agent_id == agent)
+    }
+
+    /// All nodes.
     #[must_use]
     pub fn nodes(&self) -> &BTreeMap<NodeId, Node> {
         &self.nodes
@@ -505,32 +523,38 @@ impl State {
 
 impl Context<'_> {
     /// Refuses unless the actor may submit and steer changes.
-    pub(crate) fn require_operator(&self, action: &str) -> Result<(), Refusal> {
+    pub(crate) fn require_operator(&self, action: &Action) -> Result<(), Refusal> {
         self.require(Role::Operator, action)
     }
 
     /// Refuses unless the actor is an agent of the cluster.
-    pub(crate) fn require_agent(&self, action: &str) -> Result<(), Refusal> {
+    pub(crate) fn require_agent(&self, action: &Action) -> Result<(), Refusal> {
         self.require(Role::Agent, action)
     }
 
     /// Refuses unless the actor's role includes `role`.
-    pub(crate) fn require(&self, role: Role, action: &str) -> Result<(), Refusal> {
+    pub(crate) fn require(&self, role: Role, action: &Action) -> Result<(), Refusal> {
         if self.actor.role.includes(role) {
             return Ok(());
         }
         let actor = self.actor.name.clone();
-        Err(Refusal::Denied { actor, action: action.to_owned(), role: self.actor.role, needed: role })
+        Err(Refusal::Denied { actor, action: action.clone(), role: self.actor.role, needed: role })
     }
 
     /// Writes into the audit trail.
-    pub(crate) fn record(&self, state: &mut State, action: String, reason: &str, overridden: Vec<String>) {
+    pub(crate) fn record(
+        &self,
+        state: &mut State,
+        action: Action,
+        reason: impl Into<Reason>,
+        overridden: Vec<Objection>,
+    ) {
         state.audit.push_back(audit::Record {
             index: self.index,
             at: self.at,
             actor: self.actor.name.clone(),
             action,
-            reason: reason.to_owned(),
+            reason: reason.into(),
             overridden,
         });
         if state.audit.len() > audit::RECORDS_MAX {
@@ -543,12 +567,12 @@ impl Context<'_> {
 const REASON_BYTES_MAX: usize = 2_000;
 
 /// Refuses a reason that is missing or too long.
-pub(crate) fn require_reason(reason: &str, action: &str) -> Result<(), Refusal> {
+pub(crate) fn require_reason(reason: &str, action: &Action) -> Result<(), Refusal> {
     if reason.len() > REASON_BYTES_MAX {
-        return Err(Refusal::ReasonTooLong { action: action.to_owned(), bytes_max: REASON_BYTES_MAX });
+        return Err(Refusal::ReasonTooLong { action: action.clone(), bytes_max: REASON_BYTES_MAX });
     }
     if reason.trim().is_empty() {
-        return Err(Refusal::ReasonMissing { action: action.to_owned() });
+        return Err(Refusal::ReasonMissing { action: action.clone() });
     }
     Ok(())
 }

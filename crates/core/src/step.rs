@@ -1,5 +1,6 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
+use crate::message::Flaw;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -204,30 +205,30 @@ impl Step {
 
     /// What is wrong with it; `None` if nothing is.
     #[must_use]
-    pub fn problem(&self) -> Option<String> {
+    pub fn problem(&self) -> Option<Flaw> {
         if self.name.trim().is_empty() {
-            return Some("it has no name".to_owned());
+            return Some(Flaw::NoName);
         }
         let is_switch = matches!(self.phase, Phase::SwitchWrites | Phase::SwitchReads);
         let actions = [Some(&self.forward), self.revert.as_ref()];
         if is_switch && actions.iter().flatten().any(|action| **action != Action::Nothing) {
-            return Some(format!("phase {} carries no statements", self.phase));
+            return Some(Flaw::SwitchWithStatements { phase: self.phase });
         }
         actions.iter().flatten().find_map(|action| action.problem())
     }
 }
 
 impl Action {
-    fn problem(&self) -> Option<String> {
+    fn problem(&self) -> Option<Flaw> {
         match self {
             Self::Nothing => None,
             Self::Statements { statements, .. } => statements
                 .iter()
                 .position(|statement| statement.trim().is_empty())
-                .map(|index| format!("statement {} is empty", index + 1))
-                .or_else(|| statements.is_empty().then(|| "it has no statements".to_owned())),
+                .map(|index| Flaw::EmptyStatement { number: index + 1 })
+                .or_else(|| statements.is_empty().then_some(Flaw::NoStatements)),
             Self::Backfill(backfill) => backfill.problem(),
-            Self::Assert { assertions } => assertions.is_empty().then(|| "it asserts nothing".to_owned()),
+            Self::Assert { assertions } => assertions.is_empty().then_some(Flaw::NoAssertions),
         }
     }
 
@@ -256,16 +257,15 @@ impl Backfill {
         format!("{written} {end}").trim_end().to_owned()
     }
 
-    fn problem(&self) -> Option<String> {
+    fn problem(&self) -> Option<Flaw> {
         if self.key.is_empty() {
-            return Some("a backfill needs the columns of a unique key".to_owned());
+            return Some(Flaw::NoKey);
         }
         if self.batch_rows_max == 0 {
-            return Some("a batch has at least one row".to_owned());
+            return Some(Flaw::EmptyBatch);
         }
         let sets_nothing =
             matches!(&self.write, RowWrite::Set(set) | RowWrite::Copy(set) if set.trim().is_empty());
-        (self.table.trim().is_empty() || sets_nothing)
-            .then(|| "a backfill needs a table and what to set".to_owned())
+        (self.table.trim().is_empty() || sets_nothing).then_some(Flaw::EmptyBackfill)
     }
 }

@@ -3,6 +3,7 @@
 //! Names, reasons and descriptions end up in the terminals and logs of operators. A line break in a name forges a line there, and an
 //! escape sequence does what it likes with the terminal. So callers are refused such texts, and texts of databases are escaped.
 
+use crate::message::TextFlaw;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -33,7 +34,7 @@ pub struct Problem {
     /// The field, e.g. `steps.0.name`.
     pub field: String,
     /// What is wrong with it, without repeating the text.
-    pub problem: String,
+    pub problem: TextFlaw,
 }
 
 /// True for control characters, and for marks that change the order in which a terminal shows others.
@@ -69,7 +70,7 @@ fn find(path: &str, field: &str, value: &Value) -> Option<Problem> {
     }
 }
 
-fn problem_of(field: &str, text: &str) -> Option<String> {
+fn problem_of(field: &str, text: &str) -> Option<TextFlaw> {
     let has_lines = SEVERAL_LINES.contains(&field);
     let is_allowed = |character: char| match has_lines {
         // A file that was written on Windows has both characters at the end of each line.
@@ -77,14 +78,13 @@ fn problem_of(field: &str, text: &str) -> Option<String> {
         false => !is_hidden(character),
     };
     if let Some(found) = text.chars().find(|character| !is_allowed(*character)) {
-        let instead = if has_lines { "; in SQL, write it as an expression, e.g. chr(27)" } else { "" };
-        return Some(format!("has the control character U+{:04X}{instead}", u32::from(found)));
+        return Some(TextFlaw::ControlCharacter { code: found.into(), is_sql: has_lines });
     }
     if has_lines && comments_within(text) > COMMENTS_WITHIN_MAX {
-        return Some(format!("has more than {COMMENTS_WITHIN_MAX} comments within each other"));
+        return Some(TextFlaw::NestedComments { depth_max: COMMENTS_WITHIN_MAX });
     }
     if field == "name" && text.starts_with('-') {
-        return Some("begins with `-`, as the options of commands do".to_owned());
+        return Some(TextFlaw::LeadingDash);
     }
     let bytes_max = match field {
         "hold" | "step" => NAME_BYTES_MAX,
@@ -92,7 +92,7 @@ fn problem_of(field: &str, text: &str) -> Option<String> {
         _ if has_lines || LIMITED_ELSEWHERE.contains(&field) => return None,
         _ => LINE_BYTES_MAX,
     };
-    (text.len() > bytes_max).then(|| format!("has {} bytes; at most {bytes_max} are allowed", text.len()))
+    (text.len() > bytes_max).then_some(TextFlaw::TooLong { bytes: text.len(), bytes_max })
 }
 
 /// How many `/*` are open at once, wherever they stand.

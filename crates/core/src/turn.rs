@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 pub const EXECUTING_MAX: usize = 8;
 
 /// Why a step is not confirmed while another one is in flight.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Contention {
     /// They have a table in common.
     Table,

@@ -1,19 +1,41 @@
 //! Whom each stage waits for. The lists are lazy: a gate asks only whether there is a first one.
 
+use crate::blocker::{Blocker, Gate, Subject};
 use crate::canary::Trial;
-use crate::change::{Change, Hold, StepStatus};
+use crate::change::{Change, StepStatus};
 use crate::footprint::Scope;
-use crate::holdout::{Gate, Holdout, Subject};
 use crate::ids::{ChangeId, NodeId, SessionId, Timestamp};
 use crate::in_flight::{Failure, InFlight, Obstacle, Preparation, Stage};
+use crate::message::{ApprovalNeed, BeforeAdopting, Cause, Objection, Remedy};
 use crate::node::{Node, Role, Status};
 use crate::session::{Incompatibility, Session};
 use crate::state::State;
 use crate::step::{Phase, Step};
-use crate::turn::{Contention, EXECUTING_MAX};
+use crate::turn::Contention;
 use std::collections::{BTreeMap, BTreeSet};
 
-type Holdouts<'a> = Box<dyn Iterator<Item = Holdout> + 'a>;
+/// A blocker, before it is put into words.
+pub(crate) struct Wait<'a> {
+    pub(crate) subject: Subject,
+    name: String,
+    cause: Cause,
+    remedy: Remedy<'a>,
+    since: Timestamp,
+}
+
+impl From<Wait<'_>> for Blocker {
+    fn from(Wait { subject, name, cause, remedy, since }: Wait<'_>) -> Self {
+        Self { subject, name, reason: cause.to_string(), remedy: remedy.to_string(), since }
+    }
+}
+
+impl From<Wait<'_>> for Objection {
+    fn from(Wait { name, cause, .. }: Wait<'_>) -> Self {
+        Self::Blocker { name, cause }
+    }
+}
+
+type Waits<'a> = Box<dyn Iterator<Item = Wait<'a>> + 'a>;
 
 impl State {
     /// What each unfinished change waits for, those with a step in flight first.
@@ -25,22 +47,35 @@ impl State {
     /// What one change waits for; `None` when nothing of it is left to do.
     #[must_use]
     pub fn gate_of(&self, id: ChangeId) -> Option<Gate> {
-        let change = self.changes.get(&id)?;
-        let mut gate = self.standing(change)?;
-        let before = match self.flight_of(id) {
-            Some(flight) => {
-                gate.holdouts = self.flight_holdouts(flight).collect();
-                None
+        let (gate, waits) = self.waits_of(self.changes.get(&id)?)?;
+        Some(Gate { blockers: waits.map(Blocker::from).collect(), ..gate })
+    }
+
+    /// What the gates wait for from these nodes, each cause once.
+    pub(crate) fn blockers_among(&self, nodes: &BTreeSet<NodeId>) -> Vec<Objection> {
+        let waits =
+            self.queue().into_iter().filter_map(|change| self.waits_of(change)).flat_map(|(_, waits)| waits);
+        let own = waits.filter(|wait| matches!(wait.subject, Subject::Node(id) if nodes.contains(&id)));
+        let mut objections = Vec::new();
+        for objection in own.map(Objection::from) {
+            if !objections.contains(&objection) {
+                objections.push(objection);
             }
-            None => self.blocker_of(change).and_then(|before| self.standing(before)),
-        };
-        if let Some(before) = before {
-            gate.holdouts.push(behind(&before, "is before it"));
-            gate.blocked_at = gate.blocked_at.max(before.blocked_at);
-        } else if gate.version.is_none() {
-            gate.holdouts = self.turn_holdouts(id, gate.step).collect();
         }
-        Some(gate)
+        objections
+    }
+
+    fn waits_of(&self, change: &Change) -> Option<(Gate, Waits<'_>)> {
+        let mut gate = self.standing(change)?;
+        let waits: Waits<'_> = if let Some(flight) = self.flight_of(change.id) {
+            self.flight_blockers(flight)
+        } else if let Some(before) = self.blocker_of(change).and_then(|before| self.standing(before)) {
+            gate.blocked_at = gate.blocked_at.max(before.blocked_at);
+            Box::new(std::iter::once(self.behind(before, None)))
+        } else {
+            Box::new(self.turn_blockers(change.id, gate.step))
+        };
+        Some((gate, waits))
     }
 
     /// Where a change stands: its gate without the blockers.
@@ -66,12 +101,12 @@ impl State {
             blocked_at: Timestamp(
                 since.max(kept_until).0.saturating_add(soak_ms).saturating_add(change.block_deadline_ms),
             ),
-            holdouts: Vec::new(),
+            blockers: Vec::new(),
         })
     }
 
     /// Whom the present stage of a step in flight waits for.
-    pub(crate) fn flight_holdouts<'a>(&'a self, flight: &'a InFlight) -> Holdouts<'a> {
+    pub(crate) fn flight_blockers<'a>(&'a self, flight: &'a InFlight) -> Waits<'a> {
         let (since, change) = (flight.since, &self.changes[&flight.change]);
         match &flight.stage {
             Stage::Preparing { reports } => {
@@ -114,13 +149,13 @@ impl State {
     }
 
     /// What a step waits for whose turn has come: people, a time, and nodes that are not what they should be.
-    pub(crate) fn turn_holdouts(&self, id: ChangeId, step: usize) -> impl Iterator<Item = Holdout> + '_ {
+    pub(crate) fn turn_blockers(&self, id: ChangeId, step: usize) -> impl Iterator<Item = Wait<'_>> {
         let change = &self.changes[&id];
-        let approval = change.steps[step].awaits_approval().then(|| Holdout {
+        let approval = change.steps[step].awaits_approval().then(|| Wait {
             subject: Subject::Operator(id),
             name: change.name.clone(),
-            reason: self.approval_in_words(&change.steps[step].step),
-            remedy: format!("lockstep change approve {}", change.name),
+            cause: self.approval(&change.steps[step].step),
+            remedy: Remedy::Approve { change: &change.name },
             since: match change.steps[step].status {
                 StepStatus::AwaitingApproval { since } => since,
                 _ => self.clock,
@@ -130,82 +165,78 @@ impl State {
         let is_alone =
             self.held(change).next().is_none() && approval.is_none() && self.unfit(change).next().is_none();
         let kept = self.retention(id, step).filter(|(_, until)| *until > self.clock || is_alone);
-        let kept = kept.map(|(since, _)| Holdout {
+        let kept = kept.map(|(since, _)| Wait {
             subject: Subject::Time(id),
             name: change.name.clone(),
-            reason: change.retention_in_words(),
-            remedy: format!("wait, or: lockstep change approve {} --now --reason ...", change.name),
+            cause: Cause::Retention { retention_ms: change.retention_ms },
+            remedy: Remedy::EndRetention { change: &change.name },
             since,
         });
         self.held(change).chain(approval).chain(kept).chain(self.unfit(change))
     }
 
-    fn approval_in_words(&self, step: &Step) -> String {
-        let reason = match step {
-            Step { approval_reason, .. } if !approval_reason.is_empty() => approval_reason,
-            Step { revert: None, .. } => "it cannot be reverted",
-            Step { phase: Phase::Contract, .. } => "it takes the old form away",
-            _ if self.requires_second_person => "a second person must agree",
-            _ => "its plan asks for that",
+    fn approval(&self, step: &Step) -> Cause {
+        let need = match step {
+            Step { approval_reason: reason, .. } if !reason.is_empty() => {
+                ApprovalNeed::Stated { reason: reason.clone() }
+            }
+            Step { revert: None, .. } => ApprovalNeed::Irreversible,
+            Step { phase: Phase::Contract, .. } => ApprovalNeed::Contract,
+            _ if self.requires_second_person => ApprovalNeed::SecondPerson,
+            _ => ApprovalNeed::Planned,
         };
         let is_unseen = step.phase == Phase::Contract && self.sessions.is_empty();
-        let unseen = if is_unseen {
-            "; no application has a session, so nobody can say whether one still uses it"
-        } else {
-            ""
-        };
-        format!("step {} needs an operator's approval: {reason}{unseen}", step.name)
+        Cause::Approval { step: step.name.clone(), need, is_unseen }
     }
 
-    fn contended(&self, other: &InFlight, contention: Contention) -> Option<Holdout> {
-        let before = self.standing(&self.changes[&other.change])?;
-        Some(match contention {
-            Contention::Table => behind(&before, "is working on the same table"),
-            Contention::Capacity => {
-                behind(&before, &format!("is one of the {EXECUTING_MAX} changes that may run at once"))
-            }
-            Contention::HeavyWork => Holdout {
-                remedy: format!(
-                    "wait, or let this one pass: lockstep change pause {} --reason ...",
-                    before.change_name
-                ),
-                ..behind(&before, "is doing heavy work, too")
+    fn contended(&self, other: &InFlight, contention: Contention) -> Option<Wait<'_>> {
+        Some(self.behind(self.standing(&self.changes[&other.change])?, Some(contention)))
+    }
+
+    /// Another change that has to move first.
+    fn behind(&self, first: Gate, contention: Option<Contention>) -> Wait<'_> {
+        let change = &self.changes[&first.change].name;
+        Wait {
+            subject: Subject::Change(first.change),
+            name: first.change_name,
+            cause: Cause::Behind { contention, step: first.step_name, stage: first.stage },
+            remedy: match contention {
+                Some(Contention::HeavyWork) => Remedy::LetPass { change },
+                _ => Remedy::ShowChange { change },
             },
-        })
+            since: first.since,
+        }
     }
 
-    fn soaking<'a>(&'a self, flight: &'a InFlight, trial: &'a Trial) -> impl Iterator<Item = Holdout> + 'a {
+    fn soaking<'a>(&'a self, flight: &'a InFlight, trial: &'a Trial) -> impl Iterator<Item = Wait<'a>> {
         let (change, since) = (&self.changes[&flight.change], flight.since);
-        let step = self.step_of(flight).name.replace('\'', r"'\''");
+        let (step, soak_ms) =
+            (&self.step_of(flight).name, change.canary.as_ref().map_or(0, |canary| canary.soak_ms));
         let observing =
             self.fit(change).filter(|node| node.is_primary() && !trial.observations.contains_key(&node.id));
         observing.map(move |node| {
-            let role = if node.id == trial.node { "is the canary" } else { "is compared with the canary" };
-            let soak = crate::command::in_words(change.canary.as_ref().map_or(0, |canary| canary.soak_ms));
-            let remedy =
-                format!("wait, or: lockstep change approve {} --step '{step}' --now --reason ...", change.name);
-            of_node(node, format!("{role}: the step soaks for {soak}"), remedy, since)
+            let cause =
+                if node.id == trial.node { Cause::Canary { soak_ms } } else { Cause::ControlGroup { soak_ms } };
+            of_node(node, cause, Remedy::EndSoak { change: &change.name, step }, since)
         })
     }
 
-    fn held<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Holdout> + 'a {
-        change.holds.iter().map(|(name, hold)| Holdout {
+    fn held<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Wait<'a>> {
+        change.holds.iter().map(|(name, hold)| Wait {
             subject: Subject::Operator(change.id),
             name: change.name.clone(),
-            reason: format!("paused by {} ({name}): {}", hold.by, hold.reason),
-            remedy: match name.as_str() {
-                Hold::NAME_DEFAULT => format!("lockstep change resume {}", change.name),
-                _ => format!("lockstep change resume {} --hold {name}", change.name),
-            },
+            cause: Cause::Paused { hold: name.clone(), by: hold.by.clone(), reason: hold.reason.clone() },
+            remedy: Remedy::Resume { change: &change.name, hold: name },
             since: hold.at,
         })
     }
 
     /// What stops every move forward of a change: nobody to move, and nodes that are not what they should be.
-    fn unfit<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Holdout> + 'a {
+    fn unfit<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Wait<'a>> {
         let drifted = self.nodes.values().filter(|node| node.counts()).filter_map(|node| {
             let drift = node.drift.as_ref().filter(|_| self.is_blocked_by_drift(change.id, node))?;
-            Some(of_node(node, drift.describe(&self.guarded(change.id)), self.repair(node), drift.since))
+            let cause = Cause::Drifted { drift: drift.within(&self.guarded(change.id)) };
+            Some(of_node(node, cause, self.repair(node), drift.since))
         });
         self.nobody().into_iter().chain(self.quarantined()).chain(drifted).chain(self.replacing())
     }
@@ -232,54 +263,49 @@ impl State {
         if self.is_unproved { Scope::default() } else { self.scope_of(change) }
     }
 
-    fn nobody(&self) -> Option<Holdout> {
-        (!self.nodes.values().any(Node::is_active)).then(|| Holdout {
+    fn nobody(&self) -> Option<Wait<'_>> {
+        (!self.nodes.values().any(Node::is_active)).then(|| Wait {
             subject: Subject::Cluster,
             name: "cluster".to_owned(),
-            reason: "it has no active node".to_owned(),
-            remedy: "start an agent, or see `lockstep node list` for what keeps those there are from being active"
-                .to_owned(),
+            cause: Cause::NoActiveNode,
+            remedy: Remedy::StartAgent,
             since: self.clock,
         })
     }
 
-    fn replacing(&self) -> impl Iterator<Item = Holdout> + '_ {
+    fn replacing(&self) -> impl Iterator<Item = Wait<'_>> {
         self.nodes.values().filter_map(|node| match &node.status {
             Status::CatchingUp { since, holds_gates: true } => {
-                Some(of_node(node, "took the place of a node, and catches up".to_owned(), see_node(node), *since))
+                Some(of_node(node, Cause::Replacing, see_node(node), *since))
             }
             _ => None,
         })
     }
 
-    fn quarantined(&self) -> impl Iterator<Item = Holdout> + '_ {
+    fn quarantined(&self) -> impl Iterator<Item = Wait<'_>> {
         self.nodes.values().filter_map(|node| match &node.status {
             Status::Quarantined { reason, since, .. } => {
-                Some(of_node(node, format!("quarantined: {reason}"), see_node(node), *since))
+                Some(of_node(node, Cause::Quarantined { reason: reason.clone() }, see_node(node), *since))
             }
             _ => None,
         })
     }
 
-    /// The ways out of a node's drift. An object can only be adopted while no step is changing it.
+    /// The ways out of a node's drift.
     #[must_use]
-    pub fn repair(&self, node: &Node) -> String {
-        let undo = format!("undo the change that was made by hand (lockstep node repair {} shows it)", node.name);
-        if let Some(change) = node.drift.as_ref().and_then(|drift| self.copier_of(drift)) {
-            return format!("{undo}, and repeat it once change {} has ended", change.name);
+    pub fn repair<'a>(&'a self, node: &'a Node) -> Remedy<'a> {
+        let (drift, node) = (node.drift.as_ref(), &node.name);
+        if let Some(change) = drift.and_then(|drift| self.copier_of(drift)) {
+            return Remedy::RepairAndRepeat { node, change: &change.name };
         }
-        let (flight, node) = (node.drift.as_ref().and_then(|drift| self.flight_on(drift)), &node.name);
-        let end = match flight.map(|flight| (&self.changes[&flight.change].name, &flight.stage)) {
-            None => String::new(),
-            Some((name, _)) if self.doubt().is_some() => {
-                format!("lockstep change accept {name} --reason ..., then: ")
-            }
-            Some((_, Stage::Reverting { .. })) => "wait until the step is reverted, then: ".to_owned(),
-            Some((name, _)) => {
-                format!("lockstep change cancel {name} --reason ..., wait until it is reverted, then: ")
-            }
+        let flight = drift.and_then(|drift| self.flight_on(drift));
+        let first = match flight.map(|flight| (&self.changes[&flight.change].name, &flight.stage)) {
+            None => BeforeAdopting::Nothing,
+            Some((change, _)) if self.doubt().is_some() => BeforeAdopting::Accept { change },
+            Some((_, Stage::Reverting { .. })) => BeforeAdopting::AwaitRevert,
+            Some((change, _)) => BeforeAdopting::Cancel { change },
         };
-        format!("{undo}; or make it on every node, then: {end}lockstep node accept {node} --reason ...")
+        Remedy::RepairOrAdopt { node, first }
     }
 
     fn unprepared<'a>(
@@ -287,29 +313,25 @@ impl State {
         change: &'a Change,
         reports: &'a BTreeMap<NodeId, Preparation>,
         since: Timestamp,
-    ) -> impl Iterator<Item = Holdout> + 'a {
+    ) -> impl Iterator<Item = Wait<'a>> {
         self.fit(change).filter_map(move |node| match reports.get(&node.id) {
             Some(Preparation::Ready) => None,
             Some(Preparation::NotReady { obstacles, since }) => Some(unready_node(node, obstacles, *since)),
-            None => Some(of_node(node, "has not said whether it is ready".to_owned(), see_node(node), since)),
+            None => Some(of_node(node, Cause::NotReported, see_node(node), since)),
         })
     }
 
-    fn unready<'a>(&'a self, flight: &'a InFlight) -> impl Iterator<Item = Holdout> + 'a {
+    fn unready<'a>(&'a self, flight: &'a InFlight) -> impl Iterator<Item = Wait<'a>> {
         let unready = self.unready_sessions.get(&flight.version).into_iter().flatten();
         unready.filter_map(|id| self.sessions.get(id)).map(move |session| {
             let problem = self.next_incompatibility(&session.compatibility, flight);
-            let release = match &problem {
-                Some(Incompatibility::Needs { change }) => format!("that does not need {change}"),
-                _ => format!("whose session names {} in `understands`", self.changes[&flight.change].name),
+            let change = &self.changes[&flight.change].name;
+            let remedy = match problem {
+                Some(Incompatibility::Needs { .. }) => Remedy::DeployWithout { change, session: session.id },
+                _ => Remedy::DeployWith { change, session: session.id },
             };
-            let problem = problem
-                .map_or_else(|| "it cannot be told of another version".to_owned(), |problem| problem.to_string());
-            let remedy = format!(
-                "deploy a release {release}, or an administrator can: lockstep session evict {} --reason ...",
-                session.id
-            );
-            self.of_session(session, format!("cannot go on: {problem}"), remedy, flight.since)
+            let cause = problem.map_or(Cause::CannotBeNotified, |problem| Cause::Incompatible { problem });
+            self.of_session(session, cause, remedy, flight.since)
         })
     }
 
@@ -317,121 +339,89 @@ impl State {
         &'a self,
         flight: &'a InFlight,
         owing: &'a BTreeSet<SessionId>,
-    ) -> impl Iterator<Item = Holdout> + 'a {
+    ) -> impl Iterator<Item = Wait<'a>> {
         let (version, since) = (flight.version, flight.since);
         owing.iter().filter_map(move |id| self.sessions.get(id)).map(move |session| {
-            let reason = match &session.eviction {
-                Some(eviction) if session.carries_on => format!("being evicted by {}", eviction.by),
-                Some(eviction) => format!("being evicted by {}; gone when its lease has run out", eviction.by),
-                None if matches!(flight.stage, Stage::Settling { .. }) => {
-                    format!("has not acknowledged version {version}")
-                }
-                None => format!("has not stepped back from version {version}"),
+            let cause = match &session.eviction {
+                Some(eviction) => Cause::Evicting { by: eviction.by.clone(), expires: !session.carries_on },
+                None if matches!(flight.stage, Stage::Settling { .. }) => Cause::NotAcknowledged { version },
+                None => Cause::NotSteppedBack { version },
             };
-            let remedy = format!(
-                "see the log of {}; if it will not move, an administrator can: lockstep session evict {} --reason ...",
-                session.title(),
-                session.id
-            );
-            self.of_session(session, reason, remedy, since)
+            self.of_session(
+                session,
+                cause,
+                Remedy::CheckClient { client: session.title(), session: session.id },
+                since,
+            )
         })
     }
 
     /// One that carries on without a lease is waited for until it is heard of again, whatever else is asked of it.
-    fn of_session(&self, session: &Session, reason: String, remedy: String, since: Timestamp) -> Holdout {
+    fn of_session<'a>(&self, session: &Session, cause: Cause, remedy: Remedy<'a>, since: Timestamp) -> Wait<'a> {
         let (subject, name) = (Subject::Session(session.id), session.title());
-        let Some(silent_since) = self.silent_since(session.id) else {
-            return Holdout { subject, name, reason, remedy, since };
+        let Some(since) = self.silent_since(session.id) else {
+            return Wait { subject, name, cause, remedy, since };
         };
-        let reason = format!("{reason}; has not been heard of, and carries on without a lease");
-        let remedy = format!(
-            "restore the connection of {name}, or start it again under the same name; if it is gone for good, an \
-             administrator can: lockstep session evict {} --force --reason ...",
-            session.id
-        );
-        Holdout { subject, name, reason, remedy, since: silent_since }
+        let remedy = Remedy::Reconnect { client: name.clone(), session: session.id };
+        Wait { subject, name, cause: Cause::Silent { cause: cause.into() }, remedy, since }
     }
 }
 
-/// Another change that has to move first.
-fn behind(first: &Gate, why: &str) -> Holdout {
-    Holdout {
-        subject: Subject::Change(first.change),
-        name: first.change_name.clone(),
-        reason: format!("{why}: step {} is {}", first.step_name, first.stage.replace('_', " ")),
-        remedy: format!("lockstep change show {}", first.change_name),
-        since: first.since,
-    }
-}
+type Failures = BTreeMap<NodeId, Failure>;
 
-fn unready_node(node: &Node, obstacles: &[Obstacle], since: Timestamp) -> Holdout {
-    let join = |part: fn(&Obstacle) -> &str| {
-        let parts: Vec<_> = obstacles.iter().map(part).filter(|part| !part.trim().is_empty()).collect();
-        (!parts.is_empty()).then(|| parts.join("; "))
+fn unready_node<'a>(node: &'a Node, obstacles: &[Obstacle], since: Timestamp) -> Wait<'a> {
+    let all = |part: fn(&Obstacle) -> &String| {
+        let parts: Vec<_> = obstacles.iter().map(part).filter(|part| !part.trim().is_empty()).cloned().collect();
+        (!parts.is_empty()).then_some(parts)
     };
-    let reason =
-        join(|obstacle| &obstacle.message).unwrap_or_else(|| "is not ready, and does not say why".to_owned());
-    let remedy = join(|obstacle| &obstacle.remedy).unwrap_or_else(|| see_node(node));
-    of_node(node, reason, remedy, since)
+    let cause = all(|obstacle| &obstacle.message)
+        .map_or(Cause::NotReadyWithoutReason, |obstacles| Cause::NotReady { obstacles });
+    let remedy = all(|obstacle| &obstacle.remedy).map_or(see_node(node), |remedies| Remedy::Reported { remedies });
+    of_node(node, cause, remedy, since)
 }
 
-fn unexecuted(node: &Node, change: &Change, failures: &BTreeMap<NodeId, Failure>, since: Timestamp) -> Holdout {
-    match failures.get(&node.id) {
-        Some(failure) => of_node(
-            node,
-            format!("cannot execute, goes on trying: {}", failure.message),
-            format!("fix what it names; if it cannot be fixed: {}", accept(change)),
-            failure.at,
-        ),
-        None if node.role == Role::Replica => unreplicated(node, "version", since),
-        None => of_node(node, "has not executed yet".to_owned(), see_node(node), since),
+fn unexecuted<'a>(node: &'a Node, change: &'a Change, failures: &Failures, since: Timestamp) -> Wait<'a> {
+    match failures.get(&node.id).cloned() {
+        Some(Failure { message: failure, at }) => {
+            of_node(node, Cause::CannotExecute { failure }, Remedy::FixOrAccept { change: &change.name }, at)
+        }
+        None if node.role == Role::Replica => {
+            of_node(node, Cause::NotReplicated, Remedy::CheckReplication { node: &node.name }, since)
+        }
+        None => of_node(node, Cause::NotExecuted, see_node(node), since),
     }
 }
 
-fn unreverted(node: &Node, change: &Change, failures: &BTreeMap<NodeId, Failure>, since: Timestamp) -> Holdout {
-    match failures.get(&node.id) {
-        Some(failure) => of_node(
-            node,
-            format!("cannot revert, goes on trying: {}", failure.message),
-            format!("fix what it names; if it cannot be fixed: {}", accept(change)),
-            failure.at,
-        ),
-        None if matches!(node.status, Status::CatchingUp { .. }) => {
-            of_node(node, "took the place of a node, and has not reverted yet".to_owned(), see_node(node), since)
+fn unreverted<'a>(node: &'a Node, change: &'a Change, failures: &Failures, since: Timestamp) -> Wait<'a> {
+    match failures.get(&node.id).cloned() {
+        Some(Failure { message: failure, at }) => {
+            of_node(node, Cause::CannotRevert { failure }, Remedy::FixOrAccept { change: &change.name }, at)
         }
-        None if node.role == Role::Replica => unreplicated(node, "revert", since),
-        None => of_node(node, "has not reverted yet".to_owned(), see_node(node), since),
+        None if matches!(node.status, Status::CatchingUp { .. }) => {
+            of_node(node, Cause::ReplacementNotReverted, see_node(node), since)
+        }
+        None if node.role == Role::Replica => {
+            of_node(node, Cause::RevertNotReplicated, Remedy::CheckReplication { node: &node.name }, since)
+        }
+        None => of_node(node, Cause::NotReverted, see_node(node), since),
     }
 }
 
 /// All that is left to do is to write into the ledger that the step was accepted.
-fn unaccepted(node: &Node, failures: &BTreeMap<NodeId, Failure>, since: Timestamp) -> Holdout {
-    let (reason, since) = match failures.get(&node.id) {
-        Some(failure) => (format!("cannot write its ledger, goes on trying: {}", failure.message), failure.at),
-        None => ("has not written its ledger yet".to_owned(), since),
-    };
-    of_node(node, reason, see_node(node), since)
-}
-
-fn accept(change: &Change) -> String {
-    format!(
-        "lockstep change accept {} --reason ... (ends the step and leaves every database as it is)",
-        change.name
-    )
-}
-
-/// A replica executes nothing: all that can be wrong is on the way to it.
-fn unreplicated(node: &Node, what: &str, since: Timestamp) -> Holdout {
-    let reason = format!("the {what} has not reached this replica by replication yet");
-    let remedy = format!("see that the replication of its server runs; {}", see_node(node));
-    of_node(node, reason, remedy, since)
+fn unaccepted<'a>(node: &'a Node, failures: &Failures, since: Timestamp) -> Wait<'a> {
+    match failures.get(&node.id).cloned() {
+        Some(Failure { message: failure, at }) => {
+            of_node(node, Cause::CannotRecord { failure }, see_node(node), at)
+        }
+        None => of_node(node, Cause::NotRecorded, see_node(node), since),
+    }
 }
 
 /// Nothing drastic: a node that is only at work needs no remedy. Agents add one when they have not heard of it.
-fn see_node(node: &Node) -> String {
-    format!("lockstep node show {}", node.name)
+fn see_node(node: &Node) -> Remedy<'_> {
+    Remedy::ShowNode { node: &node.name }
 }
 
-fn of_node(node: &Node, reason: String, remedy: String, since: Timestamp) -> Holdout {
-    Holdout { subject: Subject::Node(node.id), name: node.name.clone(), reason, remedy, since }
+fn of_node<'a>(node: &Node, cause: Cause, remedy: Remedy<'a>, since: Timestamp) -> Wait<'a> {
+    Wait { subject: Subject::Node(node.id), name: node.name.clone(), cause, remedy, since }
 }

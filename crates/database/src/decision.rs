@@ -7,16 +7,16 @@ use lockstep_core::Fence;
 use lockstep_core::step::Action;
 
 /// What an adapter read of the ledger, with the job's version locked or inside the transaction that will write it.
-pub(crate) struct Found {
+pub struct Found {
     /// The row of the version on which the job builds.
-    pub(crate) base: Option<Row>,
+    pub base: Option<Row>,
     /// The job's own row.
-    pub(crate) row: Option<Row>,
+    pub row: Option<Row>,
 }
 
 /// What to do.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Decision {
+pub enum Decision {
     /// Nothing: the ledger has the version as wanted.
     AlreadyDone,
     /// Write the row and raise the fence: there is nothing to undo.
@@ -68,7 +68,11 @@ pub(crate) fn may_need_nothing(job: &Job) -> bool {
 }
 
 /// The rules. See the table of tests below.
-pub(crate) fn decide(database: &str, job: &Job, found: Found) -> Result<Decision, Error> {
+///
+/// # Errors
+///
+/// When the row is of another history or a newer decision, or the database lacks the version that the job builds on.
+pub fn decide(database: &str, job: &Job, found: Found) -> Result<Decision, Error> {
     if let Some(row) = &found.row
         && row.hash != job.hash
     {

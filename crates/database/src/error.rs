@@ -134,6 +134,16 @@ pub enum Error {
         /// The statements that remove the ledger.
         remedy: &'static str,
     },
+    /// The ledger is that of another node of the same cluster.
+    #[error(
+        "database {database} is that of node {node}, or a copy of it; correct the data source name, or restore this node's own backup"
+    )]
+    OtherNode {
+        /// Where.
+        database: String,
+        /// Whose it is.
+        node: String,
+    },
     /// The ledger was written by a newer release.
     #[error(
         "the ledger in {database} has format {stored}, this program reads up to {supported}; run a newer lockstep"

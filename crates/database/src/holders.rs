@@ -3,9 +3,9 @@
 //! Only transactions that are older than a lock is waited for are waited out. Younger ones are expected to end within that time: on
 //! a busy table there is always one, and waiting for a moment without any would be waiting for ever.
 
-use crate::blocker::Blocker;
 use crate::error::Error;
 use crate::job::Patience;
+use crate::lock_holder::LockHolder;
 use crate::retry::Attempts;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ const TOLD_AGAIN: Duration = Duration::from_secs(1);
 
 /// Somebody who holds something, as a look found it.
 pub(crate) struct Holder {
-    pub(crate) blocker: Blocker,
+    pub(crate) blocker: LockHolder,
     /// Which transaction it is: a session that has begun another one is not the same holder.
     pub(crate) transaction: String,
 }
@@ -54,7 +54,7 @@ pub(crate) async fn wait_out(
         let is_early = begun.elapsed() < patience.lock_timeout * 2;
         let must_look_again = is_early && found.iter().any(|holder| holder.blocker.age_ms.is_none());
         let blockers = ages.older_than(patience.lock_timeout, found, Instant::now());
-        let is_over = |blocker: &Blocker| !blocker.is_certain && begun.elapsed() >= SUSPICION;
+        let is_over = |blocker: &LockHolder| !blocker.is_certain && begun.elapsed() >= SUSPICION;
         if blockers.iter().all(is_over) && !must_look_again {
             attempts.show_blockers(Vec::new());
             return Ok(());
@@ -72,7 +72,7 @@ pub(crate) async fn wait_out(
 async fn end_those_too_old(
     patience: &Patience,
     database: &str,
-    blockers: &[Blocker],
+    blockers: &[LockHolder],
     lookout: &mut dyn Lookout,
 ) -> Result<(), Error> {
     let Some(limit) = patience.end_blockers_after else { return Ok(()) };
@@ -93,7 +93,7 @@ struct Ages {
 }
 
 impl Ages {
-    fn older_than(&mut self, limit: Duration, found: Vec<Holder>, now: Instant) -> Vec<Blocker> {
+    fn older_than(&mut self, limit: Duration, found: Vec<Holder>, now: Instant) -> Vec<LockHolder> {
         self.first_seen.retain(|transaction, _| found.iter().any(|holder| holder.transaction == *transaction));
         found.into_iter().filter(|holder| self.age(holder, now) >= limit).map(|holder| holder.blocker).collect()
     }
@@ -112,7 +112,7 @@ struct Told {
 }
 
 impl Told {
-    fn is_news(&mut self, blockers: &[Blocker], now: Instant) -> bool {
+    fn is_news(&mut self, blockers: &[LockHolder], now: Instant) -> bool {
         let processes: Vec<Option<u64>> = blockers.iter().map(|blocker| blocker.process).collect();
         let is_old = self.at.is_none_or(|at| now.duration_since(at) >= TOLD_AGAIN);
         let is_news = is_old || processes != self.processes;
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     fn holder(transaction: &str, age_ms: Option<u64>) -> Holder {
-        let blocker = Blocker { application: transaction.to_owned(), age_ms, ..Blocker::default() };
+        let blocker = LockHolder { application: transaction.to_owned(), age_ms, ..LockHolder::default() };
         Holder { blocker, transaction: transaction.to_owned() }
     }
 
@@ -137,7 +137,7 @@ mod tests {
         let (limit, now, mut ages) = (Duration::from_millis(100), Instant::now(), Ages::default());
         let found = || vec![holder("old", Some(500)), holder("young", Some(3)), holder("unseen", None)];
         let names =
-            |blockers: Vec<Blocker>| blockers.into_iter().map(|found| found.application).collect::<Vec<_>>();
+            |blockers: Vec<LockHolder>| blockers.into_iter().map(|found| found.application).collect::<Vec<_>>();
         assert_eq!(names(ages.older_than(limit, found(), now)), ["old"]);
         let later = now + Duration::from_millis(150);
         assert_eq!(names(ages.older_than(limit, vec![holder("unseen", None)], later)), ["unseen"]);
@@ -163,11 +163,11 @@ mod tests {
 
     #[tokio::test]
     async fn only_who_certainly_holds_it_for_too_long_is_ended_and_nobody_by_default() {
-        let blocker = |process, is_certain, age_ms| Blocker {
+        let blocker = |process, is_certain, age_ms| LockHolder {
             process: Some(process),
             is_certain,
             age_ms,
-            ..Blocker::default()
+            ..LockHolder::default()
         };
         let blockers = [
             blocker(1, true, Some(2_000)),
@@ -187,7 +187,7 @@ mod tests {
     #[test]
     fn the_same_blockers_are_told_once_a_second() {
         let (now, mut told) = (Instant::now(), Told::default());
-        let blockers = [Blocker { process: Some(1), ..Blocker::default() }];
+        let blockers = [LockHolder { process: Some(1), ..LockHolder::default() }];
         assert!(told.is_news(&blockers, now));
         assert!(!told.is_news(&blockers, now + Duration::from_millis(50)));
         assert!(told.is_news(&[], now + Duration::from_millis(100)));

@@ -1,7 +1,7 @@
 //! What an agent asks of its database: execute or revert one version.
 
-use crate::blocker::Blocker;
 use crate::ledger::State;
+use crate::lock_holder::LockHolder;
 use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
 use lockstep_core::{Fence, Version};
@@ -124,7 +124,7 @@ pub struct Progress {
     /// Of all of them, those that wait because they were told to ([`crate::Control::hold`]).
     pub held_sessions: u32,
     /// Who holds what it needs, and is waited out before the next attempt.
-    pub blockers: Vec<Blocker>,
+    pub blockers: Vec<LockHolder>,
 }
 
 impl Progress {

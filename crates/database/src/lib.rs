@@ -12,11 +12,10 @@
 
 mod batch_size;
 mod batches;
-mod blocker;
 mod blueprint;
 mod control;
 mod database;
-mod decision;
+pub mod decision;
 mod dsn;
 pub mod error;
 pub mod health;
@@ -26,6 +25,7 @@ pub mod ledger;
 pub mod local_mysql;
 pub mod local_postgres;
 pub mod local_server;
+mod lock_holder;
 mod mysql;
 pub mod plain;
 mod postgres;
@@ -43,7 +43,6 @@ mod statement;
 mod tls;
 mod volume;
 
-pub use blocker::Blocker;
 pub use blueprint::Blueprint;
 pub use control::Control;
 pub use database::{Database, connect};
@@ -51,6 +50,7 @@ pub use error::{Error, Outcome};
 pub use health::Health;
 pub use job::{Job, Kind, Patience, Progress};
 pub use ledger::{Ledger, Owner};
+pub use lock_holder::LockHolder;
 pub use preflight::Limits;
 pub use probe::Probe;
 pub use sizes::Sizes;

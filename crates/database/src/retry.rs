@@ -1,9 +1,9 @@
 //! Bounded retries with full jitter, for locks that others hold.
 
-use crate::blocker::Blocker;
 use crate::control::Control;
 use crate::error::Error;
 use crate::job::{Patience, Progress};
+use crate::lock_holder::LockHolder;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
@@ -108,7 +108,7 @@ impl<'a> Attempts<'a> {
     }
 
     /// Shows who is waited for.
-    pub(crate) fn show_blockers(&self, blockers: Vec<Blocker>) {
+    pub(crate) fn show_blockers(&self, blockers: Vec<LockHolder>) {
         self.progress.send_if_modified(|progress| {
             let is_news = progress.blockers != blockers;
             progress.blockers = blockers;

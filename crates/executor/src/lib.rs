@@ -14,6 +14,7 @@ pub mod progress;
 mod reconciler;
 mod repeated;
 mod settings;
+mod slots;
 mod surroundings;
 
 pub use duty::{Duty, Lane, duty};
@@ -22,6 +23,7 @@ pub use progress::{Activity, Progress};
 pub use reconciler::{Ended, Reconciler};
 pub use repeated::Repeated;
 pub use settings::{Probing, Settings};
+pub use slots::Slots;
 pub use surroundings::{
     Definitions, Neighbours, ProgressSink, Replica, ReportError, Reporter, SchemaMemory, StateSource,
 };

@@ -3,7 +3,8 @@
 use lockstep_core::Version;
 use lockstep_core::limits::Stop;
 use serde::{Deserialize, Serialize};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// How far the node is with one thing that it does. Every field may be missing when it comes from another release.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,8 @@ pub enum Activity {
     /// Nothing is owed.
     #[default]
     Idle,
+    /// Waits until other databases of its agent are done.
+    AwaitingItsTurn,
     /// Looks whether the step could be executed.
     Preflight,
     /// Executes the step in flight.
@@ -58,6 +61,7 @@ impl Activity {
     pub fn name(self) -> &'static str {
         match self {
             Self::Idle => "idle",
+            Self::AwaitingItsTurn => "awaiting_its_turn",
             Self::Preflight => "preflight",
             Self::Executing => "executing",
             Self::Reverting => "reverting",

@@ -1,7 +1,7 @@
 //! The loops that do what is owed: one for the node, and one for each step in flight.
 //!
 //! A loop is woken by the applied state, by its own work, and by a clock only where nothing else would tell: another look of a node
-//! that is not ready, retries, replication, drift.
+//! that is not ready, retries, replication, drift. Futures are polled in a fixed order, so that a simulation can be repeated.
 
 mod attempts;
 mod job;
@@ -18,10 +18,10 @@ mod work;
 use crate::duty::Lane;
 use crate::monitor::{Monitor, before_any_reading};
 use crate::settings::Settings;
+use crate::slots::Slots;
 use crate::surroundings::look;
 use crate::surroundings::{Neighbours, ProgressSink, Reporter, SchemaMemory, StateSource};
-use futures_util::StreamExt as _;
-use futures_util::stream::FuturesUnordered;
+use futures_util::future::{FutureExt as _, join_all, select_all};
 use lockstep_core::NodeId;
 use lockstep_database::{Database, Owner};
 use running::Running;
@@ -48,6 +48,8 @@ pub struct Reconciler {
     pub sink: Arc<dyn ProgressSink>,
     /// Where the definitions of the expected objects are kept.
     pub memory: Arc<dyn SchemaMemory>,
+    /// Shared with the other nodes of its agent.
+    pub slots: Arc<Slots>,
     /// How long it waits for what.
     pub settings: Settings,
 }
@@ -57,7 +59,7 @@ pub struct Reconciler {
 pub enum Ended {
     /// It was asked to.
     Shutdown,
-    /// The node is no member of the cluster any more: the agent has nothing left to do.
+    /// The node is no member of the cluster any more.
     Removed,
 }
 
@@ -71,6 +73,7 @@ impl Reconciler {
         let parts = Arc::new(self);
         let monitor = Monitor { parts: Arc::clone(&parts), shared: Arc::clone(&shared) };
         tokio::select! {
+            biased;
             () = run_lanes(&parts, &shared, &shutdown) => {}
             never = monitor.run() => match never {},
         }
@@ -80,9 +83,9 @@ impl Reconciler {
 
 /// Starts a lane for each step that comes into flight, until the node's own lane has ended and the others have followed.
 async fn run_lanes(parts: &Arc<Reconciler>, shared: &Arc<Shared>, shutdown: &CancellationToken) {
-    let start = |lane| Running::new(Arc::clone(parts), Arc::clone(shared), lane, shutdown.clone()).run();
+    let start = |lane| Running::new(Arc::clone(parts), Arc::clone(shared), lane, shutdown.clone()).run().boxed();
     let (mut applied, mut started) = (parts.source.applied(), BTreeSet::new());
-    let mut lanes = FuturesUnordered::from_iter([start(Lane::Node)]);
+    let mut lanes = vec![start(Lane::Node)];
     parts.sink.progress(Vec::new());
     loop {
         applied.mark_unchanged();
@@ -90,10 +93,15 @@ async fn run_lanes(parts: &Arc<Reconciler>, shared: &Arc<Shared>, shutdown: &Can
             look(parts.source.as_ref(), |state| state.flights().map(|flight| flight.version).collect());
         lanes.extend(in_flight.difference(&started).map(|version| start(Lane::Step(*version))));
         started = in_flight;
-        tokio::select! {
-            ended = lanes.next() => if ended == Some(Lane::Node) { break },
-            Ok(()) = applied.changed() => {}
+        let (ended, index) = tokio::select! {
+            biased;
+            (ended, index, _) = select_all(&mut lanes) => (ended, index),
+            Ok(()) = applied.changed() => continue,
+        };
+        drop(lanes.remove(index));
+        if ended == Lane::Node {
+            break;
         }
     }
-    while lanes.next().await.is_some() {}
+    join_all(lanes).await;
 }

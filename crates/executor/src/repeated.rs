@@ -1,6 +1,7 @@
 //! Failures that repeat by the second: a person needs to read of them once, and now and then that they last.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Between two lines about one thing.
 const INTERVAL: Duration = Duration::from_secs(60);

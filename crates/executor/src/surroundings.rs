@@ -3,7 +3,7 @@
 use crate::progress::Progress;
 use lockstep_core::node::Fingerprint;
 use lockstep_core::schema::Definition;
-use lockstep_core::{Command, LogIndex, Refusal, State};
+use lockstep_core::{Command, LogIndex, NodeId, Refusal, State};
 use lockstep_database::Health;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -75,8 +75,8 @@ impl SchemaMemory for () {
 
 /// What others tell of themselves, past the log.
 pub trait Neighbours: Send + Sync + 'static {
-    /// The replica nodes that count, and replicate from this node's database.
-    fn replicas(&self) -> Vec<Replica>;
+    /// The replica nodes that count, and replicate from the database of `primary`.
+    fn replicas(&self, primary: NodeId) -> Vec<Replica>;
 
     /// How many units of work clients said to have failed within the last 10 s, by application. Empty where nobody is told: clients
     /// tell the leader.

@@ -30,7 +30,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
         plan_file::parse(shown, &change.name, text).map_err(|error| Error::PlanFile(error.to_string()))?;
     spec.name.clone_from(&change.name);
     if let Some(problem) = spec.problem() {
-        return Err(Error::Change { file: shown.clone(), problem });
+        return Err(Error::Change { file: shown.clone(), problem: problem.to_string() });
     }
     *catalog = Catalog::unknown();
     Ok(Plan {

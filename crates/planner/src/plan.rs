@@ -191,7 +191,7 @@ pub(crate) fn plan_script(
     };
     number_equal_names(&mut change);
     match change.problem() {
-        Some(problem) => Err(Error::Change { file: file.to_owned(), problem }),
+        Some(problem) => Err(Error::Change { file: file.to_owned(), problem: problem.to_string() }),
         None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
     }
 }

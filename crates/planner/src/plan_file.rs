@@ -172,7 +172,7 @@ pub fn parse(file: &str, stem: &str, text: &str) -> Result<Spec, Error> {
         canary: None,
     };
     match spec.problem() {
-        Some(problem) => Err(Error::Plan { file: file.to_owned(), problem }),
+        Some(problem) => Err(Error::Plan { file: file.to_owned(), problem: problem.to_string() }),
         None => Ok(spec),
     }
 }

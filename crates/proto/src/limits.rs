@@ -74,9 +74,9 @@ pub const LEASE_DRIFT_PERCENT: u32 = 10;
 pub const STATUS_MESSAGE_CHARS_MAX: usize = 2_000;
 
 /// Characters of one value in an error's details, at most.
-pub const STATUS_DETAIL_CHARS_MAX: usize = 400;
+pub const STATUS_DETAIL_CHARS_MAX: usize = 300;
 
-/// Holdouts named in an error's details, at most; all of them are in `GetGates`. Keeps the trailer far below
+/// Blockers named in an error's details, at most; all of them are in `GetGates`. Keeps the trailer far below
 /// [`HEADER_LIST_BYTES_MAX`].
 pub const STATUS_VIOLATIONS_MAX: usize = 20;
 

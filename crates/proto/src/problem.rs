@@ -18,15 +18,15 @@ pub struct Problem {
     /// The names in the message, by field, e.g. `change` or `node`.
     pub metadata: BTreeMap<String, String>,
     /// What the refused gate waits for.
-    pub holdouts: Vec<Violation>,
+    pub blockers: Vec<Violation>,
     /// What is wrong with which field of the request.
     pub fields: Vec<Violation>,
 }
 
-/// A holdout of a refused gate, or a bad field of a request.
+/// A blocker of a refused gate, or a bad field of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The holdout's name or the field's path.
+    /// The blocker's name or the field's path.
     pub subject: String,
     /// Why it stands in the way.
     pub description: String,
@@ -77,7 +77,7 @@ impl Problem {
         let details = status.get_error_details();
         let info = details.error_info().filter(|info| info.domain == DOMAIN);
         let reason = info.map(|info| printable(&info.reason)).unwrap_or_default();
-        let holdouts = details.precondition_failure().map(|failure| &failure.violations[..]);
+        let blockers = details.precondition_failure().map(|failure| &failure.violations[..]);
         let fields = details.bad_request().map(|request| &request.field_violations[..]);
         Self {
             kind: kind(&reason, status.code()),
@@ -88,7 +88,7 @@ impl Problem {
                     info.metadata.iter().map(|(name, value)| (printable(name), printable(value))).collect()
                 })
                 .unwrap_or_default(),
-            holdouts: holdouts
+            blockers: blockers
                 .unwrap_or_default()
                 .iter()
                 .map(|v| Violation::new(&v.subject, &v.description))
@@ -104,7 +104,7 @@ impl Problem {
             reason: String::new(),
             message: message.into(),
             metadata: BTreeMap::new(),
-            holdouts: Vec::new(),
+            blockers: Vec::new(),
             fields: Vec::new(),
         }
     }
@@ -147,8 +147,8 @@ fn printable(text: &str) -> String {
 impl fmt::Display for Problem {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.message)?;
-        for holdout in &self.holdouts {
-            write!(formatter, "\n  waits for {}: {}", holdout.subject, holdout.description)?;
+        for blocker in &self.blockers {
+            write!(formatter, "\n  waits for {}: {}", blocker.subject, blocker.description)?;
         }
         Ok(())
     }

@@ -19,8 +19,7 @@
 use crate::convert;
 use crate::limits::{STATUS_DETAIL_CHARS_MAX, STATUS_MESSAGE_CHARS_MAX, STATUS_VIOLATIONS_MAX};
 use crate::reason::{DOMAIN, LEADER, Reason};
-use lockstep_core::holdout::{Gate, Holdout, Subject};
-use lockstep_core::refusal::{Class, Refusal};
+use lockstep_core::message::{Class, Objection, Refusal};
 use serde_json::Value;
 use std::collections::HashMap;
 use tonic::{Code, Status};
@@ -38,23 +37,21 @@ pub fn code_of(class: Class) -> Code {
     }
 }
 
-/// The status of a command that was refused at apply. A refusal that names holdouts has one violation for each.
+/// The status of a command that was refused at apply. A refusal that names blockers has one violation for each.
 #[must_use]
 pub fn from_refusal(refusal: &Refusal) -> Status {
-    let names: &[String] = match refusal {
-        Refusal::NeedsForce { holdouts, .. } => holdouts,
+    let names: &[Objection] = match refusal {
+        Refusal::NeedsForce { blockers, .. } => blockers,
         _ => &[],
     };
-    let violation = |name: &String| {
-        PreconditionViolation::new("HOLDOUT", cut(name, STATUS_DETAIL_CHARS_MAX), "the gate waits for it")
+    let violation = |name: &Objection| {
+        PreconditionViolation::new(
+            "BLOCKER",
+            cut(&name.to_string(), STATUS_DETAIL_CHARS_MAX),
+            "the gate waits for it",
+        )
     };
     refused(refusal, names.iter().map(violation))
-}
-
-/// As [`from_refusal`], with everything that is known about what the gate waits for.
-#[must_use]
-pub fn from_refusal_at_gate(refusal: &Refusal, gate: &Gate) -> Status {
-    refused(refusal, gate.holdouts.iter().map(violation))
 }
 
 /// A request that cannot be read.
@@ -169,23 +166,6 @@ fn text(value: &Value) -> String {
         Value::Array(values) => values.iter().map(text).collect::<Vec<_>>().join(", "),
         other => other.to_string(),
     }
-}
-
-fn violation(holdout: &Holdout) -> PreconditionViolation {
-    let kind = match holdout.subject {
-        Subject::Node(_) => "NODE",
-        Subject::Session(_) => "SESSION",
-        Subject::Operator(_) => "OPERATOR",
-        Subject::Change(_) => "CHANGE",
-        Subject::Time(_) => "TIME",
-        Subject::Cluster => "CLUSTER",
-    };
-    let description = format!("{}; {}", holdout.reason, holdout.remedy);
-    PreconditionViolation::new(
-        kind,
-        cut(&holdout.name, STATUS_DETAIL_CHARS_MAX),
-        cut(&description, STATUS_DETAIL_CHARS_MAX),
-    )
 }
 
 fn plain(code: Code, reason: Reason, message: &str) -> Status {

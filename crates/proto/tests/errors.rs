@@ -1,8 +1,8 @@
 //! Errors go out as a status and come back as a problem that says the same.
 
 use lockstep_core::command::Role;
-use lockstep_core::holdout::{Gate, Holdout, Subject};
-use lockstep_core::{ChangeId, NodeId, Refusal, SessionId, Timestamp};
+use lockstep_core::message::{Action, Flaw, Named, Objection};
+use lockstep_core::{Refusal, SessionId};
 use lockstep_proto::limits::{HEADER_LIST_BYTES_MAX, STATUS_VIOLATIONS_MAX};
 use lockstep_proto::problem::{Kind, Outcome, Problem};
 use lockstep_proto::{convert, status};
@@ -21,19 +21,19 @@ fn refusals_keep_reason_names_and_class() {
         (Refusal::UnknownChange { name: name() }, Kind::NotFound, "UNKNOWN_CHANGE", ("name", "0042")),
         (Refusal::UnknownSession { session }, Kind::NotFound, "UNKNOWN_SESSION", ("session", "17")),
         (
-            Refusal::NameTaken { what: "change".into(), name: name() },
+            Refusal::NameTaken { what: Named::Change, name: name() },
             Kind::Conflict,
             "NAME_TAKEN",
             ("what", "change"),
         ),
         (
-            Refusal::InvalidChange { name: name(), problem: reason() },
+            Refusal::InvalidChange { name: name(), problem: Flaw::NoKey },
             Kind::Invalid,
             "INVALID_CHANGE",
-            ("problem", "stuck"),
+            ("problem", r#"{"kind":"no_key"}"#),
         ),
         (
-            Refusal::Denied { actor: by(), action: name(), role: Role::Client, needed: Role::Operator },
+            Refusal::Denied { actor: by(), action: Action::Wake, role: Role::Client, needed: Role::Operator },
             Kind::Denied,
             "DENIED",
             ("needed", "operator"),
@@ -64,38 +64,21 @@ fn refusals_keep_reason_names_and_class() {
 }
 
 #[test]
-fn holdouts_of_a_refused_gate_are_violations() {
-    let holdouts = vec!["shard-1".to_owned(), "shop/a".to_owned()];
-    let refusal = Refusal::NeedsForce { action: "remove shard-1".into(), holdouts };
+fn blockers_of_a_refused_gate_are_violations() {
+    let blockers = ["shard-1", "shop/a"].map(|client| Objection::Client { client: client.into() }).into();
+    let refusal = Refusal::NeedsForce { action: Action::RemoveNode { node: "shard-1".into() }, blockers };
     let problem = Problem::from_status(&status::from_refusal(&refusal));
     assert_eq!(problem.kind, Kind::NotNow);
-    let names: Vec<&str> = problem.holdouts.iter().map(|holdout| holdout.subject.as_str()).collect();
+    let names: Vec<&str> = problem.blockers.iter().map(|blocker| blocker.subject.as_str()).collect();
     assert_eq!(names, ["shard-1", "shop/a"]);
 }
 
 #[test]
 fn large_gates_fit_into_a_trailer() {
-    let holdout = |id| Holdout {
-        subject: if id % 2 == 0 { Subject::Node(NodeId(id)) } else { Subject::Session(SessionId(id)) },
-        name: format!("holdout-{id}"),
-        reason: "é".repeat(10_000),
-        remedy: "r".repeat(10_000),
-        since: Timestamp(1),
-    };
-    let gate = Gate {
-        change: ChangeId(3),
-        change_name: name(),
-        step: 0,
-        step_name: "fill".into(),
-        version: None,
-        stage: "settling".into(),
-        since: Timestamp(1),
-        blocked_at: Timestamp(2),
-        holdouts: (0..100).map(holdout).collect(),
-    };
-    let refusal = Refusal::NeedsForce { action: "a".repeat(10_000), holdouts: vec!["b".repeat(100); 10_000] };
-    let status = status::from_refusal_at_gate(&refusal, &gate);
-    assert_eq!(Problem::from_status(&status).holdouts.len(), STATUS_VIOLATIONS_MAX);
+    let blockers = vec![Objection::Client { client: "é".repeat(10_000) }; 100];
+    let action = Action::RemoveNode { node: "a".repeat(10_000) };
+    let status = status::from_refusal(&Refusal::NeedsForce { action, blockers });
+    assert_eq!(Problem::from_status(&status).blockers.len(), STATUS_VIOLATIONS_MAX);
     // Base64 makes four bytes of three; a message that is not ASCII is percent-encoded, three bytes for each.
     let encoded = status.details().len() * 4 / 3 + status.message().len() * 3;
     assert!(encoded < HEADER_LIST_BYTES_MAX as usize / 2, "{encoded} bytes of trailers");

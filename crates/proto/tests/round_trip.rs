@@ -1,8 +1,8 @@
 //! Every variant of core's types goes through bytes and comes back equal; messages that cannot be are refused by field.
 
+use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::footprint::{Footprint, Object, Seen};
-use lockstep_core::holdout::{self, Holdout, Subject};
 use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
 use lockstep_core::limits::{Breach, Kind, Limits, Stop};
 use lockstep_core::node::{self, Addresses, Fingerprint, Node};
@@ -11,7 +11,7 @@ use lockstep_core::session::{self, Compatibility, Eviction};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
 use lockstep_core::version::{Entry, Outcome};
 use lockstep_core::{
-    ChangeId, Difference, Drift, Engine, LogIndex, NodeId, SessionId, Source, Timestamp, Version, audit,
+    AgentId, ChangeId, Difference, Drift, Engine, LogIndex, NodeId, SessionId, Source, Timestamp, Version,
 };
 use lockstep_proto::{convert, v1, view};
 use prost::Message;
@@ -179,14 +179,14 @@ fn gate() -> view::Gate {
         Subject::Time(ChangeId(5)),
         Subject::Cluster,
     ];
-    let holdout = |subject| Holdout {
+    let blocker = |subject| Blocker {
         subject,
         name: "shard-1".into(),
         reason: "has not reported".into(),
         remedy: "look at its log".into(),
         since: Timestamp(1),
     };
-    let gate = holdout::Gate {
+    let gate = blocker::Gate {
         change: ChangeId(3),
         change_name: "0042".into(),
         step: 1,
@@ -195,7 +195,7 @@ fn gate() -> view::Gate {
         stage: "settling".into(),
         since: Timestamp(1),
         blocked_at: Timestamp(901),
-        holdouts: subjects.map(holdout).to_vec(),
+        blockers: subjects.map(blocker).to_vec(),
     };
     view::Gate::at(gate, Timestamp(901))
 }
@@ -224,7 +224,7 @@ fn progress() -> view::Progress {
         remaining_ms: Some(18_000),
         helpers: 2,
         attempts: 1,
-        blockers: vec![view::Blocker {
+        blockers: vec![view::LockHolder {
             text: "process 7 holds users".to_owned(),
             process: Some(7),
             user: "app".to_owned(),
@@ -293,7 +293,7 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         id: NodeId(1),
         name: "shard-1".into(),
         role: node::Role::Replica,
-        addresses: Addresses { peer: "a:1".into(), client: "a:2".into() },
+        agent_id: AgentId(1),
         database_id: "d".into(),
         status,
         position: position(),
@@ -303,6 +303,11 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
     };
     view::Member {
         node,
+        agent: node::Agent {
+            id: AgentId(1),
+            name: "east".into(),
+            addresses: Addresses { peer: "a:1".into(), client: "a:2".into() },
+        },
         raft_role,
         is_leader: true,
         health,
@@ -425,9 +430,9 @@ fn cluster_status_with_members_of_every_kind() {
     check::<_, v1::ClusterStatus>(view::ClusterStatus {
         cluster_id: "c".into(),
         engine: Engine::Sqlite,
-        leader: Some(NodeId(1)),
+        leader: Some(AgentId(1)),
         term: 2,
-        this_node: NodeId(1),
+        this_agent: AgentId(1),
         this_program_version: "0.1.0".into(),
         members,
         settled: position(),
@@ -439,7 +444,7 @@ fn cluster_status_with_members_of_every_kind() {
         gates: vec![gate()],
         warnings: vec![view::Warning { kind: "clock".into(), message: "2 s off".into(), remedy: "chrony".into() }],
     });
-    check::<_, v1::AuditRecord>(audit::Record {
+    check::<_, v1::AuditRecord>(view::AuditRecord {
         index: LogIndex(9),
         at: Timestamp(8),
         actor: "operator".into(),

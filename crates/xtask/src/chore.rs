@@ -44,8 +44,9 @@ pub(crate) fn test(rest: &[String]) -> Result<()> {
 }
 
 pub(crate) fn model() -> Result<()> {
-    let tests = ["test", "--release", "--package", "lockstep-executor", "--test", "executor", "model::"];
-    run(command("cargo", &tests, &["--", "--include-ignored", "--nocapture"]).env("LOCKSTEP_SEEDS", "10000"))
+    let tests = ["test", "--release", "--package", "lockstep-executor", "--test", "executor"];
+    run(command("cargo", &tests, &["--", "model::", "simulation::", "--include-ignored", "--nocapture"])
+        .env("LOCKSTEP_SEEDS", "10000"))
 }
 
 pub(crate) fn soak(minutes: u64, seed: u64, engine: &str) -> Result<()> {

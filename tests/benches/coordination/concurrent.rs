@@ -29,11 +29,7 @@ pub(crate) async fn run(options: &Options) -> Result<()> {
         let cluster = Cluster::start_with(engine, 3, ROWS, Default::default()).await;
         let client = cluster.client().await;
         for table in 0..TABLES {
-            settle(
-                &client,
-                change(engine, table, "create", &format!("CREATE TABLE t{table} (id integer PRIMARY KEY)")),
-            )
-            .await?;
+            create_table(&client, engine, table).await?;
         }
         let alone = add_columns(&client, engine, "alone", 1, options.rounds).await?;
         let eight = add_columns(&client, engine, "eight", TABLES, options.rounds).await?;
@@ -53,8 +49,19 @@ pub(crate) async fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
+pub(crate) async fn create_table(client: &Client, engine: Engine, table: usize) -> Result<()> {
+    let statement = format!("CREATE TABLE t{table} (id integer PRIMARY KEY)");
+    settle(client, change(engine, table, "create", &statement)).await.map(drop)
+}
+
 /// How long it takes to add a column to each of so many tables, one change for each.
-async fn add_columns(client: &Client, engine: Engine, case: &str, tables: usize, rounds: usize) -> Result<Rounds> {
+pub(crate) async fn add_columns(
+    client: &Client,
+    engine: Engine,
+    case: &str,
+    tables: usize,
+    rounds: usize,
+) -> Result<Rounds> {
     let mut taken_ms = Rounds::default();
     for round in 0..rounds {
         let (column, begin, mut changes) = (format!("{case}_{round}"), Instant::now(), JoinSet::new());

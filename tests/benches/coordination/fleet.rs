@@ -1,4 +1,4 @@
-//! Agents as release processes that talk to each other directly, each with a small SQLite database.
+//! Agents as release processes that talk to each other directly, with small SQLite databases.
 
 use anyhow::{Context, Result};
 use lockstep_client::{Client, Options, view};
@@ -17,6 +17,8 @@ const VOTERS: usize = 5;
 /// A cluster in processes of its own. Killed when dropped.
 pub(crate) struct Fleet {
     agents: Vec<(Agent, u32)>,
+    /// Of each agent.
+    databases: usize,
     client: Client,
     // Last: the agents must be gone before their files are.
     directory: TempDir,
@@ -30,18 +32,23 @@ pub(crate) struct Leader {
 
 impl Fleet {
     /// Starts so many agents and waits until all are active members.
-    pub(crate) async fn start(nodes: usize) -> Result<Self> {
+    pub(crate) async fn start(agents: usize) -> Result<Self> {
+        Self::start_with(agents, 1).await
+    }
+
+    /// As [`Fleet::start`], with so many databases for each agent.
+    pub(crate) async fn start_with(agents: usize, databases: usize) -> Result<Self> {
         let directory = tempfile::tempdir()?;
         let shards = Shards::start(Engine::Sqlite, directory.path());
         let bootstrap = toml::Table::from_iter([("bootstrap".to_owned(), true.into())]);
-        let first = start_agent(&shards, directory.path(), 1, bootstrap).await?;
+        let first = start_agent(&shards, directory.path(), 1, databases, bootstrap).await?;
         let endpoint = first.0.client_address.to_string();
         let client = Client::connect(Options::new([endpoint]).with_token(ADMIN_TOKEN)?).await?;
-        let mut fleet = Self { agents: vec![first], client, directory };
+        let mut fleet = Self { agents: vec![first], databases, client, directory };
         fleet.wait_active().await;
-        for number in 2..=nodes {
+        for number in 2..=agents {
             let joining = fleet.joining().await?;
-            let agent = start_agent(&shards, fleet.directory.path(), number, joining).await?;
+            let agent = start_agent(&shards, fleet.directory.path(), number, databases, joining).await?;
             fleet.agents.push(agent);
         }
         fleet.wait_active().await;
@@ -59,8 +66,8 @@ impl Fleet {
     }
 
     async fn wait_active(&self) {
-        let wanted = self.agents.len();
-        let voters_wanted = wanted.min(VOTERS);
+        let wanted = self.agents.len() * self.databases;
+        let voters_wanted = self.agents.len().min(VOTERS) * self.databases;
         wait::until("all nodes are active and the voters in", async || match self.client.status().await {
             Ok(status) if active(&status) == wanted && voters(&status) == voters_wanted => Ok(()),
             Ok(status) => Err(format!("{} of {wanted} are active, {} vote", active(&status), voters(&status))),
@@ -79,6 +86,10 @@ impl Fleet {
         self.agents.iter().map(|(agent, _)| agent.client_address.to_string()).collect()
     }
 
+    pub(crate) fn processes(&self) -> impl Iterator<Item = u32> {
+        self.agents.iter().map(|(_, process)| *process)
+    }
+
     /// Who leads now.
     pub(crate) async fn leader(&self) -> Result<Leader> {
         let status = wait::until("there is a leader", async || match self.client.status().await {
@@ -87,8 +98,8 @@ impl Fleet {
             Err(error) => Err(error.to_string()),
         })
         .await;
-        let member = status.members.iter().find(|member| Some(member.node.id) == status.leader);
-        let name = &member.context("the leader is not a member")?.node.name;
+        let member = status.members.iter().find(|member| member.is_leader);
+        let name = &member.context("the leader is not a member")?.agent.name;
         let found = self.agents.iter().find(|(agent, _)| agent.name == *name);
         let (agent, process) = found.context("the leader is not one of these agents")?;
         Ok(Leader { process: *process, address: agent.client_address.to_string() })
@@ -108,15 +119,18 @@ async fn start_agent(
     shards: &Shards,
     directory: &Path,
     number: usize,
+    databases: usize,
     cluster: toml::Table,
 ) -> Result<(Agent, u32)> {
     let name = node(number);
-    shards.create(&name, 10).await;
-    let database =
-        [("engine".to_owned(), shards.engine.name().into()), ("dsn".to_owned(), shards.dsn(&name).into())];
+    let mut tables = Vec::new();
+    for database in (0..databases).map(|tenant| format!("{name}-{tenant}")) {
+        shards.create(&database, 10).await;
+        tables.push(shards.settings(&database));
+    }
     let settings = toml::Table::from_iter([
         ("cluster".to_owned(), toml::Value::Table(cluster)),
-        ("database".to_owned(), toml::Value::Table(toml::Table::from_iter(database))),
+        ("database".to_owned(), tables.into()),
     ]);
     let mut agent = Agent::prepare(&name, &directory.join(&name), free_address()?, settings)?;
     let process = agent.start(&[])?;

@@ -20,6 +20,8 @@ mod sessions;
 mod steps;
 #[path = "../shared/summary.rs"]
 mod summary;
+mod team;
+mod tenants;
 mod upkeep;
 
 use anyhow::Result;
@@ -44,6 +46,12 @@ async fn run(options: &Options) -> Result<()> {
     }
     if options.has(Part::Concurrent) {
         concurrent::run(options).await?;
+    }
+    if options.has(Part::Tenants) {
+        tenants::run(options).await?;
+    }
+    if options.has(Part::Team) {
+        team::run().await?;
     }
     println!("\nat the end: {}", machine::load_average());
     Ok(())

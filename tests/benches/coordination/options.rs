@@ -14,10 +14,14 @@ pub(crate) enum Part {
     Sessions,
     /// Changes of different tables at the same time.
     Concurrent,
+    /// Many databases behind few agents.
+    Tenants,
+    /// Many changes by many people.
+    Team,
 }
 
-/// `--only commits|steps|sessions|concurrent`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
-/// `--sessions 10,1000,10000`, `--kept 10000` (sessions whose upkeep is measured).
+/// `--only commits|steps|sessions|concurrent|tenants|team`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
+/// `--sessions 10,1000,10000`, `--kept 10000` (sessions whose upkeep is measured), `--databases 5,100,1000`.
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,
@@ -33,6 +37,8 @@ pub(crate) struct Options {
     pub(crate) sessions: Vec<usize>,
     /// Number of sessions whose upkeep is measured.
     pub(crate) kept: usize,
+    /// Numbers of databases behind five agents.
+    pub(crate) databases: Vec<usize>,
 }
 
 impl Options {
@@ -45,6 +51,7 @@ impl Options {
             nodes: vec![3, 10],
             sessions: vec![10, 1_000, 10_000],
             kept: 10_000,
+            databases: vec![5, 100, 1_000],
         };
         while let Some(name) = arguments.next() {
             // Cargo says this to every benchmark.
@@ -65,6 +72,7 @@ impl Options {
             "--clients" => self.clients = numbers(value)?,
             "--nodes" => self.nodes = numbers(value)?,
             "--sessions" => self.sessions = numbers(value)?,
+            "--databases" => self.databases = numbers(value)?,
             "--kept" => self.kept = value.parse()?,
             _ => bail!("there is no such option"),
         }
@@ -82,7 +90,9 @@ fn part(name: &str) -> Result<Part> {
         "steps" => Ok(Part::Steps),
         "sessions" => Ok(Part::Sessions),
         "concurrent" => Ok(Part::Concurrent),
-        _ => bail!("the parts are commits, steps, sessions and concurrent"),
+        "tenants" => Ok(Part::Tenants),
+        "team" => Ok(Part::Team),
+        _ => bail!("the parts are commits, steps, sessions, concurrent, tenants and team"),
     }
 }
 

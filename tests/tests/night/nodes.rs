@@ -94,7 +94,7 @@ async fn replica_far_behind(cluster: &mut Cluster) {
     apply(cluster, "0004_phone_too", "ALTER TABLE users ADD COLUMN phone_too text;").await;
     // One server holds all shards: each sees that a standby of it is behind.
     let lag = "replication_lag of standby walreceiver is ";
-    let holdouts = [
+    let blockers = [
         ("shard-1", lag),
         ("shard-2", lag),
         ("shard-3", lag),
@@ -104,7 +104,7 @@ async fn replica_far_behind(cluster: &mut Cluster) {
         cluster,
         "replica_far_behind",
         "0004_phone_too",
-        &holdouts,
+        &blockers,
         &[&["node", "show", REPLICA]],
     )
     .await;

@@ -36,7 +36,7 @@ const VARYING: [(&str, &str); 25] = [
     (r"\nat work  [\w ]+", ""),
 ];
 
-/// Three nodes, one after the other: holdouts are listed in the order in which nodes joined.
+/// Three nodes, one after the other: blockers are listed in the order in which nodes joined.
 pub(crate) async fn three(prepare: impl FnOnce(&mut Cluster)) -> Cluster {
     let mut cluster = Cluster::start(Engine::Postgres, 1).await;
     prepare(&mut cluster);
@@ -69,8 +69,8 @@ pub(crate) async fn apply(cluster: &Cluster, name: &str, sql: &str) {
 }
 
 /// Waits until the gate waits for these alone, in this order, each for a reason that has this text in it; then takes the screens.
-pub(crate) async fn wait_and_look(cluster: &Cluster, situation: &str, change: &str, holdouts: &[(&str, &str)]) {
-    wait_and_look_closer(cluster, situation, change, holdouts, &[]).await;
+pub(crate) async fn wait_and_look(cluster: &Cluster, situation: &str, change: &str, blockers: &[(&str, &str)]) {
+    wait_and_look_closer(cluster, situation, change, blockers, &[]).await;
 }
 
 /// As [`wait_and_look`], with more screens.
@@ -78,17 +78,17 @@ pub(crate) async fn wait_and_look_closer(
     cluster: &Cluster,
     situation: &str,
     change: &str,
-    holdouts: &[(&str, &str)],
+    blockers: &[(&str, &str)],
     more: &[&[&str]],
 ) {
     let is_so = |status: &view::ClusterStatus| {
         status.gates.iter().any(|gate| {
-            let found = &gate.gate.holdouts;
+            let found = &gate.gate.blockers;
             gate.gate.change_name == change
-                && found.len() == holdouts.len()
+                && found.len() == blockers.len()
                 && found
                     .iter()
-                    .zip(holdouts)
+                    .zip(blockers)
                     .all(|(is, (name, reason))| is.name == *name && says(&is.reason, reason))
         })
     };

@@ -18,7 +18,7 @@ pub(crate) async fn three_nodes_two_releases_all_phases_settle(engine: Engine) {
     cluster
         .wait_change(ALL_PHASES, "the contract waits for the old release alone", |view| {
             view.gate.as_ref().is_some_and(|gate| {
-                gate.gate.step_name == "drop mail" && gate.gate.holdouts.iter().all(|h| h.name == "shop/old")
+                gate.gate.step_name == "drop mail" && gate.gate.blockers.iter().all(|h| h.name == "shop/old")
             })
         })
         .await;

@@ -65,13 +65,13 @@ pub(crate) async fn client_that_never_acknowledges_blocks_until_evicted(engine: 
     let waiting = cluster
         .wait_change("0001_phone", "it waits for the stubborn client alone", |view| {
             view.gate.as_ref().is_some_and(|gate| {
-                let names: Vec<_> = gate.gate.holdouts.iter().map(|holdout| holdout.name.as_str()).collect();
+                let names: Vec<_> = gate.gate.blockers.iter().map(|blocker| blocker.name.as_str()).collect();
                 gate.gate.stage == "settling" && names == ["shop/stubborn"]
             })
         })
         .await;
-    let holdout = &waiting.gate.expect("it waits").gate.holdouts[0];
-    assert!(holdout.remedy.contains(&format!("session evict {}", session.id())), "{holdout:?}");
+    let blocker = &waiting.gate.expect("it waits").gate.blockers[0];
+    assert!(blocker.remedy.contains(&format!("session evict {}", session.id())), "{blocker:?}");
 
     let missing = client.evict_session(session.id(), "", false).await.expect_err("a reason is needed");
     assert_eq!(missing.kind(), Kind::Invalid);

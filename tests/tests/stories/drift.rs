@@ -25,7 +25,7 @@ pub(crate) async fn drift_is_named_and_accepted_once_every_node_has_it(engine: E
             let gate = view.gate.as_ref().map(|gate| &gate.gate);
             let is_it =
                 |name: &str, reason: &str| name == node(2) && reason.contains("users.by_hand is not expected");
-            gate.is_some_and(|gate| gate.holdouts.iter().any(|holdout| is_it(&holdout.name, &holdout.reason)))
+            gate.is_some_and(|gate| gate.blockers.iter().any(|blocker| is_it(&blocker.name, &blocker.reason)))
         })
         .await;
     let client = cluster.client().await;

@@ -64,10 +64,19 @@ pub(crate) async fn one_shard_under_strain_stops_its_backfill_until_it_is_over()
     cluster.submit(change).await;
     cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
     // A locked row keeps the backfill from ending before the strain shows.
-    let writer = cluster.shards.connect(&node(2)).await;
-    writer.batch("BEGIN; SELECT FROM users WHERE id = 1000 FOR UPDATE").await.expect("the row exists");
+    let lock = async || {
+        let holder = cluster.shards.connect(&node(2)).await;
+        holder.batch("BEGIN; SELECT FROM users WHERE id = 1000 FOR SHARE").await.expect("the row exists");
+        holder
+    };
+    let mut holder = lock().await;
     cluster.client().await.approve(ALL_PHASES).await.expect("an operator may approve");
-    cluster.wait_stage(ALL_PHASES, "fill email", "executing").await;
+    let mut executing = Box::pin(cluster.wait_stage(ALL_PHASES, "fill email", "executing"));
+    // An old transaction would block the preflight.
+    while tokio::time::timeout(std::time::Duration::from_secs(2), &mut executing).await.is_err() {
+        holder = lock().await;
+    }
+    drop(executing);
     // Probes end at their time limit.
     strain(&cluster, &node(2), "2").await;
     let status = cluster
@@ -78,10 +87,10 @@ pub(crate) async fn one_shard_under_strain_stops_its_backfill_until_it_is_over()
             stops.map(ToString::to_string).any(|stop| stop.starts_with("probe_p99 is"))
         })
         .await;
-    writer.batch("COMMIT").await.expect("it holds a lock only");
+    holder.batch("COMMIT").await.expect("it holds a lock only");
     let gate = status.gates.first().expect("the step waits");
     let said =
-        gate.gate.holdouts.iter().find(|holdout| holdout.name == node(2)).map(|holdout| holdout.reason.clone());
+        gate.gate.blockers.iter().find(|blocker| blocker.name == node(2)).map(|blocker| blocker.reason.clone());
     assert!(said.as_ref().is_some_and(|reason| reason.contains("waits: probe_p99 is")), "{said:?}");
     assert!(said.as_ref().is_some_and(|reason| reason.contains("(limit 600 ms)")), "{said:?}");
     let is_blocked = |status: &ClusterStatus| status.gates.iter().any(|gate| gate.is_blocked);

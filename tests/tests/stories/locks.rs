@@ -24,9 +24,9 @@ pub(crate) async fn a_reader_in_the_way_is_named_and_nobody_queues_behind_the_st
                 .any(|blocker| blocker.process.is_some() && blocker.age_ms.is_some_and(|age| age >= HELD_MS))
         })
         .await;
-    let holdout = &view.gate.as_ref().expect("the step waits").gate.holdouts[0];
-    assert!(holdout.reason.contains("hold") && holdout.reason.contains("users"), "{holdout:?}");
-    assert!(holdout.remedy.contains("or end it"), "{holdout:?}");
+    let blocker = &view.gate.as_ref().expect("the step waits").gate.blockers[0];
+    assert!(blocker.reason.contains("hold") && blocker.reason.contains("users"), "{blocker:?}");
+    assert!(blocker.remedy.contains("or end it"), "{blocker:?}");
     reader.batch("COMMIT").await.expect("the reader ends");
 
     let view = cluster.wait_for("0001_phone", Status::Settled).await;

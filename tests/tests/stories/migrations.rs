@@ -82,8 +82,8 @@ pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     let (code, said) = cluster.program(&["change", "apply", "--yes", "--detach", file]).await;
     assert_eq!(code, Some(0), "{said}");
     let is_waited_for = |view: &view::Change| {
-        let holdouts = view.gate.iter().flat_map(|gate| &gate.gate.holdouts);
-        view.change.is_in_effect() && holdouts.into_iter().any(|holdout| holdout.name == "shop/old")
+        let blockers = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
+        view.change.is_in_effect() && blockers.into_iter().any(|blocker| blocker.name == "shop/old")
     };
     cluster.wait_change(CHANGE, "it waits for the old release alone", is_waited_for).await;
 

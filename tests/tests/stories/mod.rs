@@ -16,3 +16,4 @@ pub(crate) mod recovery;
 pub(crate) mod replica;
 pub(crate) mod restored;
 pub(crate) mod secrets;
+pub(crate) mod tenants;

@@ -34,7 +34,7 @@ pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine:
     cluster.submit(add_column("0001_phone", engine, "phone")).await;
     cluster
         .wait_change("0001_phone", "it waits for the isolated node alone", |view| {
-            view.gate.as_ref().is_some_and(|gate| gate.gate.holdouts.iter().all(|holdout| holdout.name == leader))
+            view.gate.as_ref().is_some_and(|gate| gate.gate.blockers.iter().all(|blocker| blocker.name == leader))
         })
         .await;
     cluster.network.heal();
@@ -44,5 +44,5 @@ pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine:
 }
 
 fn leads_another(status: &ClusterStatus, name: &str) -> bool {
-    status.members.iter().any(|member| Some(member.node.id) == status.leader && member.node.name != name)
+    status.members.iter().any(|member| member.is_leader && member.node.name != name)
 }

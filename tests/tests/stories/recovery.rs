@@ -126,7 +126,7 @@ async fn restore(cluster: &mut Cluster, first: &str, file: &str) {
     }
     let has_drift = |status: &ClusterStatus| {
         let differs = |node: &node::Node| node.is_active() && node.drift.is_some();
-        status.members.iter().all(|member| differs(&member.node) && member.node.id.0 > 1_000_000)
+        status.members.iter().all(|member| differs(&member.node) && member.agent.id.0 > 1_000_000)
     };
     cluster.wait_status("all nodes name what the cluster does not know", has_drift).await;
 }

@@ -53,8 +53,8 @@ async fn wait_for_replica_alone(cluster: &Cluster, change: &str, is_wanted: impl
     cluster
         .wait_change(change, "it waits for the replica alone, and says why", |view| {
             view.gate.as_ref().is_some_and(|gate| {
-                let holdouts = &gate.gate.holdouts;
-                holdouts.iter().all(|h| h.name == REPLICA) && holdouts.iter().any(|h| is_wanted(&h.reason))
+                let blockers = &gate.gate.blockers;
+                blockers.iter().all(|h| h.name == REPLICA) && blockers.iter().any(|h| is_wanted(&h.reason))
             })
         })
         .await;

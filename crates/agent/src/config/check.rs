@@ -16,6 +16,10 @@ pub(super) fn name(name: &str) -> Check {
     must_be(node::is_name(name), node::NAME_RULE)
 }
 
+pub(super) fn optional_name(given: &Option<String>) -> Check {
+    given.as_deref().map_or(Ok(()), name)
+}
+
 pub(super) fn host_and_port<'a>(addresses: impl IntoIterator<Item = &'a String>) -> Check {
     let is_whole = |text: &String| {
         text.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())

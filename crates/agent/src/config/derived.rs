@@ -1,15 +1,17 @@
 //! What follows from the settings, as other parts of the agent need it.
 
 use super::value::Limit;
-use super::{Config, Error, Locks, Thresholds, Throttle};
+use super::{Config, Database, Error, Locks, Thresholds, Throttle};
 use crate::view::progress::milliseconds;
 use lockstep_core::canary::Canary;
 use lockstep_core::change::Defaults;
 use lockstep_core::drift::Ignored;
 use lockstep_core::limits::Limits;
 use lockstep_core::node::Addresses;
-use lockstep_database::Patience;
+use lockstep_database::{Patience, Probe};
+use lockstep_executor::Probing;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 impl Config {
     /// The addresses at which others reach the agent, given where it really listens (which matters for port 0).
@@ -22,6 +24,24 @@ impl Config {
             client: advertised("client", self.advertise.client.as_deref(), client)?,
             peer: advertised("peer", self.advertise.peer.as_deref(), peer)?,
         })
+    }
+
+    pub(crate) fn node_name<'a>(&'a self, database: &'a Database) -> &'a str {
+        database.name.as_ref().unwrap_or(&self.name)
+    }
+
+    pub(crate) fn executor_settings(&self) -> lockstep_executor::Settings {
+        let super::Probe { sql, interval, time_limit } = self.probe.clone();
+        lockstep_executor::Settings {
+            patience: self.locks.patience(),
+            load: self.limits(),
+            ignored: self.ignored(),
+            adopted: self.drift.adopt.clone(),
+            breach_sustained: self.thresholds.sustained,
+            probe: sql.map(|sql| Probing { probe: Probe { sql, time_limit }, interval }),
+            data_dir: Some(self.data_dir.clone()),
+            ..lockstep_executor::Settings::default()
+        }
     }
 
     /// What the databases need not have in common.
@@ -77,6 +97,13 @@ fn advertised(which: &str, address: Option<&str>, listens: SocketAddr) -> Result
             ),
         }),
         None => Ok(listens.to_string()),
+    }
+}
+
+impl Database {
+    /// Opens nothing yet.
+    pub(crate) fn connect(&self) -> Result<Arc<dyn lockstep_database::Database>, lockstep_database::Error> {
+        lockstep_database::connect(self.engine, self.dsn.reveal())
     }
 }
 

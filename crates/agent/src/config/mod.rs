@@ -7,6 +7,7 @@
 //! Errors name the key and the line, variable or flag that set it, which is why values are not read with serde.
 
 mod check;
+mod databases;
 mod derived;
 mod error;
 #[cfg(test)]
@@ -19,6 +20,7 @@ mod sources;
 mod tests;
 mod value;
 
+pub use databases::Databases;
 pub use error::{Error, Origin};
 pub use secret::Secret;
 pub use section::{Section, Setting, flag, variable};
@@ -75,7 +77,10 @@ impl Config {
         for (key, value) in self.write() {
             let Some(value) = value else { continue };
             let (its_table, name) = key.split_once('.').unwrap_or(("", key));
-            if its_table != table {
+            if key == "database.name" && self.database.len() > 1 {
+                table = its_table;
+                let _ = writeln!(text, "\n[[{table}]]");
+            } else if its_table != table {
                 table = its_table;
                 let _ = writeln!(text, "\n[{table}]");
             }

@@ -74,7 +74,7 @@ macro_rules! settings {
         }
 
         impl $Section {
-            const SECTION: $crate::config::Section = $crate::config::Section {
+            pub(super) const SECTION: $crate::config::Section = $crate::config::Section {
                 prefix: $prefix,
                 about: concat!($($about),+).trim_ascii(),
                 settings: &[$($crate::config::Setting {

@@ -7,7 +7,7 @@
 use super::check;
 use super::section::settings;
 use super::value::{Limit, LogFormat};
-use super::{Error, Secret};
+use super::{Databases, Error, Secret};
 use lockstep_core::Engine;
 use lockstep_core::node::Role;
 use std::net::SocketAddr;
@@ -17,17 +17,19 @@ use std::time::Duration;
 settings! {
     /// The agent itself. In the file, these keys come before the first table.
     struct Config in "" {
-        /// Name of the node, unique in the cluster and never changed. 1 to 63 letters, digits, `-`, `_` or `.`.
+        /// Name of the agent, unique in the cluster and never changed. 1 to 63 letters, digits, `-`, `_` or `.`.
         name: String where check::name,
         /// Directory for the agent's identity and its part of the Raft log. One agent per directory; created if missing.
         data_dir: PathBuf,
         /// Time limit for an orderly shutdown.
         shutdown_timeout: Duration = "10s",
+        /// On how many of its databases the agent executes the same step at once.
+        parallel_databases_max: u32 = "8" where check::at_least_1,
     }
     sections {
         listen: Listen,
         advertise: Advertise,
-        database: Database,
+        database: Databases,
         cluster: Cluster,
         change: Change,
         drift: Drift,
@@ -67,8 +69,10 @@ settings! {
 }
 
 settings! {
-    /// The database on this node.
+    /// The database that the agent looks after. For several, write one `[[database]]` each in the file; see [tenants.md](guide/tenants.md).
     struct Database in "database." {
+        /// Name of its node, unique in the cluster and never changed. Default for a single database: the agent's name.
+        name: Option<String> where check::optional_name,
         /// Database engine, the same on all nodes of a cluster.
         engine: Engine,
         /// Data source name of this node's database. It never leaves this agent.
@@ -87,7 +91,7 @@ settings! {
         join: Vec<String> = "" where check::host_and_port,
         /// Join token, as printed by `lockstep cluster join-token`.
         join_token: Option<Secret>,
-        /// Replace the node with the same name, whose data directory is lost for good.
+        /// Replace the agent with the same name, whose data directory is lost for good.
         replace: bool = "false",
         /// Refuse to start if the data directory belongs to another cluster than this.
         id: Option<String>,

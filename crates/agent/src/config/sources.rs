@@ -14,6 +14,8 @@ pub(super) struct Values {
     /// File names are relative to this directory.
     directory: PathBuf,
     given: BTreeMap<&'static str, Given>,
+    /// What each `[[database]]` of the file sets.
+    databases: Vec<Values>,
 }
 
 /// What one source set.
@@ -40,7 +42,18 @@ fn find(key: &str) -> Option<&'static Setting> {
 
 impl Values {
     pub(super) fn new(directory: &Path) -> Self {
-        Self { directory: directory.to_owned(), given: BTreeMap::new() }
+        Self { directory: directory.to_owned(), given: BTreeMap::new(), databases: Vec::new() }
+    }
+
+    /// The values of each database.
+    pub(super) fn databases(&self) -> Result<&[Self], Error> {
+        if self.databases.is_empty() {
+            return Ok(std::slice::from_ref(self));
+        }
+        match self.given.keys().find(|key| key.starts_with("database.")) {
+            Some(key) => Err(self.invalid(key, "set in each `[[database]]` of the file instead")),
+            None => Ok(&self.databases),
+        }
     }
 
     /// Sets a value. Sources are added from the lowest to the highest.
@@ -76,6 +89,15 @@ impl Values {
             match value.get_ref() {
                 DeValue::Table(inner) if keys().any(|key| key.starts_with(&inner_prefix)) => {
                     self.add_table(&inner_prefix, inner, at)?;
+                }
+                DeValue::Array(tables) if key == "database" => {
+                    for table in tables.iter() {
+                        let mut values = Self::new(&self.directory);
+                        if let DeValue::Table(table) = table.get_ref() {
+                            values.add_table(&inner_prefix, table, at)?;
+                        }
+                        self.databases.push(values);
+                    }
                 }
                 DeValue::Table(_) if find(&key).is_some() => {
                     let problem = "must be a value, not a table".to_owned();

@@ -115,10 +115,10 @@ fn relative_paths_start_at_the_file() {
 fn a_secret_can_stand_in_a_file_of_its_own() {
     let file = File::new(&NEEDED.replace("dsn = \"shard.db\"", "dsn_file = \"dsn\""));
     std::fs::write(file.directory.path().join("dsn"), "secret.db\n").unwrap();
-    assert_eq!(file.load(&[], &[]).unwrap().config.database.dsn.reveal(), "secret.db");
+    assert_eq!(file.load(&[], &[]).unwrap().config.database[0].dsn.reveal(), "secret.db");
     // The environment is the higher source, whichever of the two keys it sets.
     let config = file.load(&[("LOCKSTEP_DATABASE_DSN", "other.db")], &[]).unwrap().config;
-    assert_eq!(config.database.dsn.reveal(), "other.db");
+    assert_eq!(config.database[0].dsn.reveal(), "other.db");
     std::fs::write(file.directory.path().join("dsn"), "\n").unwrap();
     let error = file.load(&[], &[]).unwrap_err().to_string();
     assert!(
@@ -130,7 +130,7 @@ fn a_secret_can_stand_in_a_file_of_its_own() {
     let file = File::new(NEEDED);
     std::fs::write(file.directory.path().join("dsn"), "secret.db\n").unwrap();
     let config = file.load(&[("LOCKSTEP_DATABASE_DSN_FILE", "dsn")], &[]).unwrap().config;
-    assert_eq!(config.database.dsn.reveal(), "secret.db");
+    assert_eq!(config.database[0].dsn.reveal(), "secret.db");
 }
 
 #[test]
@@ -345,4 +345,37 @@ fn what_is_printed_can_be_loaded_and_shows_no_secret() {
     }
     let flags = [("database.dsn", "shard.db"), ("cluster.join_token", "c.hidden")];
     assert_eq!(File::new(&printed).load(&[], &flags).unwrap().config, config);
+}
+
+/// A file with one `[[database]]` for each text.
+fn with_databases(tables: &[&str]) -> File {
+    let tables = tables.iter().map(|lines| format!("[[database]]\n{lines}\n")).collect::<Vec<_>>().concat();
+    File::new(&format!("name = 'agent'\ndata_dir = 'data'\n{tables}"))
+}
+
+const TENANT: &str = "name = 'a'\nengine = 'sqlite'\ndsn = 'a.db'";
+
+#[test]
+fn each_database_is_a_node_of_its_own_name() {
+    let config = with_databases(&[TENANT, &TENANT.replace("'a", "'b")]).load(&[], &[]).unwrap().config;
+    assert_eq!(config.database.iter().map(|database| config.node_name(database)).collect::<Vec<_>>(), ["a", "b"]);
+}
+
+#[test]
+fn several_databases_need_distinct_names_and_one_engine() {
+    for (second, wanted) in [
+        (TENANT, "unique"),
+        ("engine = 'sqlite'\ndsn = 'b.db'", "`database.name` is not set in `[[database]]` number 2"),
+        ("name = 'b'\nengine = 'sqlite'", "`database.dsn` is not set in `[[database]]` number 2"),
+        ("name = 'b'\nengine = 'postgres'\ndsn = 'host=b'", "the same for all databases"),
+    ] {
+        let error = with_databases(&[TENANT, second]).load(&[], &[]).map(drop).unwrap_err().to_string();
+        assert!(error.contains(wanted), "{error}");
+    }
+}
+
+#[test]
+fn the_environment_cannot_set_a_key_of_several_databases() {
+    let error = with_databases(&[TENANT]).load(&[("LOCKSTEP_DATABASE_DSN", "b.db")], &[]).map(drop).unwrap_err();
+    assert!(error.to_string().contains("in each `[[database]]`"), "{error}");
 }

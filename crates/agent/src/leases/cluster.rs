@@ -72,7 +72,7 @@ pub(crate) fn facts_of(state: &State, session: SessionId) -> Option<Facts> {
 pub(crate) struct Agreed {
     pub(crate) consensus: Consensus,
     /// In whose name sessions expire.
-    pub(crate) node_name: String,
+    pub(crate) agent_name: String,
 }
 
 #[async_trait]
@@ -115,11 +115,11 @@ impl Cluster for Agreed {
 
     async fn resume(&self, session: SessionId) -> Result<Committed, Error> {
         let command = Command::ResumeSession { session };
-        self.consensus.propose(Proposal::of_agent(&self.node_name, command)).await
+        self.consensus.propose(Proposal::of_agent(&self.agent_name, command)).await
     }
 
     async fn expire(&self, term: u64, session: SessionId, renew_counter: u64) -> Result<Committed, Error> {
         let command = Command::ExpireSession { session, renew_counter };
-        self.consensus.propose_in_term(term, Proposal::of_agent(&self.node_name, command)).await
+        self.consensus.propose_in_term(term, Proposal::of_agent(&self.agent_name, command)).await
     }
 }

@@ -91,7 +91,7 @@ async fn ask_majority(shared: &Shared) -> Result<(), Error> {
 }
 
 fn log(failures: &mut Repeated, reason: &str) {
-    if failures.is_due(Instant::now().into_std()) {
+    if failures.is_due(Instant::now()) {
         tracing::warn!(reason, "leases have run out, and the cluster cannot end them yet");
     }
 }

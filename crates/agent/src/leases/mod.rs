@@ -150,7 +150,7 @@ impl Shared {
         let facts = self.cluster.session(session).ok_or(Refusal::UnknownSession { session })?;
         if facts.owner != actor.name && !actor.role.includes(Role::Operator) {
             let (actor, role) = (actor.name.clone(), actor.role);
-            let action = format!("renew session {session} of {}", facts.owner);
+            let action = lockstep_core::message::Action::RenewSession { session, owner: facts.owner };
             return Err(Refusal::Denied { actor, action, role, needed: Role::Operator }.into());
         }
         if let Some(eviction) = facts.eviction {

@@ -175,6 +175,7 @@ fn proof_of(actor: &Actor) -> Proof {
 
 fn candidate() -> Candidate {
     Candidate {
+        agent: "n1".to_owned(),
         name: "n1".to_owned(),
         engine: Engine::Sqlite,
         role: Default::default(),

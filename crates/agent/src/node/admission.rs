@@ -1,12 +1,12 @@
-//! Becoming a member: the agent looks at its database, then bootstraps or joins. Every part may be interrupted and repeated.
+//! Becoming a member: the agent looks at its first database, then bootstraps or joins. Every part may be interrupted and repeated.
 
 use super::incarnation::Incarnation;
 use super::{admin_token, comparison, identity};
-use crate::{Config, Error};
+use crate::{Config, Error, config};
 use lockstep_consensus::Consensus;
 use lockstep_core::command::FORMAT;
 use lockstep_core::node::{Addresses, Candidate, Role};
-use lockstep_core::{NodeId, Schema, Version};
+use lockstep_core::{AgentId, Schema, Version};
 use lockstep_database::{Database, Owner, ledger};
 use lockstep_storage::{Identity, Store};
 use std::collections::BTreeSet;
@@ -26,16 +26,19 @@ pub(super) async fn admit(
     incarnation: &Incarnation,
     addresses: &Addresses,
 ) -> Result<Identity, Error> {
-    let database = Claimant { database, incarnation };
+    let first = |cluster_id: String| async move {
+        let found = candidate(config, &config.database[0], &**database, addresses, &cluster_id).await?;
+        incarnation.take_over(&cluster_id).await.map(|()| found)
+    };
     match consensus.identity() {
         None if config.cluster.bootstrap => {
             let cluster_id = new_cluster_id(store).await?;
-            let (candidate, _) = candidate(config, &database, addresses, &cluster_id).await?;
+            let (candidate, _) = first(cluster_id.clone()).await?;
             consensus.bootstrap(&cluster_id, candidate, &admin_token::hash(&config.data_dir)?).await?;
         }
         None => {
             let token = identity::join_token(config)?;
-            let (candidate, schema) = candidate(config, &database, addresses, &token.cluster_id).await?;
+            let (candidate, schema) = first(token.cluster_id.clone()).await?;
             let cluster = &config.cluster;
             let joined = consensus.join(&cluster.join, candidate, &token, cluster.replace).await;
             if let Err(error) = joined {
@@ -45,7 +48,7 @@ pub(super) async fn admit(
         }
         Some(identity) => {
             if is_half_made(consensus).await? {
-                let (candidate, _) = candidate(config, &database, addresses, &identity.cluster_id).await?;
+                let (candidate, _) = first(identity.cluster_id.clone()).await?;
                 let admin_token = admin_token::hash(&config.data_dir)?;
                 consensus.bootstrap(&identity.cluster_id, candidate, &admin_token).await?;
             }
@@ -60,7 +63,7 @@ pub(super) async fn admit(
 /// A new member serves once its own state shows it: before, it would tell callers that there is no cluster.
 async fn see_oneself(config: &Config, consensus: &Consensus) {
     let mut applied = consensus.applied();
-    let is_there = || consensus.with_state(|state| state.node_named(&config.name).is_some());
+    let is_there = || consensus.with_state(|state| state.agent_named(&config.name).is_some());
     let seen = async { while !is_there() && applied.changed().await.is_ok() {} };
     if tokio::time::timeout(config.raft.join_timeout, seen).await.is_err() {
         tracing::warn!("joined, and nothing of the cluster's state has come yet; serving without");
@@ -71,7 +74,7 @@ async fn see_oneself(config: &Config, consensus: &Consensus) {
 async fn is_half_made(consensus: &Consensus) -> Result<bool, Error> {
     let is_made = || consensus.with_state(|state| state.cluster().is_some());
     let status = consensus.status()?;
-    let is_alone = status.me == NodeId(1) && status.voters.iter().all(|voter| *voter == status.me);
+    let is_alone = status.me == AgentId(1) && status.voters.iter().all(|voter| *voter == status.me);
     if is_made() || !is_alone {
         return Ok(false);
     }
@@ -94,33 +97,32 @@ async fn new_cluster_id(store: &Store) -> Result<String, Error> {
     Ok(id)
 }
 
-/// The database of a node to be, and the count that ties the data directory to it.
-struct Claimant<'a> {
-    database: &'a Arc<dyn Database>,
-    incarnation: &'a Incarnation,
-}
-
 /// What this agent tells of itself and its database. Claims the database, or, for a replica, follows it: one agent a database.
-async fn candidate(
+pub(super) async fn candidate(
     config: &Config,
-    Claimant { database, incarnation }: &Claimant<'_>,
+    settings: &config::Database,
+    database: &dyn Database,
     addresses: &Addresses,
     cluster_id: &str,
 ) -> Result<(Candidate, Schema), Error> {
-    let owner = Owner { cluster_id: cluster_id.to_owned(), node_id: None, node_name: config.name.clone() };
-    let ledger = match config.database.role {
+    let owner = Owner {
+        cluster_id: cluster_id.to_owned(),
+        node_id: None,
+        node_name: config.node_name(settings).to_owned(),
+    };
+    let ledger = match settings.role {
         Role::Primary => database.claim(&owner).await?,
         Role::Replica => database.follow(&owner).await?,
     };
-    incarnation.take_over(&owner, &ledger).await?;
     let schema = config.ignored().strip(database.schema().await?);
     let rows = database.ledger_rows(Version::BASELINE, u32::MAX).await?;
     let versions = |state| rows.iter().filter(move |row| row.state == state).map(|row| row.version);
     let executed: BTreeSet<Version> = versions(ledger::State::Executed).collect();
     let candidate = Candidate {
-        name: config.name.clone(),
-        engine: config.database.engine,
-        role: config.database.role,
+        name: owner.node_name,
+        agent: config.name.clone(),
+        engine: settings.engine,
+        role: settings.role,
         addresses: addresses.clone(),
         database_id: ledger.database_id,
         version: ledger.head,

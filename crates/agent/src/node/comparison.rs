@@ -2,6 +2,7 @@
 
 use crate::Error;
 use lockstep_consensus::JoinToken;
+use lockstep_core::message::JoinProblem;
 use lockstep_core::{Drift, Refusal, Schema};
 use lockstep_proto::v1::cluster_service_client::ClusterServiceClient;
 use lockstep_proto::view::Catalog;
@@ -15,7 +16,10 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The error, with the differences by object where they can be had.
 pub(super) async fn explained(error: lockstep_consensus::Error, schema: &Schema, token: &JoinToken) -> Error {
-    let lockstep_consensus::Error::Refused(Refusal::JoinRefused { compare_with: Some(address), .. }) = &error
+    let lockstep_consensus::Error::Refused(Refusal::JoinRefused {
+        problem: JoinProblem::SchemaDiffers { compare_with: Some(address), .. },
+        ..
+    }) = &error
     else {
         return error.into();
     };

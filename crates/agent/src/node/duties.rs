@@ -6,16 +6,20 @@ use crate::soft;
 use async_trait::async_trait;
 use lockstep_consensus::{Consensus, Proposal};
 use lockstep_core::node::{self, Addresses, Node};
-use lockstep_core::{Command, Engine, LogIndex, NodeId, State};
+use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, State};
 use lockstep_executor::{Neighbours, Repeated, Replica, ReportError, Reporter, StateSource};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 /// The reconciler's view of the cluster.
 pub(super) struct Surroundings {
     pub(super) consensus: Consensus,
-    pub(super) node_name: String,
+    pub(super) agent_name: String,
+    /// Wakes the reconcilers; see [`Surroundings::wake_reconcilers`].
+    pub(super) applied: watch::Sender<LogIndex>,
     pub(super) leases: Leases,
 }
 
@@ -24,14 +28,28 @@ impl Surroundings {
         &self,
         command: Command,
     ) -> Result<lockstep_consensus::Committed, lockstep_consensus::Error> {
-        self.consensus.propose(Proposal::of_agent(&self.node_name, command)).await
+        self.consensus.propose(Proposal::of_agent(&self.agent_name, command)).await
+    }
+
+    /// Passes on that the state has moved, less often the more reconcilers there are: each report of each node would wake them all.
+    pub(super) async fn wake_reconcilers(self: Arc<Self>, reconcilers: usize) {
+        let pause = Duration::from_millis(reconcilers as u64 / 4);
+        let mut applied = self.consensus.applied();
+        applied.mark_changed();
+        while applied.changed().await.is_ok() {
+            let index = *applied.borrow_and_update();
+            self.applied.send_replace(index);
+            if !pause.is_zero() {
+                tokio::time::sleep(pause).await;
+            }
+        }
     }
 }
 
 #[async_trait]
 impl StateSource for Surroundings {
     fn applied(&self) -> watch::Receiver<LogIndex> {
-        self.consensus.applied()
+        self.applied.subscribe()
     }
 
     fn with_state(&self, look: &mut dyn FnMut(&State)) {
@@ -52,25 +70,20 @@ impl Reporter for Surroundings {
 }
 
 impl Neighbours for Surroundings {
-    fn replicas(&self) -> Vec<Replica> {
+    fn replicas(&self, primary: NodeId) -> Vec<Replica> {
         let names = self.consensus.with_state(|state| {
             // A replica has the database id of its primary: that is replicated with the ledger.
-            let own = state.node_named(&self.node_name).map(|node| &node.database_id);
+            let own = state.nodes().get(&primary).map(|node| &node.database_id);
             let follows = |node: &&Node| {
                 node.role == node::Role::Replica && node.is_active() && Some(&node.database_id) == own
             };
             let replicas = state.nodes().values().filter(follows);
-            replicas.map(|node| (node.id, node.name.clone())).collect::<Vec<_>>()
+            replicas.map(|node| (node.agent_id, node.name.clone())).collect::<Vec<_>>()
         });
-        let heard = soft::heard(&self.consensus);
-        let replica = |(id, name): (NodeId, String)| {
-            let heard = heard.get(&id);
-            Replica {
-                name,
-                lag_ms: heard.and_then(|heard| heard.told.replication_lag_ms),
-                problem: heard.and_then(|heard| heard.told.replication_problem.clone()),
-                age: heard.map(|heard| heard.age),
-            }
+        let replica = |(agent, name): (AgentId, String)| {
+            let (age, told) = soft::heard_of(&self.consensus, agent, &name).unzip();
+            let told = told.unwrap_or_default();
+            Replica { name, lag_ms: told.replication_lag_ms, problem: told.replication_problem, age }
         };
         names.into_iter().map(replica).collect()
     }
@@ -84,12 +97,12 @@ impl Neighbours for Surroundings {
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Keeps what the cluster believes of this agent's addresses right, for as long as the agent runs.
-pub(super) async fn announce_addresses(consensus: &Consensus, node: NodeId, addresses: &Addresses) {
+pub(super) async fn announce_addresses(consensus: &Consensus, agent: AgentId, addresses: &Addresses) {
     let mut applied = consensus.applied();
     let mut failures = Repeated::default();
     loop {
         applied.mark_unchanged();
-        let known = consensus.with_state(|state| state.nodes().get(&node).map(|node| node.addresses.clone()));
+        let known = consensus.with_state(|state| state.agents().get(&agent).map(|agent| agent.addresses.clone()));
         if known.as_ref() == Some(addresses) {
             if applied.changed().await.is_err() {
                 return;
@@ -108,13 +121,13 @@ pub(super) async fn announce_addresses(consensus: &Consensus, node: NodeId, addr
         }
         match consensus.move_to(addresses.clone()).await {
             Ok(committed) => {
-                tracing::info!(%node, peer = addresses.peer, client = addresses.client, "this agent has moved");
+                tracing::info!(%agent, peer = addresses.peer, client = addresses.client, "this agent has moved");
                 // The answer may be here before the entry is.
                 let _ = consensus.wait_applied(committed.index).await;
             }
             Err(error) => {
                 if failures.is_due(Instant::now()) {
-                    tracing::warn!(%node, %error, "the cluster does not know yet where this agent is");
+                    tracing::warn!(%agent, %error, "the cluster does not know yet where this agent is");
                 }
                 tokio::time::sleep(RETRY_PAUSE).await;
             }

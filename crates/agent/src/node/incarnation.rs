@@ -1,11 +1,10 @@
-//! Whether the data directory is the newest of its node, or a copy that was restored.
+//! Whether the data directory is the newest of its agent, or a copy that was restored.
 //!
-//! The directory counts, and its own database follows. An older copy then finds its database ahead, and must neither vote nor
+//! The directory counts, and the agent's first database follows. An older copy then finds its database ahead, and must neither vote nor
 //! work: it has forgotten what it acknowledged. A replica writes nothing, so that only the leader can contradict its agent.
 
 use crate::error::Evidence;
 use crate::{Config, Error};
-use lockstep_core::NodeId;
 use lockstep_core::node::Role;
 use lockstep_database::{Database, Ledger, Owner};
 use lockstep_storage::{Identity, Store};
@@ -26,6 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) struct Incarnation {
     store: Store,
     database: Arc<dyn Database>,
+    node_name: String,
     role: Role,
 }
 
@@ -36,30 +36,50 @@ pub(crate) async fn take_over(store: &Store) -> Result<(), Error> {
 
 impl Incarnation {
     pub(super) fn new(config: &Config, store: &Store, database: &Arc<dyn Database>) -> Self {
-        Self { store: store.clone(), database: Arc::clone(database), role: config.database.role }
+        let first = &config.database[0];
+        Self {
+            store: store.clone(),
+            database: Arc::clone(database),
+            node_name: config.node_name(first).to_owned(),
+            role: first.role,
+        }
     }
 
     /// A new directory takes over: it goes on where the one before it ended.
-    pub(super) async fn take_over(&self, owner: &Owner, ledger: &Ledger) -> Result<(), Error> {
+    pub(super) async fn take_over(&self, cluster_id: &str) -> Result<(), Error> {
         if self.role == Role::Replica || self.store.identity().is_some() {
             return Ok(());
         }
-        self.go_on_from(owner, ledger).await
+        self.go_on_from(&self.owner(cluster_id), &self.database.ledger().await?).await
     }
 
     async fn go_on_from(&self, owner: &Owner, ledger: &Ledger) -> Result<(), Error> {
         let next = ledger.incarnation.max(self.count().unwrap_or(0)) + 1;
-        write(&self.store, &next.to_be_bytes()).await?;
+        self.set_count(next).await?;
         self.database.raise_incarnation(owner, next).await?;
         Ok(())
     }
 
+    /// Before the agent votes. A database in which this directory has not counted yet may be another agent's, and is left alone.
+    pub(super) async fn check_at_start(&self) -> Result<(), Error> {
+        if self.count().is_some() {
+            self.check().await?;
+        }
+        Ok(())
+    }
+
     /// Fails when the database contradicts the directory. False when it cannot be asked.
-    pub(super) async fn check(&self) -> Result<bool, Error> {
+    async fn check(&self) -> Result<bool, Error> {
         let Some(identity) = self.store.identity().filter(|_| self.role == Role::Primary) else { return Ok(true) };
-        let (owner, count) = (owner(&identity), self.count());
+        let (owner, count) = (self.owner(&identity.cluster_id), self.count());
+        // To count in the database of another node would stop that node's agent.
+        match tokio::time::timeout(TIMEOUT, self.database.ledger()).await {
+            Ok(Ok(ledger)) if ledger.owner.node_name != self.node_name => return Ok(false),
+            Ok(_) => {}
+            Err(_) => return Ok(false),
+        }
         if let Some(count) = count {
-            write(&self.store, &(count + 1).to_be_bytes()).await?;
+            self.set_count(count + 1).await?;
         }
         let raised = self.database.raise_incarnation(&owner, count.map_or(0, |count| count + 1));
         match (tokio::time::timeout(TIMEOUT, raised).await, count) {
@@ -93,9 +113,10 @@ impl Incarnation {
         if self.role == Role::Replica {
             return pending().await;
         }
-        let mut interval = FIRST_INTERVAL;
+        let mut interval = if self.count().is_some() { FIRST_INTERVAL } else { Duration::ZERO };
         loop {
             tokio::time::sleep(interval).await;
+            interval = interval.max(FIRST_INTERVAL);
             match self.check().await {
                 Ok(true) => interval = INTERVAL,
                 Ok(false) => {}
@@ -106,21 +127,22 @@ impl Incarnation {
         }
     }
 
-    /// `None` for a directory that was recovered or restored and has not been served since.
+    /// `None` for a directory that was recovered or restored and has not been served since, or that counted in another database.
     fn count(&self) -> Option<u64> {
-        self.store.meta(COUNT).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes)
+        let stored = self.store.meta(COUNT)?;
+        stored.strip_suffix(self.node_name.as_bytes())?.try_into().ok().map(u64::from_be_bytes)
+    }
+
+    async fn set_count(&self, count: u64) -> Result<(), Error> {
+        write(&self.store, &[&count.to_be_bytes(), self.node_name.as_bytes()].concat()).await
+    }
+
+    fn owner(&self, cluster_id: &str) -> Owner {
+        Owner { cluster_id: cluster_id.to_owned(), node_id: None, node_name: self.node_name.clone() }
     }
 }
 
 async fn write(store: &Store, count: &[u8]) -> Result<(), Error> {
     let written = store.put_meta(COUNT, count.to_vec()).await;
     written.map_err(|source| Error::Store { directory: store.directory().to_owned(), source })
-}
-
-fn owner(identity: &Identity) -> Owner {
-    Owner {
-        cluster_id: identity.cluster_id.clone(),
-        node_id: Some(NodeId(identity.node_id)),
-        node_name: identity.name.clone(),
-    }
 }

@@ -7,16 +7,14 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-const FILE: &str = "definitions.json";
-
 /// See the module.
 pub(super) struct Memory {
     file: PathBuf,
 }
 
 impl Memory {
-    pub(super) fn in_directory(directory: &Path) -> Self {
-        Self { file: directory.join(FILE) }
+    pub(super) fn of(directory: &Path, node: &str) -> Self {
+        Self { file: directory.join(format!("definitions-{node}.json")) }
     }
 
     fn write(&self, definitions: &Definitions) -> std::io::Result<()> {
@@ -49,12 +47,12 @@ mod tests {
     #[test]
     fn what_was_kept_is_recalled_and_a_bad_file_is_nothing() {
         let directory = tempfile::tempdir().unwrap();
-        let memory = Memory::in_directory(directory.path());
+        let memory = Memory::of(directory.path(), "shard-1");
         assert!(memory.recall().is_empty());
         let definitions = Definitions::from([Default::default()]);
         memory.keep(&definitions);
-        assert_eq!(Memory::in_directory(directory.path()).recall(), definitions);
-        std::fs::write(directory.path().join(FILE), "{").unwrap();
+        assert_eq!(Memory::of(directory.path(), "shard-1").recall(), definitions);
+        std::fs::write(&memory.file, "{").unwrap();
         assert!(memory.recall().is_empty());
     }
 }

@@ -3,6 +3,7 @@
 mod admin_token;
 mod admission;
 mod comparison;
+mod databases;
 mod duties;
 mod identity;
 mod incarnation;

@@ -1,8 +1,8 @@
 //! A running agent.
 
+use super::databases::Databases;
 use super::duties::{self, Surroundings};
 use super::incarnation::Incarnation;
-use super::memory::Memory;
 use super::ports::Ports;
 use super::{admission, identity, waking};
 use crate::error::Evidence;
@@ -11,16 +11,17 @@ use crate::service::{Context, Hub, Own, server};
 use crate::soft::Teller;
 use crate::{Config, Error, web};
 use lockstep_consensus::{Clock, Consensus, SystemClock};
-use lockstep_core::NodeId;
+use lockstep_core::AgentId;
 use lockstep_core::node::Addresses;
-use lockstep_database::{Database, Owner, Probe};
-use lockstep_executor::{Ended, Probing, Reconciler};
-use lockstep_storage::Identity;
+use lockstep_database::Database;
+use lockstep_executor::Slots;
+use lockstep_storage::{Identity, Store};
 use lockstep_tls::{Limits, Plaintext, Port};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -32,14 +33,13 @@ pub struct Agent {
     client_address: SocketAddr,
     management_address: SocketAddr,
     consensus: Consensus,
-    incarnation: Incarnation,
     config: Config,
     /// Cancelled: the services end.
     stop: CancellationToken,
     /// Cancelled: the reconciler stops at its next boundary.
     stop_work: CancellationToken,
     server: JoinHandle<Result<(), tonic::transport::Error>>,
-    reconciler: JoinHandle<Ended>,
+    databases: JoinHandle<Result<(), Error>>,
     /// Ended with the agent; nothing depends on how.
     others: Vec<JoinHandle<()>>,
 }
@@ -47,7 +47,7 @@ pub struct Agent {
 impl Agent {
     /// Opens the data directory, takes the ports, becomes a member if it is none yet, and serves.
     ///
-    /// At first start the database must answer, because the cluster is told what it holds. An agent that is a member already
+    /// At first start the first database must answer, because the cluster is told what it holds. An agent that is a member already
     /// serves without its database, and shows it as what the cluster waits for.
     ///
     /// # Errors
@@ -75,13 +75,13 @@ impl Agent {
         let store = identity::open(&config).await?;
         let ports = Ports::take(&config).await?;
         let addresses = config.advertised(ports.client_address, ports.peer_address)?;
-        let database = lockstep_database::connect(config.database.engine, config.database.dsn.reveal())?;
+        let (database, own) = (config.database[0].connect()?, Own::new(&config)?);
         if let Some(shadow) = &config.shadow.dsn {
             // Opens nothing; says what is wrong with the text.
-            lockstep_database::connect(config.database.engine, shadow.reveal())?;
+            lockstep_database::connect(config.database[0].engine, shadow.reveal())?;
         }
         let incarnation = Incarnation::new(&config, &store, &database);
-        incarnation.check().await?;
+        incarnation.check_at_start().await?;
         let Ports { client, peer, management, client_address, peer_address, management_address } = ports;
         let consensus = Consensus::start(settings(&config), store.clone(), peer, clock).await?;
         let identity =
@@ -97,7 +97,7 @@ impl Agent {
             client = %client_address, peer = %peer_address, management = %management_address,
             database = database.place(), "agent started"
         );
-        let parts = Parts { config, identity, addresses, consensus, incarnation, database };
+        let parts = Parts { config, identity, addresses, consensus, store, database, own };
         Ok(parts.serve(Listeners { client, client_address, management, management_address }, limits))
     }
 
@@ -131,25 +131,19 @@ impl Agent {
     ///
     /// Why it has to end.
     pub async fn ended(&mut self) -> Result<(), Error> {
-        let (mut removed, mut let_go) = (self.consensus.removed(), self.consensus.removed());
+        let mut removed = self.consensus.removed();
         tokio::select! {
             served = &mut self.server => Err(match served {
                 Ok(Ok(())) => Error::Server("it closed".to_owned()),
                 Ok(Err(error)) => Error::Server(error.to_string()),
                 Err(error) => Error::Ended { part: "client port", reason: error.to_string() },
             }),
-            done = &mut self.reconciler => match done {
-                Ok(Ended::Removed) => {
-                    // The others may still need its vote to let it go.
-                    let _ = let_go.wait_for(|removed| *removed).await;
-                    Err(self.removed_error())
-                }
-                Ok(Ended::Shutdown) => Ok(()),
+            done = &mut self.databases => match done {
+                Ok(ended) => ended,
                 Err(error) => Err(Error::Ended { part: "reconciler", reason: error.to_string() }),
             },
             _ = removed.wait_for(|removed| *removed) => Err(self.removed_error()),
-            error = duties::wrong_engine(&self.consensus, self.config.database.engine) => Err(error),
-            error = self.incarnation.contradicted() => Err(error),
+            error = duties::wrong_engine(&self.consensus, self.config.database[0].engine) => Err(error),
             error = forgotten(&self.consensus, &self.config) => Err(error),
             error = failed(&self.consensus) => Err(error),
         }
@@ -168,13 +162,13 @@ impl Agent {
             tracing::warn!(?limit, "the orderly stop took too long; ending anyway");
         }
         self.server.abort();
-        self.reconciler.abort();
+        self.databases.abort();
         // What they hold is let go only once they have really ended: the next start needs the store and the database.
         if !self.server.is_finished() {
             let _ = self.server.await;
         }
-        if !self.reconciler.is_finished() {
-            let _ = self.reconciler.await;
+        if !self.databases.is_finished() {
+            let _ = self.databases.await;
         }
         for task in self.others {
             task.abort();
@@ -190,8 +184,8 @@ impl Agent {
             tracing::warn!(%error, "leadership is not handed over");
         }
         self.stop_work.cancel();
-        if !self.reconciler.is_finished() {
-            let _ = (&mut self.reconciler).await;
+        if !self.databases.is_finished() {
+            let _ = (&mut self.databases).await;
         }
         // Watches have been told to end; a client that holds its connection all the same cannot hold up the rest.
         if !self.server.is_finished() {
@@ -245,8 +239,10 @@ struct Parts {
     identity: Identity,
     addresses: Addresses,
     consensus: Consensus,
-    incarnation: Incarnation,
+    store: Store,
+    /// The first one.
     database: Arc<dyn Database>,
+    own: Own,
 }
 
 /// The ports that a member serves itself; the third one is that of consensus.
@@ -260,20 +256,19 @@ struct Listeners {
 impl Parts {
     fn serve(self, listeners: Listeners, limits: Limits) -> Agent {
         let Listeners { client, client_address, management, management_address } = listeners;
-        let Self { config, identity, addresses, consensus, incarnation, database } = self;
+        let Self { config, identity, addresses, consensus, store, database, own } = self;
         let (stop, stop_work) = (CancellationToken::new(), CancellationToken::new());
-        let node_name = identity.name.clone();
-        let agreed = Agreed { consensus: consensus.clone(), node_name: node_name.clone() };
+        let agent_name = identity.name.clone();
+        let agreed = Agreed { consensus: consensus.clone(), agent_name: agent_name.clone() };
         let leases = Leases::new(Arc::new(agreed));
         consensus.answer_with(leases.answerer());
-        let around = Arc::new(Surroundings { consensus: consensus.clone(), node_name, leases: leases.clone() });
+        let around = Arc::new(Surroundings {
+            consensus: consensus.clone(),
+            agent_name,
+            applied: watch::Sender::default(),
+            leases: leases.clone(),
+        });
         let hub = Arc::new(Hub::default());
-        let own = Own {
-            node_name: identity.name.clone(),
-            database: Arc::clone(&database),
-            shadow: config.shadow.dsn.clone(),
-            defaults: config.change_defaults(),
-        };
         let context = Context::new(own, consensus.clone(), leases.clone(), Arc::clone(&hub), stop.clone());
         // Proposing and then waiting until it is applied here may each take the request time-out.
         let call_timeout = config.raft.request_timeout * 2 + Duration::from_secs(1);
@@ -282,65 +277,37 @@ impl Parts {
         let context = Arc::new(context);
         let site = web::serve(Arc::clone(&context), config.data_dir.clone(), management);
         let server = tokio::spawn(server::serve(context, client, port, limits, call_timeout));
-        let reconciler = reconciler(&identity, database, &around, &consensus, &config);
-        let reconciler = tokio::spawn(reconciler.run(stop_work.clone()));
+        let (teller, parallel) = (Teller::new(&config), config.parallel_databases_max as usize);
         let mut others = background(&identity, &addresses, &around, leases, hub);
-        others.push(tokio::spawn(site));
+        others.extend([
+            tokio::spawn(site),
+            tokio::spawn(teller.clone().publish(consensus.clone())),
+            tokio::spawn(Arc::clone(&around).wake_reconcilers(config.database.len())),
+        ]);
+        let databases = Databases {
+            config: config.clone(),
+            identity: identity.clone(),
+            addresses: addresses.clone(),
+            store,
+            around,
+            teller,
+            slots: Slots::new(parallel).into(),
+            joining: Semaphore::new(parallel),
+            stop: stop_work.clone(),
+        };
         Agent {
             identity,
             addresses,
             client_address,
             management_address,
             consensus,
-            incarnation,
             config,
             stop,
             stop_work,
             server,
-            reconciler,
+            databases: tokio::spawn(databases.run(database)),
             others,
         }
-    }
-}
-
-fn reconciler(
-    identity: &Identity,
-    database: Arc<dyn Database>,
-    around: &Arc<Surroundings>,
-    consensus: &Consensus,
-    config: &Config,
-) -> Reconciler {
-    let node = NodeId(identity.node_id);
-    let teller = Teller::new(consensus.clone());
-    teller.tell(|told| told.accepts_plaintext = config.security.plaintext);
-    Reconciler {
-        node,
-        owner: Owner {
-            cluster_id: identity.cluster_id.clone(),
-            node_id: Some(node),
-            node_name: identity.name.clone(),
-        },
-        database,
-        source: Arc::clone(around) as Arc<dyn lockstep_executor::StateSource>,
-        reporter: Arc::clone(around) as Arc<dyn lockstep_executor::Reporter>,
-        sink: Arc::new(teller),
-        memory: Arc::new(Memory::in_directory(&config.data_dir)),
-        neighbours: Arc::clone(around) as Arc<dyn lockstep_executor::Neighbours>,
-        settings: executor_settings(config),
-    }
-}
-
-fn executor_settings(config: &Config) -> lockstep_executor::Settings {
-    let crate::config::Probe { sql, interval, time_limit } = config.probe.clone();
-    lockstep_executor::Settings {
-        patience: config.locks.patience(),
-        load: config.limits(),
-        ignored: config.ignored(),
-        adopted: config.drift.adopt.clone(),
-        breach_sustained: config.thresholds.sustained,
-        probe: sql.map(|sql| Probing { probe: Probe { sql, time_limit }, interval }),
-        data_dir: Some(config.data_dir.clone()),
-        ..lockstep_executor::Settings::default()
     }
 }
 
@@ -351,12 +318,12 @@ fn background(
     leases: Leases,
     hub: Arc<Hub>,
 ) -> Vec<JoinHandle<()>> {
-    let (node, addresses) = (NodeId(identity.node_id), addresses.clone());
+    let (agent, addresses) = (AgentId(identity.node_id), addresses.clone());
     let (for_hub, for_addresses) = (around.consensus.clone(), around.consensus.clone());
     vec![
         tokio::spawn(async move { leases.keep().await }),
         tokio::spawn(async move { hub.run(&for_hub).await }),
-        tokio::spawn(async move { duties::announce_addresses(&for_addresses, node, &addresses).await }),
+        tokio::spawn(async move { duties::announce_addresses(&for_addresses, agent, &addresses).await }),
         tokio::spawn(waking::wake(Arc::clone(around))),
     ]
 }

@@ -4,7 +4,8 @@ use super::duties::Surroundings;
 use lockstep_core::{Command, Refusal, State};
 use lockstep_executor::Repeated;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// How often the leader looks. A gate advances within 2 s of its last condition.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);

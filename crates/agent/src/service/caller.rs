@@ -153,7 +153,7 @@ fn record_use(context: &Arc<Context>, name: &str) {
         return;
     }
     let command = Command::RecordTokenUse { name: name.to_owned() };
-    let proposal = Proposal::of_agent(&context.own.node_name, command);
+    let proposal = Proposal::of_agent(&context.own.agent_name, command);
     let consensus = context.consensus.clone();
     tokio::spawn(async move {
         if let Err(error) = consensus.propose(proposal).await {

@@ -10,12 +10,12 @@ use tonic::Status;
 /// Reads it now. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let _turn = context.catalog.lock().await;
-    let database = &context.own.database;
+    let (node_name, database) = context.planning_node();
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
     let schema = database.schema().await.map_err(|error| status_of(&error))?;
     let sizes = database.sizes().await.map_err(|error| status_of(&error))?;
     Ok(Catalog {
-        node_name: context.own.node_name.clone(),
+        node_name: node_name.clone(),
         engine: database.engine(),
         engine_version: sizes.engine_version,
         version,

@@ -32,7 +32,7 @@ impl Changes {
         let (request_id, command) = command(request.into_inner());
         let committed = self.context.propose(request_id, caller, command).await?;
         let unchanged = match committed.result {
-            Ok(Reply::Unchanged { state, since }) => Some(Unchanged { state, since }.into()),
+            Ok(Reply::Unchanged { state, since }) => Some(Unchanged { state: state.to_string(), since }.into()),
             _ => None,
         };
         Ok((committed.index.0, unchanged))
@@ -72,15 +72,15 @@ impl ChangeService for Changes {
         let v1::RehearseChangesRequest { changes, sample_rows } = request.into_inner();
         let changes: Vec<rehearsal::Change> =
             convert::list("changes", changes).map_err(|error| status::invalid(&error))?;
-        let own = &self.context.own;
+        let (node, database) = self.context.planning_node();
         let options = lockstep_rehearsal::Options {
-            node: &own.node_name,
-            shadow: own.shadow.as_ref().map(Secret::reveal),
+            node,
+            shadow: self.context.own.shadow.as_ref().map(Secret::reveal),
             sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX),
             duration_max: limits::REHEARSAL_TIMEOUT,
         };
         let rehearse = async {
-            let outcome = lockstep_rehearsal::rehearse(&*own.database, &changes, options).await;
+            let outcome = lockstep_rehearsal::rehearse(&**database, &changes, options).await;
             outcome.map_err(|error| status::not_rehearsed(&error.to_string()))
         };
         Ok(Response::new(self.context.until_stopping(rehearse).await?.into()))
@@ -243,6 +243,6 @@ fn look_at(context: &Context, name: &str) -> Result<Option<Look<lockstep_proto::
     let mut view = found.ok_or_else(|| unknown_change(name))?;
     let revision = std::mem::take(&mut view.revision);
     view.progress.iter_mut().for_each(|progress| progress.age_ms = 0);
-    let parts = view.gate.as_ref().map_or(0, |gate| gate.gate.holdouts.len()) + view.session_titles.len();
+    let parts = view.gate.as_ref().map_or(0, |gate| gate.gate.blockers.len()) + view.session_titles.len();
     Ok(Some(Look { revision, is_final: view.status.is_final(), parts, view }))
 }

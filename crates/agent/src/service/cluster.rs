@@ -78,7 +78,7 @@ impl ClusterService for Clusters {
         let name = request.into_inner().name;
         self.context.read().await?;
         let found =
-            self.context.look(|state, around| Some(view::member::member(state.node_named(&name)?, around)));
+            self.context.look(|state, around| Some(view::member::member(state, state.node_named(&name)?, around)));
         let member = found.ok_or_else(|| status::from_refusal(&Refusal::UnknownNode { name }))?;
         Ok(Response::new(v1::GetNodeResponse { member: Some(member.into()) }))
     }
@@ -89,8 +89,11 @@ impl ClusterService for Clusters {
     ) -> Result<Response<v1::RemoveNodeResponse>, Status> {
         let _permit = self.context.admit_call()?;
         let caller = Caller::of(&request)?;
-        let v1::RemoveNodeRequest { request_id, name, reason, force } = request.into_inner();
-        let command = Command::RemoveNode { node: name, reason, force };
+        let v1::RemoveNodeRequest { request_id, name, reason, force, is_agent } = request.into_inner();
+        let command = match is_agent {
+            true => Command::RemoveAgent { agent: name, reason, force },
+            false => Command::RemoveNode { node: name, reason, force },
+        };
         let committed = self.context.propose(request_id, caller, command).await?;
         Ok(Response::new(v1::RemoveNodeResponse { revision: committed.index.0 }))
     }
@@ -155,7 +158,12 @@ impl ClusterService for Clusters {
         self.context.read().await?;
         let (records, next_page_token) = self.context.consensus.with_state(|state| {
             let following = state.audit().iter().rev().filter(|r| before.is_none_or(|index| r.index.0 < index));
-            pages::page(following, page_size, |record| record.index.to_string(), |record| record.clone().into())
+            pages::page(
+                following,
+                page_size,
+                |record| record.index.to_string(),
+                |record| lockstep_proto::view::AuditRecord::from(record).into(),
+            )
         });
         Ok(Response::new(v1::ListAuditResponse { records, next_page_token }))
     }
@@ -174,6 +182,6 @@ fn look_at(context: &Context) -> Result<Option<Look<ClusterStatus>>, Status> {
             progress.age_ms = 0;
         }
     }
-    let parts = PARTS_OF_A_STATUS + view.gates.iter().map(|gate| gate.gate.holdouts.len()).sum::<usize>();
+    let parts = PARTS_OF_A_STATUS + view.gates.iter().map(|gate| gate.gate.blockers.len()).sum::<usize>();
     Ok(Some(Look { revision, is_final: false, parts, view }))
 }

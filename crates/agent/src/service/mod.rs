@@ -24,7 +24,7 @@ mod watch;
 use caller::Caller;
 pub(crate) use hub::Hub;
 
-use crate::config::Secret;
+use crate::config::{Config, Secret};
 use crate::leases::Leases;
 use crate::view::Surroundings;
 use lockstep_consensus::{Committed, Consensus, Proposal};
@@ -36,14 +36,30 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
-/// The node and database that this agent stands for.
+/// What the services need of this agent's configuration.
 pub(crate) struct Own {
-    pub(crate) node_name: String,
-    pub(crate) database: Arc<dyn Database>,
+    pub(crate) agent_name: String,
+    /// With the names of their nodes. They are only read, never claimed.
+    databases: Vec<(String, Arc<dyn Database>)>,
     /// Data source name of a server for rehearsals.
     pub(crate) shadow: Option<Secret>,
     /// For the changes that this agent receives.
     pub(crate) defaults: lockstep_core::change::Defaults,
+}
+
+impl Own {
+    pub(crate) fn new(config: &Config) -> Result<Self, lockstep_database::Error> {
+        let databases = config
+            .database
+            .iter()
+            .map(|database| Ok((config.node_name(database).to_owned(), database.connect()?)));
+        Ok(Self {
+            agent_name: config.name.clone(),
+            databases: databases.collect::<Result<_, _>>()?,
+            shadow: config.shadow.dsn.clone(),
+            defaults: config.change_defaults(),
+        })
+    }
 }
 
 /// What all services work with.
@@ -91,6 +107,21 @@ impl Context {
             rehearsals: Arc::new(Semaphore::new(1)),
             watches: Arc::new(Semaphore::new(limits::WATCHES_MAX)),
         }
+    }
+
+    /// The node that changes are planned and rehearsed on: the first of this agent's that is in good order.
+    fn planning_node(&self) -> &(String, Arc<dyn Database>) {
+        self.look(|state, around| {
+            let rank = |(name, _): &&(String, _)| {
+                let node = state
+                    .node_named(name)
+                    .filter(|node| state.agents()[&node.agent_id].name == self.own.agent_name);
+                let is_down =
+                    node.and_then(|node| around.told_of(node)).is_some_and(|told| told.database_problem.is_some());
+                (!node.is_some_and(|node| node.is_active()), is_down, node.is_none_or(|node| node.drift.is_some()))
+            };
+            self.own.databases.iter().min_by_key(rank).expect("an agent has a database")
+        })
     }
 
     /// Leave to work on a call; held until it is answered.

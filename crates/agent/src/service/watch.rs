@@ -23,7 +23,7 @@ pub(super) struct Look<View> {
     pub(super) revision: LogIndex,
     /// True: nothing will follow.
     pub(super) is_final: bool,
-    /// How large the view is, in parts such as holdouts: large ones are sent less often.
+    /// How large the view is, in parts such as blockers: large ones are sent less often.
     pub(super) parts: usize,
 }
 
@@ -112,7 +112,7 @@ where
     }
 }
 
-/// Small views are sent as they move; one that names thousands of holdouts, a few times a second.
+/// Small views are sent as they move; one that names thousands of blockers, a few times a second.
 fn pause(parts: usize) -> Duration {
     const PARTS_SMALL: usize = 50;
     const PAUSE_MAX_MS: u64 = 500;

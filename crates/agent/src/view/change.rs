@@ -46,12 +46,10 @@ fn is_reverting(state: &State, change: ChangeId) -> bool {
 }
 
 fn progress_of(state: &State, flight: &InFlight, around: &Surroundings) -> Vec<view::Progress> {
-    let of_node = |(id, heard): (&NodeId, _)| Some(progress(*id, &state.nodes().get(id)?.name, heard));
-    around
-        .heard
-        .iter()
-        .filter_map(of_node)
-        .flatten()
+    state
+        .nodes()
+        .values()
+        .flat_map(|node| progress(node, around))
         .filter(|progress| progress.version == flight.version)
         .collect()
 }

@@ -6,7 +6,7 @@ use super::member::member;
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
-use lockstep_core::{NodeId, State};
+use lockstep_core::{AgentId, State};
 use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
 
 /// The status; `None` before there is a cluster.
@@ -14,20 +14,14 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
     let cluster = state.cluster()?;
     let members = members(state, around);
     let raft = around.status.as_ref();
-    Some(ClusterStatus {
+    let mut status = ClusterStatus {
         cluster_id: cluster.id.clone(),
         engine: cluster.engine,
         leader: raft.and_then(|status| status.leader),
         term: raft.map_or(0, |status| status.term),
-        this_node: raft.map_or(NodeId(0), |status| status.me),
+        this_agent: raft.map_or(AgentId(0), |status| status.me),
         this_program_version: crate::PROGRAM_VERSION.to_owned(),
-        warnings: warnings(around, &members)
-            .into_iter()
-            .chain(quarantined(state))
-            .chain(drifted(state))
-            .chain(reverted(state))
-            .chain(left_behind(state))
-            .collect(),
+        warnings: Vec::new(),
         members,
         settled: state.settled(),
         announced_version: state.announced(),
@@ -36,29 +30,33 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
         version_spread: state.spread() as u64,
         sessions: state.sessions().len() as u64,
         gates: gates(state, around),
-    })
+    };
+    let of_state = quarantined(state).chain(drifted(state)).chain(reverted(state)).chain(left_behind(state));
+    status.warnings = warnings(around, &status.agents().collect::<Vec<_>>()).into_iter().chain(of_state).collect();
+    Some(status)
 }
 
 /// All members, by name.
 pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
     let mut nodes: Vec<&Node> = state.nodes().values().collect();
     nodes.sort_by(|a, b| a.name.cmp(&b.name));
-    let member = |node: &Node| match state.is_left_behind(node.id) {
+    let member = |node: &Node| match state.is_left_behind(node.agent_id) {
         true => Member {
             health: Health::Unreachable,
             health_message:
                 "the cluster was recovered without it; let it join again with an empty data directory and \
                              `cluster.replace = true`"
                     .to_owned(),
-            ..member(node, around)
+            ..member(state, node, around)
         },
-        false => member(node, around),
+        false => member(state, node, around),
     };
     nodes.into_iter().map(member).collect()
 }
 
 /// The kinds of warnings.
-pub(crate) const WARNINGS: [&str; 9] = [
+pub(crate) const WARNINGS: [&str; 10] = [
+    "not_joined",
     "consensus",
     "clock",
     "unreachable",
@@ -70,7 +68,8 @@ pub(crate) const WARNINGS: [&str; 9] = [
     "left_behind",
 ];
 
-fn warnings(around: &Surroundings, members: &[Member]) -> Vec<Warning> {
+/// `members`: one for each agent.
+fn warnings(around: &Surroundings, members: &[&Member]) -> Vec<Warning> {
     let stopped = around.status.as_ref().and_then(|status| status.stopped.as_ref());
     let mut warnings: Vec<Warning> = stopped
         .map(|reason| warning("consensus", reason, "fix the cause and restart this agent"))
@@ -78,12 +77,18 @@ fn warnings(around: &Surroundings, members: &[Member]) -> Vec<Warning> {
         .chain(around.clock_warning.as_ref().map(|text| clock("this machine", text)))
         .collect();
     for member in members {
-        let told = around.heard.get(&member.node.id).map(|heard| &heard.told);
-        let is_me = around.status.as_ref().is_some_and(|status| status.me == member.node.id);
+        let told = around.heard.get(&member.agent.id).map(|heard| &heard.told);
+        let is_me = around.status.as_ref().is_some_and(|status| status.me == member.agent.id);
         let text = told.and_then(|told| told.clock_warning.as_ref()).filter(|_| !is_me);
-        warnings.extend(text.map(|text| clock(&format!("node {}", member.node.name), text)));
+        warnings.extend(text.map(|text| clock(&format!("agent {}", member.agent.name), text)));
+        for (name, node) in told.into_iter().flat_map(|told| &told.nodes) {
+            let Some(problem) = &node.join_problem else { continue };
+            let message = format!("database {name} is not a node and gets no changes: {problem}");
+            let remedy = format!("fix that, or take it out of the configuration of agent {}", member.agent.name);
+            warnings.push(warning("not_joined", &message, &remedy));
+        }
         if member.health == Health::Unreachable {
-            let message = format!("node {}: {}", member.node.name, member.health_message);
+            let message = format!("{}: {}", member.agent.name, member.health_message);
             warnings.push(warning("unreachable", &message, "start its agent, or fix the network to it"));
         }
     }
@@ -114,7 +119,11 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
 /// Nodes with objects that block the changes that use them.
 fn drifted(state: &State) -> impl Iterator<Item = Warning> + '_ {
     let of = |node: &Node| {
-        Some(warning("drift", &format!("{} has {}", node.name, node.drift.as_ref()?), &state.repair(node)))
+        Some(warning(
+            "drift",
+            &format!("{} has {}", node.name, node.drift.as_ref()?),
+            &state.repair(node).to_string(),
+        ))
     };
     state.nodes().values().filter_map(of)
 }
@@ -158,12 +167,12 @@ fn clock(whose: &str, text: &str) -> Warning {
 }
 
 /// Agents of several releases side by side: fine during an upgrade, a nuisance if it stays so.
-fn version_skew(around: &Surroundings, members: &[Member]) -> Option<Warning> {
+fn version_skew(around: &Surroundings, members: &[&Member]) -> Option<Warning> {
     let release_of = |member: &Member| {
-        let release = &around.heard.get(&member.node.id)?.told.program_version;
-        (!release.is_empty()).then(|| (member.node.name.clone(), release.clone()))
+        let release = &around.heard.get(&member.agent.id)?.told.program_version;
+        (!release.is_empty()).then(|| (member.agent.name.clone(), release.clone()))
     };
-    let releases: Vec<(String, String)> = members.iter().filter_map(release_of).collect();
+    let releases: Vec<(String, String)> = members.iter().copied().filter_map(release_of).collect();
     let (_, first) = releases.first()?;
     if releases.iter().all(|(_, release)| release == first) {
         return None;
@@ -173,10 +182,11 @@ fn version_skew(around: &Surroundings, members: &[Member]) -> Option<Warning> {
     Some(warning("version_skew", &message, "finish the upgrade: one agent after the other"))
 }
 
-fn plaintext(around: &Surroundings, members: &[Member]) -> Option<Warning> {
+fn plaintext(around: &Surroundings, members: &[&Member]) -> Option<Warning> {
     let accepts =
-        |member: &&Member| around.heard.get(&member.node.id).is_some_and(|heard| heard.told.accepts_plaintext);
-    let names: Vec<&str> = members.iter().filter(accepts).map(|member| member.node.name.as_str()).collect();
+        |member: &&Member| around.heard.get(&member.agent.id).is_some_and(|heard| heard.told.accepts_plaintext);
+    let names: Vec<&str> =
+        members.iter().copied().filter(accepts).map(|member| member.agent.name.as_str()).collect();
     if names.is_empty() {
         return None;
     }

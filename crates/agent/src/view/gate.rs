@@ -2,11 +2,12 @@
 //! agents tell of themselves says what they are doing about it right now.
 
 use super::Surroundings;
-use super::member::{SILENT_AFTER, silence};
+use super::member::{NOT_CONFIGURED, SILENT_AFTER, silence};
 use super::progress::of_work;
-use crate::soft::Heard;
-use lockstep_core::holdout::{self, Holdout, Subject};
+use crate::soft::NodeReport;
+use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::limits::Stop;
+use lockstep_core::node::Node;
 use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
 use lockstep_executor::{Activity, Progress};
 use lockstep_proto::view::Gate;
@@ -22,45 +23,53 @@ pub(crate) fn gate_of(state: &State, change: ChangeId, around: &Surroundings) ->
     Some(explain(state, state.gate_of(change)?, around))
 }
 
-fn explain(state: &State, mut gate: holdout::Gate, around: &Surroundings) -> Gate {
-    for holdout in &mut gate.holdouts {
-        match holdout.subject {
-            Subject::Node(node) => explain_node(holdout, node, gate.version, around),
-            Subject::Session(session) => explain_session(holdout, session, around),
-            Subject::Time(change) => explain_time(holdout, change, state, around),
+fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gate {
+    for blocker in &mut gate.blockers {
+        match blocker.subject {
+            Subject::Node(node) => explain_node(blocker, &state.nodes()[&node], gate.version, around),
+            Subject::Session(session) => explain_session(blocker, session, around),
+            Subject::Time(change) => explain_time(blocker, change, state, around),
             Subject::Operator(_) | Subject::Change(_) | Subject::Cluster => {}
         }
     }
     Gate::at(gate, around.now)
 }
 
-fn explain_node(holdout: &mut Holdout, node: NodeId, version: Option<Version>, around: &Surroundings) {
-    if let Some(age) = silence(node, around).filter(|age| *age > SILENT_AFTER) {
-        add(&mut holdout.reason, &format!("agent not heard of for {}", super::spoken(age)));
-        holdout.remedy = format!(
+fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, around: &Surroundings) {
+    if let Some(age) = silence(node.agent_id, around).filter(|age| *age > SILENT_AFTER) {
+        add(&mut blocker.reason, &format!("agent not heard of for {}", super::spoken(age)));
+        blocker.remedy = format!(
             "start its agent or fix its network; if it is gone for good, an administrator can: lockstep node remove {} --reason ... --force",
-            holdout.name
+            blocker.name
         );
         return;
     }
-    let Some(heard) = around.heard.get(&node) else { return };
-    if let Some(problem) = &heard.told.database_problem {
-        if !holdout.reason.contains(problem) {
-            add(&mut holdout.reason, &format!("its database does not answer: {problem}"));
+    if around.heard.get(&node.agent_id).is_some_and(|heard| heard.lacks(&node.name)) {
+        add(&mut blocker.reason, NOT_CONFIGURED);
+        blocker.remedy = format!(
+            "add it there and restart the agent; if it is gone for good, an administrator can: lockstep node remove {} --reason ... --force",
+            node.name
+        );
+        return;
+    }
+    let Some(told) = around.told_of(node) else { return };
+    if let Some(problem) = &told.database_problem {
+        if !blocker.reason.contains(problem) {
+            add(&mut blocker.reason, &format!("its database does not answer: {problem}"));
         }
         return;
     }
     // What it does for this step, or else as a whole.
-    let own = heard.told.work.iter().find(|work| work.version == version);
+    let own = told.work.iter().find(|work| work.version == version);
     let is_of_node = |work: &&Progress| work.version.is_none() || work.activity == Activity::CatchingUp;
-    let work = own.or_else(|| heard.told.work.iter().find(is_of_node));
+    let work = own.or_else(|| told.work.iter().find(is_of_node));
     if let Some(work) = work {
         let remedy = work.job.blockers.first().map(|blocker| blocker.remedy.clone());
-        holdout.remedy =
-            remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| holdout.remedy.clone());
+        blocker.remedy =
+            remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| blocker.remedy.clone());
     }
-    for fact in work.map(|work| facts(holdout, node, work)).into_iter().flatten().chain(lag(heard)) {
-        add(&mut holdout.reason, &fact);
+    for fact in work.map(|work| facts(blocker, node.id, work)).into_iter().flatten().chain(lag(told)) {
+        add(&mut blocker.reason, &fact);
     }
 }
 
@@ -78,11 +87,11 @@ fn remedy_of(stops: &[Stop]) -> Option<String> {
 }
 
 /// What the node does, and what went wrong last; nothing that the reason says already.
-fn facts(holdout: &Holdout, node: NodeId, work: &Progress) -> Vec<String> {
-    let said = without_numbers(&holdout.reason);
+fn facts(blocker: &Blocker, node: NodeId, work: &Progress) -> Vec<String> {
+    let said = without_numbers(&blocker.reason);
     let is_new = |text: &String| !said.contains(&without_numbers(text));
     // That it has done its part and says so takes a moment only.
-    let doing = of_work(node, &holdout.name, work, Duration::ZERO)
+    let doing = of_work(node, &blocker.name, work, Duration::ZERO)
         .filter(|_| !matches!(work.activity, Activity::Reporting | Activity::Soaking));
     let doing = doing.map(|progress| progress.to_string()).filter(is_new);
     let failed = work.last_error.clone().filter(is_new).map(|error| format!("last error: {error}"));
@@ -95,22 +104,22 @@ fn without_numbers(text: &str) -> String {
 }
 
 /// How far its database is behind the one that it follows.
-fn lag(heard: &Heard) -> Option<String> {
-    let lag = Duration::from_millis(heard.told.replication_lag_ms?);
+fn lag(told: &NodeReport) -> Option<String> {
+    let lag = Duration::from_millis(told.replication_lag_ms?);
     Some(format!("its database is {} behind its primary", super::spoken(lag)))
 }
 
-fn explain_session(holdout: &mut Holdout, session: SessionId, around: &Surroundings) {
+fn explain_session(blocker: &mut Blocker, session: SessionId, around: &Surroundings) {
     let remaining = around.leases.as_ref().and_then(|leases| leases.remaining(session));
     if let Some(remaining) = remaining {
         let fact = format!("its lease lasts for {} more unless it is renewed", super::spoken(remaining));
-        add(&mut holdout.reason, &fact);
+        add(&mut blocker.reason, &fact);
     }
 }
 
-fn explain_time(holdout: &mut Holdout, change: ChangeId, state: &State, around: &Surroundings) {
+fn explain_time(blocker: &mut Blocker, change: ChangeId, state: &State, around: &Surroundings) {
     let left_ms = state.kept_until(change).map_or(0, |due| due.since_ms(around.now));
-    add(&mut holdout.reason, &format!("{} to go", super::spoken(Duration::from_millis(left_ms))));
+    add(&mut blocker.reason, &format!("{} to go", super::spoken(Duration::from_millis(left_ms))));
 }
 
 fn add(reason: &mut String, fact: &str) {

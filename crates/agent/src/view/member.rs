@@ -4,7 +4,7 @@ use super::Surroundings;
 use super::progress::{milliseconds, progress};
 use lockstep_consensus::Status;
 use lockstep_core::node::{self, Node};
-use lockstep_core::{LogIndex, NodeId};
+use lockstep_core::{AgentId, LogIndex, State};
 use lockstep_proto::view::{Health, Member, RaftRole};
 use std::time::Duration;
 
@@ -12,47 +12,49 @@ use std::time::Duration;
 /// hears from every one with each heartbeat.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(12);
 
+pub(super) const NOT_CONFIGURED: &str = "it is missing from its agent's configuration";
+
 /// The view of one member.
-pub(crate) fn member(node: &Node, around: &Surroundings) -> Member {
+pub(crate) fn member(state: &State, node: &Node, around: &Surroundings) -> Member {
     let status = around.status.as_ref();
-    let heard = around.heard.get(&node.id);
-    let silence = silence(node.id, around);
+    let silence = silence(node.agent_id, around);
     let (health, health_message) = health(node, around, silence);
     Member {
-        raft_role: status.and_then(|status| raft_role(status, node.id)),
-        is_leader: status.is_some_and(|status| status.leader == Some(node.id)),
+        raft_role: status.and_then(|status| raft_role(status, node.agent_id)),
+        is_leader: status.is_some_and(|status| status.leader == Some(node.agent_id)),
         health,
         health_message,
         last_seen_age_ms: silence.map(milliseconds),
-        matched_index: status.and_then(|status| matched(status, node.id)),
-        progress: heard.map(|heard| progress(node.id, &node.name, heard)).unwrap_or_default(),
-        replication_lag_ms: heard.and_then(|heard| heard.told.replication_lag_ms),
+        matched_index: status.and_then(|status| matched(status, node.agent_id)),
+        progress: progress(node, around),
+        replication_lag_ms: around.told_of(node).and_then(|told| told.replication_lag_ms),
+        agent: state.agents()[&node.agent_id].clone(),
         node: node.clone(),
     }
 }
 
-fn raft_role(status: &Status, node: NodeId) -> Option<RaftRole> {
-    let is_member = status.voters.contains(&node) || status.learners.contains(&node);
+fn raft_role(status: &Status, agent: AgentId) -> Option<RaftRole> {
+    let is_member = status.voters.contains(&agent) || status.learners.contains(&agent);
     // One whose vote the others have not agreed on yet does not count if the leader fails now.
-    let role = if status.settled_voters.contains(&node) { RaftRole::Voter } else { RaftRole::Learner };
+    let role = if status.settled_voters.contains(&agent) { RaftRole::Voter } else { RaftRole::Learner };
     is_member.then_some(role)
 }
 
-fn matched(status: &Status, node: NodeId) -> Option<LogIndex> {
-    if node == status.me {
+fn matched(status: &Status, agent: AgentId) -> Option<LogIndex> {
+    if agent == status.me {
         return Some(status.last_log);
     }
-    status.peers.iter().find(|peer| peer.node == node).map(|peer| peer.matched)
+    status.peers.iter().find(|peer| peer.node == agent).map(|peer| peer.matched)
 }
 
 /// How long nothing was heard of a member; `None` when this agent cannot know.
-pub(crate) fn silence(node: NodeId, around: &Surroundings) -> Option<Duration> {
+pub(crate) fn silence(agent: AgentId, around: &Surroundings) -> Option<Duration> {
     let status = around.status.as_ref();
-    if status.is_some_and(|status| status.me == node) {
+    if status.is_some_and(|status| status.me == agent) {
         return Some(Duration::ZERO);
     }
-    let told = around.heard.get(&node).map(|heard| heard.age);
-    let answered = status.and_then(|status| status.peers.iter().find(|peer| peer.node == node)?.last_contact);
+    let told = around.heard.get(&agent).map(|heard| heard.age);
+    let answered = status.and_then(|status| status.peers.iter().find(|peer| peer.node == agent)?.last_contact);
     told.into_iter().chain(answered).min()
 }
 
@@ -74,9 +76,13 @@ fn health(node: &Node, around: &Surroundings, silence: Option<Duration>) -> (Hea
 /// What a member that answers is not happy with.
 fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
     if let node::Status::Quarantined { reason, .. } = &node.status {
-        return Some(format!("quarantined: {reason}"));
+        let error =
+            around.told_of(node).and_then(|told| told.work.iter().find_map(|work| work.last_error.as_ref()));
+        let error = error.filter(|error| *error != reason).map(|error| format!("; last error: {error}"));
+        return Some(format!("quarantined: {reason}{}", error.unwrap_or_default()));
     }
-    let peer = around.status.as_ref().and_then(|status| status.peers.iter().find(|peer| peer.node == node.id));
+    let peer =
+        around.status.as_ref().and_then(|status| status.peers.iter().find(|peer| peer.node == node.agent_id));
     if let Some(peer) = peer.filter(|peer| peer.stands_still_for > SILENT_AFTER) {
         return Some(format!(
             "its log has stood still at index {} for {}, {} entries behind: see its agent's log; if it does not recover, let the \
@@ -86,12 +92,16 @@ fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
             peer.lag_entries
         ));
     }
-    let told = &around.heard.get(&node.id)?.told;
+    let heard = around.heard.get(&node.agent_id)?;
+    if heard.lacks(&node.name) {
+        return Some(NOT_CONFIGURED.to_owned());
+    }
+    let told = around.told_of(node)?;
     let database =
         told.database_problem.as_ref().map(|problem| format!("its database does not answer: {problem}"));
     let work = told.work.iter().find_map(|work| work.last_error.clone());
     database
         .or(work)
         .or_else(|| node.drift.as_ref().map(ToString::to_string))
-        .or_else(|| told.clock_warning.clone())
+        .or_else(|| heard.told.clock_warning.clone())
 }

@@ -13,9 +13,10 @@ mod tests;
 pub(crate) mod version;
 
 use crate::leases::Leases;
-use crate::soft::{self, Heard};
+use crate::soft::{self, Heard, NodeReport};
 use lockstep_consensus::{Consensus, Status};
-use lockstep_core::{NodeId, Timestamp};
+use lockstep_core::node::Node;
+use lockstep_core::{AgentId, Timestamp};
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -26,12 +27,18 @@ pub(crate) struct Surroundings {
     pub(crate) now: Timestamp,
     /// `None` before this agent is a member.
     pub(crate) status: Option<Status>,
-    pub(crate) heard: BTreeMap<NodeId, Heard>,
+    pub(crate) heard: BTreeMap<AgentId, Heard>,
     pub(crate) clock_warning: Option<String>,
     pub(crate) leases: Option<Leases>,
 }
 
 impl Surroundings {
+    /// What a node's agent last told of it.
+    pub(crate) fn told_of(&self, node: &Node) -> Option<&NodeReport> {
+        self.heard.get(&node.agent_id)?.told.nodes.get(&node.name)
+    }
+
+    /// Gathers it now.
     pub(crate) fn gather(consensus: &Consensus, leases: &Leases) -> Self {
         Self {
             now: consensus.now(),

@@ -1,13 +1,15 @@
 //! How far a node is with long work.
 
-use crate::soft::Heard;
+use super::Surroundings;
 use lockstep_core::NodeId;
-use lockstep_proto::view::{Blocker, Progress};
+use lockstep_core::node::Node;
+use lockstep_proto::view::{LockHolder, Progress};
 use std::time::Duration;
 
 /// What a node reported of its work on each version.
-pub(crate) fn progress(node: NodeId, node_name: &str, heard: &Heard) -> Vec<Progress> {
-    heard.told.work.iter().filter_map(|work| of_work(node, node_name, work, heard.age)).collect()
+pub(crate) fn progress(node: &Node, around: &Surroundings) -> Vec<Progress> {
+    let work = around.told_of(node).into_iter().flat_map(|told| &told.work);
+    work.filter_map(|work| of_work(node.id, &node.name, work, around.heard[&node.agent_id].age)).collect()
 }
 
 /// `None` for work that is about no version.
@@ -34,8 +36,8 @@ pub(super) fn of_work(
     })
 }
 
-fn blocker(blocker: &lockstep_database::Blocker) -> Blocker {
-    Blocker {
+fn blocker(blocker: &lockstep_database::LockHolder) -> LockHolder {
+    LockHolder {
         text: blocker.to_string(),
         process: blocker.process,
         user: blocker.user.clone(),

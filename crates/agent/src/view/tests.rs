@@ -1,13 +1,13 @@
 //! What an operator reads, from a state and from what agents tell of themselves.
 
 use super::Surroundings;
-use crate::soft::{Heard, Told};
+use crate::soft::{AgentReport, Heard, NodeReport};
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role, Stamped};
 use lockstep_core::in_flight::{Execution, Preparation};
 use lockstep_core::limits::{Kind, Stop};
 use lockstep_core::node::{Addresses, Candidate};
-use lockstep_core::{Command, Engine, LogIndex, NodeId, State, Timestamp, Version};
+use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, State, Timestamp, Version};
 use lockstep_executor::{Activity, Progress};
 use lockstep_proto::view::Health;
 use std::collections::BTreeMap;
@@ -19,6 +19,7 @@ const NODE: NodeId = NodeId(1);
 fn executing() -> State {
     let mut state = State::default();
     let candidate = Candidate {
+        agent: "shard-1".to_owned(),
         name: "shard-1".to_owned(),
         engine: Engine::Sqlite,
         role: Default::default(),
@@ -64,46 +65,50 @@ fn what_a_cancelled_change_left_behind_is_a_warning() {
     let execution = Execution { changed: [].into(), measurement: Default::default() };
     apply(&mut state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
     apply(&mut state, Command::CancelChange { change: "0001".to_owned(), reason: "enough".to_owned() });
-    let status = super::cluster::status(&state, &around(0, Told::default())).unwrap();
+    let status = super::cluster::status(&state, &around(0, NodeReport::default())).unwrap();
     let left = status.warnings.iter().find(|warning| warning.kind == "left_behind").unwrap();
     assert_eq!(left.message, "change 0001 has ended after 1 of 2 steps, which are still in effect");
     assert!(left.remedy.contains("lockstep change rollback 0001"), "{}", left.remedy);
 }
 
-fn around(age_s: u64, told: Told) -> Surroundings {
+fn around(age_s: u64, told: NodeReport) -> Surroundings {
+    around_agent(age_s, AgentReport { nodes: [("shard-1".to_owned(), told)].into(), ..AgentReport::default() })
+}
+
+fn around_agent(age_s: u64, told: AgentReport) -> Surroundings {
     Surroundings {
         now: Timestamp(2_000),
         status: None,
-        heard: BTreeMap::from([(NODE, Heard { age: Duration::from_secs(age_s), told })]),
+        heard: BTreeMap::from([(AgentId(1), Heard { age: Duration::from_secs(age_s), told })]),
         clock_warning: None,
         leases: None,
     }
 }
 
-fn working(work: Progress) -> Told {
-    Told {
+fn working(work: Progress) -> NodeReport {
+    NodeReport {
         work: vec![
             // What it does for another step is not shown.
             Progress { version: Some(Version(9)), activity: Activity::Reverting, ..Progress::default() },
             Progress { version: Some(Version(1)), activity: Activity::Executing, ..work },
         ],
-        ..Told::default()
+        ..NodeReport::default()
     }
 }
 
 #[track_caller]
-fn check_reason(age_s: u64, told: Told, wanted: &str) {
+fn check_reason(age_s: u64, told: NodeReport, wanted: &str) {
     let gate = super::gate::gates(&executing(), &around(age_s, told)).remove(0);
-    let reasons: Vec<&str> = gate.gate.holdouts.iter().map(|holdout| holdout.reason.as_str()).collect();
+    let reasons: Vec<&str> = gate.gate.blockers.iter().map(|blocker| blocker.reason.as_str()).collect();
     assert_eq!(reasons, [wanted]);
 }
 
 #[test]
 fn the_gate_says_what_each_node_is_doing_about_it() {
-    check_reason(1, Told::default(), "has not executed yet");
-    check_reason(42, Told::default(), "has not executed yet: agent not heard of for 42 s");
+    check_reason(1, NodeReport::default(), "has not executed yet");
+    check_reason(42, NodeReport::default(), "has not executed yet: agent not heard of for 42 s");
     check_reason(400, working(Progress::default()), "has not executed yet: agent not heard of for 6 min");
-    let down = Told { database_problem: Some("connection refused".to_owned()), ..Told::default() };
+    let down = NodeReport { database_problem: Some("connection refused".to_owned()), ..NodeReport::default() };
     check_reason(1, down, "has not executed yet: its database does not answer: connection refused");
     let work = Progress {
         job: lockstep_database::Progress {
@@ -132,7 +137,7 @@ fn the_gate_says_what_each_node_is_doing_about_it() {
 
 #[test]
 fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
-    let blocker = lockstep_database::Blocker {
+    let blocker = lockstep_database::LockHolder {
         process: Some(7),
         user: "app".to_owned(),
         age_ms: Some(9_000),
@@ -148,9 +153,9 @@ fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
         ..Progress::default()
     });
     let gate = super::gate::gates(&executing(), &around(1, told)).remove(0);
-    let holdout = &gate.gate.holdouts[0];
+    let blocker = &gate.gate.blockers[0];
     assert_eq!(
-        (holdout.reason.as_str(), holdout.remedy.as_str()),
+        (blocker.reason.as_str(), blocker.remedy.as_str()),
         (
             "has not executed yet: executing, waits for process 7 (user app) holds users since 9 s, last statement: SELECT 1",
             "SELECT pg_terminate_backend(7)"
@@ -171,14 +176,14 @@ fn a_reading_over_its_limit_is_named_with_value_limit_and_what_to_do_also_when_b
     let late = Surroundings { now: Timestamp(1_000 + Spec::BLOCK_DEADLINE_DEFAULT_MS), ..around(1, told) };
     let gate = super::gate::gates(&executing(), &late).remove(0);
     assert!(gate.is_blocked);
-    let holdout = &gate.gate.holdouts[0];
+    let blocker = &gate.gate.blockers[0];
     assert_eq!(
-        holdout.reason,
+        blocker.reason,
         "has not executed yet: executing, waits: replication_lag of standby a is 12.3 s (limit 5 s); \
          replication_lag of standby b is 6 s (limit 5 s); sessions_running is 500 (limit 100)"
     );
     assert_eq!(
-        holdout.remedy,
+        blocker.remedy,
         "see what keeps standby a behind (a replay that is paused, replication that stands, a long query or load there); \
          see what runs in its database, and end what need not run; it goes on by itself then. Another limit: \
          `replication_lag` in [throttle] at its agent, or --throttle of a change (docs/throttle.md)"
@@ -193,25 +198,27 @@ fn what_is_said_already_is_not_said_again_with_another_age() {
 
 #[test]
 fn the_remedy_for_a_silent_agent_begins_with_the_agent() {
-    let gate = super::gate::gates(&executing(), &around(42, Told::default())).remove(0);
-    let remedy = &gate.gate.holdouts[0].remedy;
+    let gate = super::gate::gates(&executing(), &around(42, NodeReport::default())).remove(0);
+    let remedy = &gate.gate.blockers[0].remedy;
     assert!(remedy.starts_with("start its agent or fix its network; "), "{remedy}");
 }
 
 #[track_caller]
-fn check_health(age_s: u64, told: Told, wanted: (Health, &str)) {
-    let member = super::member::member(&executing().nodes()[&NODE], &around(age_s, told));
+fn check_health(age_s: u64, told: NodeReport, wanted: (Health, &str)) {
+    let member = super::member::member(&executing(), &executing().nodes()[&NODE], &around(age_s, told));
     assert_eq!((member.health, member.health_message.as_str()), wanted);
 }
 
 #[test]
 fn a_member_is_as_healthy_as_it_is_heard() {
-    check_health(1, Told::default(), (Health::Healthy, ""));
-    check_health(13, Told::default(), (Health::Unreachable, "its agent has not been heard of for 13 s"));
-    let clock = Told { clock_warning: Some("an hour ahead".to_owned()), ..Told::default() };
-    check_health(1, clock, (Health::Degraded, "an hour ahead"));
-    let unknown = Surroundings { heard: BTreeMap::new(), ..around(0, Told::default()) };
-    let member = super::member::member(&executing().nodes()[&NODE], &unknown);
+    check_health(1, NodeReport::default(), (Health::Healthy, ""));
+    check_health(13, NodeReport::default(), (Health::Unreachable, "its agent has not been heard of for 13 s"));
+    let mut ahead = around(1, NodeReport::default());
+    ahead.heard.values_mut().for_each(|heard| heard.told.clock_warning = Some("an hour ahead".to_owned()));
+    let member = super::member::member(&executing(), &executing().nodes()[&NODE], &ahead);
+    assert_eq!((member.health, member.health_message.as_str()), (Health::Degraded, "an hour ahead"));
+    let unknown = Surroundings { heard: BTreeMap::new(), ..around(0, NodeReport::default()) };
+    let member = super::member::member(&executing(), &executing().nodes()[&NODE], &unknown);
     assert_eq!(member.health, Health::Unknown);
 }
 
@@ -222,7 +229,7 @@ fn warnings(around: &Surroundings) -> Vec<String> {
 
 #[test]
 fn a_clock_that_jumped_is_a_warning() {
-    let mut around = around(1, Told { program_version: "0.1.0".to_owned(), ..Told::default() });
+    let mut around = around(1, NodeReport::default());
     assert_eq!(warnings(&around), Vec::<String>::new());
     around.clock_warning = Some("jumped".to_owned());
     assert_eq!(warnings(&around), ["clock"]);
@@ -230,5 +237,8 @@ fn a_clock_that_jumped_is_a_warning() {
 
 #[test]
 fn an_agent_that_accepts_plain_text_from_everywhere_is_a_warning() {
-    assert_eq!(warnings(&around(1, Told { accepts_plaintext: true, ..Told::default() })), ["plaintext"]);
+    assert_eq!(
+        warnings(&around_agent(1, AgentReport { accepts_plaintext: true, ..AgentReport::default() })),
+        ["plaintext"]
+    );
 }

@@ -3,7 +3,7 @@
 
 use crate::view::{self, Surroundings};
 use lockstep_core::State;
-use lockstep_core::holdout::Subject;
+use lockstep_core::blocker::Subject;
 use lockstep_core::node::Status;
 use lockstep_proto::view::{ClusterStatus, Health, Member};
 use prometheus_client::encoding::text::encode;
@@ -34,7 +34,7 @@ pub(super) fn text(state: &State, around: &Surroundings, store_bytes: u64) -> St
 }
 
 fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
-    let is_leader = status.leader == Some(status.this_node);
+    let is_leader = status.leader == Some(status.this_agent);
     gauge(registry, "is_leader", "Whether this agent leads", u64::from(is_leader));
     gauge(registry, "has_leader", "Whether this agent knows a leader", u64::from(status.leader.is_some()));
     let applied = ConstCounter::new(status.revision.0);
@@ -53,15 +53,15 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
     }
     let agents = labelled(registry, "agents", "Agents, by health as this one knows it; only the leader hears all");
     for health in [Health::Healthy, Health::Degraded, Health::Unreachable, Health::Unknown] {
-        let with_it = status.members.iter().filter(|member| member.health == health);
+        let with_it = status.agents().filter(|member| member.health == health);
         set(&agents, "health", health.name(), count(with_it));
     }
     let blocked =
         labelled(registry, "blocked_seconds", "How long any step has waited for its oldest blocker of a kind");
     for by in WAITS_FOR {
         let waited = status.gates.iter().flat_map(|gate| {
-            let of_kind = gate.gate.holdouts.iter().filter(move |holdout| kind(&holdout.subject) == by);
-            of_kind.map(|holdout| gate.now.since_ms(holdout.since))
+            let of_kind = gate.gate.blockers.iter().filter(move |blocker| kind(&blocker.subject) == by);
+            of_kind.map(|blocker| gate.now.since_ms(blocker.since))
         });
         set(&blocked, "by", by, seconds(waited.max().unwrap_or_default()));
     }
@@ -71,13 +71,16 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
     }
 }
 
+/// Of several nodes, the worst value counts.
 fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surroundings) {
-    let Some(own) = status.members.iter().find(|member| member.node.id == status.this_node) else { return };
-    gauge(registry, "node_version", "Newest version that this node's database holds", own.node.position.version.0);
-    let Some(told) = around.heard.get(&status.this_node).map(|heard| &heard.told) else { return };
-    let is_up = told.database_problem.is_none();
-    gauge(registry, "database_up", "Whether this node's database answers", u64::from(is_up));
-    if let Some(lag_ms) = told.replication_lag_ms {
+    let own =
+        || status.members.iter().map(|member| &member.node).filter(|node| node.agent_id == status.this_agent);
+    let Some(version) = own().map(|node| node.position.version).min() else { return };
+    gauge(registry, "node_version", "Newest version that this agent's databases hold", version.0);
+    let told = || own().filter_map(|node| around.told_of(node));
+    let Some(is_up) = told().map(|told| told.database_problem.is_none()).min() else { return };
+    gauge(registry, "database_up", "Whether this agent's databases answer", u64::from(is_up));
+    if let Some(lag_ms) = told().filter_map(|told| told.replication_lag_ms).max() {
         let lag = ConstGauge::new(seconds(lag_ms));
         registry.register_with_unit(
             "replication_lag",
@@ -86,11 +89,11 @@ fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surrounding
             lag,
         );
     }
-    let rows = told.work.iter().map(|work| work.job.rows_done).max().unwrap_or(0);
+    let rows = told().flat_map(|told| &told.work).map(|work| work.job.rows_done).max().unwrap_or(0);
     let rows = ConstCounter::new(rows);
     registry.register("backfill_rows", "Rows written by the step at hand; each step counts from 0", rows);
     let throttled = labelled(registry, "throttled", "Whether work on this node pauses because of a reading");
-    for stop in told.work.iter().flat_map(|work| &work.stop_reasons) {
+    for stop in told().flat_map(|told| &told.work).flat_map(|work| &work.stop_reasons) {
         set(&throttled, "reading", stop.reading.name(), 1.0);
     }
 }

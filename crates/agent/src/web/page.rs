@@ -3,8 +3,8 @@
 use crate::view::{self, Surroundings};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use lockstep_core::blocker::Blocker;
 use lockstep_core::change::{Status, StepRecord, StepStatus};
-use lockstep_core::holdout::Holdout;
 use lockstep_core::node;
 use lockstep_core::step::Action;
 use lockstep_core::{State, Timestamp};
@@ -82,7 +82,7 @@ pub(super) fn overview(state: &State, around: &Surroundings) -> Markup {
 }
 
 fn headline(status: &ClusterStatus) -> Markup {
-    let name = |id| status.members.iter().find(|member| member.node.id == id).map(|member| &member.node.name);
+    let name = |id| status.agent_name(id);
     let is_told_another = !status.settled.holds(status.announced_version);
     html! {
         header {
@@ -93,7 +93,7 @@ fn headline(status: &ClusterStatus) -> Markup {
                     Some(leader) => { "leader " (leader) }
                     None => strong.bad { "no leader: the cluster accepts nothing" }
                 }
-                " · seen by " (name(status.this_node).map_or("this agent", |name| name))
+                " · seen by " (name(status.this_agent).unwrap_or("this agent"))
             }
         }
     }
@@ -104,7 +104,7 @@ fn waiting(gate: Option<&Gate>) -> Markup {
     let Some(Gate { gate, is_blocked, now }) = gate else {
         return html! { section.calm { h2 { "Nothing is waiting" } } };
     };
-    let shown = &gate.holdouts[..gate.holdouts.len().min(BLOCKERS_SHOWN_MAX)];
+    let shown = &gate.blockers[..gate.blockers.len().min(BLOCKERS_SHOWN_MAX)];
     html! {
         section.blocked[*is_blocked].waiting[!is_blocked] {
             h2 {
@@ -116,22 +116,22 @@ fn waiting(gate: Option<&Gate>) -> Markup {
             @if !shown.is_empty() {
                 table {
                     thead { tr { th { "Blocked by" } th { "For" } th { "Why, and what to do" } } }
-                    tbody { @for holdout in shown { (blocker(holdout, *now)) } }
+                    tbody { @for blocker in shown { (blocker_row(blocker, *now)) } }
                 }
             }
-            @if gate.holdouts.len() > shown.len() {
-                p { "and " (gate.holdouts.len() - shown.len()) " more: " code { "lockstep cluster why -o json" } }
+            @if gate.blockers.len() > shown.len() {
+                p { "and " (gate.blockers.len() - shown.len()) " more: " code { "lockstep cluster why -o json" } }
             }
         }
     }
 }
 
-fn blocker(holdout: &Holdout, now: Timestamp) -> Markup {
+fn blocker_row(blocker: &Blocker, now: Timestamp) -> Markup {
     html! {
         tr {
-            td { strong { (who(holdout)) } }
-            td { (age(holdout.since, now)) }
-            td { (holdout.reason) @if !holdout.remedy.is_empty() { p.remedy { "→ " (holdout.remedy) } } }
+            td { strong { (who(blocker)) } }
+            td { (age(blocker.since, now)) }
+            td { (blocker.reason) @if !blocker.remedy.is_empty() { p.remedy { "→ " (blocker.remedy) } } }
         }
     }
 }
@@ -155,7 +155,7 @@ fn members(members: &[Member]) -> Markup {
                 @for member in members {
                     @let (state_class, state) = node_state(&member.node);
                     tr {
-                        td { strong { (member.node.name) } @if member.is_leader { span.faint { " leader" } } }
+                        td { strong { (member.node.name) } @if member.agent.name != member.node.name { span.faint { " on " (member.agent.name) } } @if member.is_leader { span.faint { " leader" } } }
                         td class=(state_class) { (state) }
                         td { (member.node.position) }
                         td class=(health_class(member.health)) {

@@ -151,7 +151,7 @@ async fn one_database_has_one_agent() {
     let first = Node::first();
     let agent = first.start().await;
     let mut second = Node::new("shard-2").join_through(&agent).await;
-    second.config.database.dsn = first.config.database.dsn.clone();
+    second.config.database[0].dsn = first.config.database[0].dsn.clone();
     check(&second.refused().await, &["held by the agent of node `shard-1`", "one database has one agent"]);
     agent.shutdown().await;
 }
@@ -161,7 +161,7 @@ async fn a_database_of_another_cluster_is_refused() {
     let first = Node::first();
     first.start().await.shutdown().await;
     let mut second = Node::first();
-    second.config.database.dsn = first.config.database.dsn.clone();
+    second.config.database[0].dsn = first.config.database[0].dsn.clone();
     check(&second.refused().await, &["belongs to cluster", "point the agent at the right database"]);
 }
 
@@ -200,8 +200,8 @@ async fn a_name_that_is_taken_is_refused() {
 async fn another_engine_than_the_clusters_ends_the_agent() {
     let mut node = Node::first();
     node.start().await.shutdown().await;
-    node.config.database.engine = lockstep_core::Engine::Postgres;
-    node.config.database.dsn = Secret::new("host=127.0.0.1 port=1 user=nobody dbname=none");
+    node.config.database[0].engine = lockstep_core::Engine::Postgres;
+    node.config.database[0].dsn = Secret::new("host=127.0.0.1 port=1 user=nobody dbname=none");
     let mut agent = node.start().await;
     let error = agent.ended().await.unwrap_err();
     assert_eq!(error.class(), Class::Usage);

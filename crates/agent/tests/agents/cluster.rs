@@ -70,9 +70,9 @@ async fn three_agents_join_and_settle_a_change_that_a_session_acknowledges() {
     assert_eq!((second.version, second.must_acknowledge), (1, true));
     assert!(second.revision > first.revision);
     let gate = cluster(&agents[0]).await.get_gates(v1::GetGatesRequest::default()).await.unwrap().into_inner();
-    let holdouts: Vec<String> =
-        gate.gates.into_iter().flat_map(|gate| gate.holdouts).map(|holdout| holdout.name).collect();
-    assert_eq!(holdouts, ["shop/open-1"]);
+    let blockers: Vec<String> =
+        gate.gates.into_iter().flat_map(|gate| gate.blockers).map(|blocker| blocker.name).collect();
+    assert_eq!(blockers, ["shop/open-1"]);
 
     let acknowledge = v1::AcknowledgeRequest {
         request_id: "ack-1".to_owned(),
@@ -104,7 +104,7 @@ async fn an_agent_comes_back_as_who_it_was() {
     let peer = again.addresses().peer.clone();
     assert_ne!(peer, old_peer);
     until_status(&agents[0], |status| has_peer(status, &peer)).await;
-    until_status(&again, |status| status.leader_node_id.is_some()).await;
+    until_status(&again, |status| status.leader_agent_id.is_some()).await;
     again.shutdown().await;
     stop(agents).await;
 }
@@ -125,7 +125,7 @@ async fn an_agent_that_comes_back_elsewhere_with_an_empty_state_is_found() {
 }
 
 fn has_peer(status: &v1::ClusterStatus, address: &str) -> bool {
-    let is_at = |member: &v1::Member| member.node.as_ref().is_some_and(|node| node.peer_address == address);
+    let is_at = |member: &v1::Member| member.agent.as_ref().is_some_and(|agent| agent.peer_address == address);
     status.members.iter().any(is_at)
 }
 
@@ -146,7 +146,7 @@ async fn an_agent_tells_the_schema_of_its_own_database() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_agent_renews_leases() {
     let (_nodes, agents) = three().await;
-    until_status(&agents[0], |status| status.leader_node_id.is_some()).await;
+    until_status(&agents[0], |status| status.leader_agent_id.is_some()).await;
     let session = open(&agents[0], "open-1", 60_000).await;
     for agent in &agents {
         let renewed = renew(agent, session.session_id).await;
@@ -196,7 +196,7 @@ async fn a_call_that_waits_while_its_agent_stops_can_be_repeated() {
     let request = v1::SubmitChangeRequest { request_id: "r".to_owned(), spec: Some(table_change("0001_users")) };
     let written = tokio::spawn(async move { writing.submit_change(request).await.map(drop) });
     let read = tokio::spawn(async move { reading.get_change(v1::GetChangeRequest::default()).await.map(drop) });
-    until_status(&agent, |status| status.leader_node_id.is_none()).await;
+    until_status(&agent, |status| status.leader_agent_id.is_none()).await;
     agent.shutdown().await;
     for answer in [written.await.unwrap(), read.await.unwrap()] {
         let problem = Problem::from_status(&answer.unwrap_err());
@@ -231,7 +231,7 @@ async fn one_of_two_agents_alone_says_that_there_is_no_quorum() {
     assert_eq!(problem.kind, problem::Kind::NoQuorum, "{problem}");
     assert!(problem.message.contains("shard-2"), "{problem}");
     // What it knows by itself it shows all the same.
-    until_status(&agent, |status| status.leader_node_id.is_none()).await;
+    until_status(&agent, |status| status.leader_agent_id.is_none()).await;
     agent.shutdown().await;
 }
 
@@ -278,9 +278,9 @@ async fn the_old_form_is_kept_as_long_as_the_agent_is_told_and_no_longer() {
     changes(&agent).await.submit_change(request).await.unwrap();
     let waiting = until_status(&agent, |status| {
         status.gates.iter().any(|gate| {
-            gate.holdouts.iter().any(|holdout| {
-                matches!(holdout.subject, Some(v1::holdout::Subject::TimeChangeId(_)))
-                    && holdout.reason.starts_with("the old form is kept for 2 s after clients left it: ")
+            gate.blockers.iter().any(|blocker| {
+                matches!(blocker.subject, Some(v1::blocker::Subject::TimeChangeId(_)))
+                    && blocker.reason.starts_with("the old form is kept for 2 s after clients left it: ")
             })
         })
     })
@@ -332,6 +332,7 @@ async fn one_of_two_agents_is_removed_and_the_other_goes_on() {
     let mut leaving = second.start().await;
     until_status(&agent, |status| voters(status) == 2).await;
     let request = v1::RemoveNodeRequest {
+        is_agent: false,
         request_id: "remove-1".to_owned(),
         name: "shard-2".to_owned(),
         reason: "it is no longer needed".to_owned(),

@@ -34,7 +34,7 @@ fn is_status(answer: &str, status: u16) -> bool {
 async fn a_stranger_sees_metrics_and_health_and_nothing_else() {
     let node = Node::first();
     let agent = node.start().await;
-    until_status(&agent, |status| status.leader_node_id.is_some()).await;
+    until_status(&agent, |status| status.leader_agent_id.is_some()).await;
     let metrics = get(&agent, "/metrics", None).await;
     for line in [
         "lockstep_is_leader 1.0",

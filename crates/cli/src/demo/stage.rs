@@ -176,9 +176,9 @@ impl Stage {
     pub(super) fn say_why(&self, change: &view::Change) {
         let Some(gate) = &change.gate else { return };
         self.say("lockstep cluster why");
-        for holdout in &gate.gate.holdouts {
-            self.say(&format!("    {}: {}", holdout.name, holdout.reason));
-            self.say(&format!("      do: {}", holdout.remedy));
+        for blocker in &gate.gate.blockers {
+            self.say(&format!("    {}: {}", blocker.name, blocker.reason));
+            self.say(&format!("      do: {}", blocker.remedy));
         }
     }
 

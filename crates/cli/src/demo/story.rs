@@ -116,12 +116,12 @@ fn plan(stage: &Stage, name: &str, steps: &str) -> Result<Spec> {
 }
 
 fn waits_for(change: &view::Change, name: &str) -> bool {
-    change.gate.as_ref().is_some_and(|gate| gate.gate.holdouts.iter().any(|holdout| holdout.name == name))
+    change.gate.as_ref().is_some_and(|gate| gate.gate.blockers.iter().any(|blocker| blocker.name == name))
 }
 
 fn waits_only_for(change: &view::Change, name: &str) -> bool {
     waits_for(change, name)
-        && change.gate.as_ref().is_some_and(|gate| gate.gate.holdouts.iter().all(|holdout| holdout.name == name))
+        && change.gate.as_ref().is_some_and(|gate| gate.gate.blockers.iter().all(|blocker| blocker.name == name))
 }
 
 /// True once other agents have noticed that a node is gone, and nothing else is in the way.
@@ -130,7 +130,7 @@ fn misses(change: &view::Change, name: &str) -> bool {
         && change
             .gate
             .as_ref()
-            .is_some_and(|gate| gate.gate.holdouts.iter().any(|h| h.reason.contains("not heard")))
+            .is_some_and(|gate| gate.gate.blockers.iter().any(|h| h.reason.contains("not heard")))
 }
 
 fn is_at(change: &view::Change, step: &str, stage: &str) -> bool {

@@ -1,6 +1,6 @@
 //! Shows on stderr how far a change is: bars on a terminal, a line for each move elsewhere.
 
-use super::snapshot::{HoldoutLine, NodeLine, Snapshot};
+use super::snapshot::{BlockerLine, NodeLine, Snapshot};
 use crate::context::now;
 use crate::output::{stderr_look, talk};
 use crate::render::{Look, Tone};
@@ -13,7 +13,7 @@ use std::time::Duration;
 /// How often the spinner moves.
 const TICK: Duration = Duration::from_millis(120);
 
-/// A holdout whose reason has changed is said again after so long.
+/// A blocker whose reason has changed is said again after so long.
 const REPEAT_AFTER_MS: u64 = 30_000;
 
 /// Shows snapshots.
@@ -58,12 +58,12 @@ impl Screen {
     }
 }
 
-/// Says only what is new. A reason may hold an age or a countdown: the same holdout is said again only now and then.
+/// Says only what is new. A reason may hold an age or a countdown: the same blocker is said again only now and then.
 #[derive(Default)]
 pub(crate) struct Lines {
     headline: String,
     is_blocked: bool,
-    holdouts: BTreeMap<String, (Timestamp, String)>,
+    blockers: BTreeMap<String, (Timestamp, String)>,
 }
 
 impl Lines {
@@ -72,28 +72,28 @@ impl Lines {
         let mut lines = Vec::new();
         if self.headline != snapshot.headline {
             self.headline.clone_from(&snapshot.headline);
-            self.holdouts.clear();
+            self.blockers.clear();
             lines.push(snapshot.headline.clone());
         }
         if snapshot.is_blocked && !self.is_blocked {
-            self.holdouts.clear();
+            self.blockers.clear();
             lines.push(snapshot.dated_headline(now));
         }
         self.is_blocked = snapshot.is_blocked;
-        lines.extend(snapshot.holdouts.iter().filter_map(|holdout| self.holdout(holdout, now)));
+        lines.extend(snapshot.blockers.iter().filter_map(|blocker| self.blocker(blocker, now)));
         lines
     }
 
-    fn holdout(&mut self, holdout: &HoldoutLine, now: Timestamp) -> Option<String> {
+    fn blocker(&mut self, blocker: &BlockerLine, now: Timestamp) -> Option<String> {
         let is_said = self
-            .holdouts
-            .get(&holdout.who)
-            .is_some_and(|(at, text)| text == &holdout.text || now.since_ms(*at) < REPEAT_AFTER_MS);
+            .blockers
+            .get(&blocker.who)
+            .is_some_and(|(at, text)| text == &blocker.text || now.since_ms(*at) < REPEAT_AFTER_MS);
         if is_said {
             return None;
         }
-        self.holdouts.insert(holdout.who.clone(), (now, holdout.text.clone()));
-        Some(holdout.text.clone())
+        self.blockers.insert(blocker.who.clone(), (now, blocker.text.clone()));
+        Some(blocker.text.clone())
     }
 }
 
@@ -102,7 +102,7 @@ pub(crate) struct Bars {
     all: MultiProgress,
     headline: ProgressBar,
     nodes: BTreeMap<String, ProgressBar>,
-    holdouts: ProgressBar,
+    blockers: ProgressBar,
     look: Look,
 }
 
@@ -110,9 +110,9 @@ impl Bars {
     fn new(look: Look) -> Self {
         let all = MultiProgress::with_draw_target(ProgressDrawTarget::stderr());
         let headline = all.add(ProgressBar::new(1).with_style(style("{spinner} [{pos}/{len}] {wide_msg}")));
-        let holdouts = all.add(ProgressBar::new(1).with_style(style("{msg}")));
+        let blockers = all.add(ProgressBar::new(1).with_style(style("{msg}")));
         headline.enable_steady_tick(TICK);
-        Self { all, headline, nodes: BTreeMap::new(), holdouts, look }
+        Self { all, headline, nodes: BTreeMap::new(), blockers, look }
     }
 
     fn show(&mut self, snapshot: &Snapshot) {
@@ -125,14 +125,14 @@ impl Bars {
         gone.for_each(|(_, bar)| bar.finish_and_clear());
         let width = snapshot.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
         snapshot.nodes.iter().for_each(|node| self.show_node(node, width));
-        self.holdouts.set_message(holdouts(snapshot));
+        self.blockers.set_message(blockers(snapshot));
     }
 
     fn show_node(&mut self, node: &NodeLine, width: usize) {
         let bar = self
             .nodes
             .entry(node.name.clone())
-            .or_insert_with(|| self.all.insert_before(&self.holdouts, ProgressBar::new(1)));
+            .or_insert_with(|| self.all.insert_before(&self.blockers, ProgressBar::new(1)));
         let (done, total) = node.share.unwrap_or((0, 1));
         bar.set_style(style("  {prefix} [{bar:24}] {wide_msg}"));
         bar.set_prefix(format!("{:width$}", node.name));
@@ -142,10 +142,10 @@ impl Bars {
     }
 }
 
-fn holdouts(snapshot: &Snapshot) -> String {
-    let mut lines: Vec<String> = snapshot.holdouts.iter().map(|holdout| holdout.text.clone()).collect();
-    if snapshot.holdouts_left_out > 0 {
-        lines.push(format!("... and {} more: lockstep cluster why", snapshot.holdouts_left_out));
+fn blockers(snapshot: &Snapshot) -> String {
+    let mut lines: Vec<String> = snapshot.blockers.iter().map(|blocker| blocker.text.clone()).collect();
+    if snapshot.blockers_left_out > 0 {
+        lines.push(format!("... and {} more: lockstep cluster why", snapshot.blockers_left_out));
     }
     lines.join("\n")
 }
@@ -158,21 +158,21 @@ fn style(template: &str) -> ProgressStyle {
 
 #[cfg(test)]
 mod tests {
-    use super::{Bars, HoldoutLine, Lines, NodeLine, REPEAT_AFTER_MS, Snapshot};
+    use super::{Bars, BlockerLine, Lines, NodeLine, REPEAT_AFTER_MS, Snapshot};
     use crate::render::Look;
     use indicatif::ProgressDrawTarget;
     use lockstep_core::Timestamp;
 
-    fn snapshot(headline: &str, holdouts: &[(&str, &str)]) -> Snapshot {
-        let line = |(who, text): &(&str, &str)| HoldoutLine { who: (*who).to_owned(), text: (*text).to_owned() };
+    fn snapshot(headline: &str, blockers: &[(&str, &str)]) -> Snapshot {
+        let line = |(who, text): &(&str, &str)| BlockerLine { who: (*who).to_owned(), text: (*text).to_owned() };
         Snapshot {
             steps: (1, 2),
             headline: headline.to_owned(),
             since: None,
             is_blocked: false,
             nodes: vec![NodeLine { name: "a".to_owned(), text: "ready".to_owned(), share: Some((1, 1)) }],
-            holdouts: holdouts.iter().map(line).collect(),
-            holdouts_left_out: 0,
+            blockers: blockers.iter().map(line).collect(),
+            blockers_left_out: 0,
         }
     }
 

@@ -1,17 +1,17 @@
 //! How far a change is, in the few lines that a person follows. Pure.
 
 use crate::render::{time, who};
+use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
-use lockstep_core::holdout::{Holdout, Subject};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::{NodeId, Timestamp};
 use lockstep_proto::view::{Change, Progress};
 use std::collections::BTreeMap;
 
-/// Holdouts that are named; `lockstep cluster why` has all.
-const HOLDOUTS_SHOWN_MAX: usize = 5;
+/// Blockers that are named; `lockstep cluster why` has all.
+const BLOCKERS_SHOWN_MAX: usize = 5;
 
-/// A node that has not answered for so long, and tells of no work, is named as a holdout.
+/// A node that has not answered for so long, and tells of no work, is named as a blocker.
 const AT_WORK_MS: u64 = 10_000;
 
 /// How reasons begin that say no more than that a node is not done yet.
@@ -36,14 +36,14 @@ pub(crate) struct Snapshot {
     /// One for each node of the step in flight, by name.
     pub(crate) nodes: Vec<NodeLine>,
     /// Whom it waits for; nodes that are simply at work are not among them.
-    pub(crate) holdouts: Vec<HoldoutLine>,
+    pub(crate) blockers: Vec<BlockerLine>,
     /// How many more there are.
-    pub(crate) holdouts_left_out: usize,
+    pub(crate) blockers_left_out: usize,
 }
 
 /// Whom it waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct HoldoutLine {
+pub(crate) struct BlockerLine {
     pub(crate) who: String,
     /// Why, and on a second line what to do.
     pub(crate) text: String,
@@ -62,9 +62,9 @@ pub(crate) struct NodeLine {
 impl Snapshot {
     /// How far a change is now.
     pub(crate) fn of(view: &Change, now: Timestamp) -> Self {
-        let mut holdouts = holdouts(view, now);
-        let holdouts_left_out = holdouts.len().saturating_sub(HOLDOUTS_SHOWN_MAX);
-        holdouts.truncate(HOLDOUTS_SHOWN_MAX);
+        let mut blockers = blockers(view, now);
+        let blockers_left_out = blockers.len().saturating_sub(BLOCKERS_SHOWN_MAX);
+        blockers.truncate(BLOCKERS_SHOWN_MAX);
         let is_done = |record: &&StepRecord| !record.is_unfinished();
         Self {
             steps: (view.change.steps.iter().filter(is_done).count(), view.change.steps.len()),
@@ -72,8 +72,8 @@ impl Snapshot {
             since: view.gate.as_ref().map(|gate| gate.gate.since).or(view.in_flight.as_ref().map(|f| f.since)),
             is_blocked: view.gate.as_ref().is_some_and(|gate| gate.is_blocked),
             nodes: view.in_flight.as_ref().map(|flight| nodes(view, flight)).unwrap_or_default(),
-            holdouts,
-            holdouts_left_out,
+            blockers,
+            blockers_left_out,
         }
     }
 
@@ -106,14 +106,14 @@ fn current(view: &Change) -> Option<usize> {
     in_flight.or_else(|| (!view.status.is_final()).then(|| view.change.next_step()).flatten())
 }
 
-/// All nodes that the step in flight, a progress report or a holdout mentions.
+/// All nodes that the step in flight, a progress report or a blocker mentions.
 fn nodes(view: &Change, flight: &InFlight) -> Vec<NodeLine> {
     let mut names: BTreeMap<NodeId, &str> =
         view.node_names.iter().map(|(id, name)| (*id, name.as_str())).collect();
     names.extend(view.progress.iter().map(|report| (report.node, report.node_name.as_str())));
-    for holdout in view.gate.iter().flat_map(|gate| &gate.gate.holdouts) {
-        if let Subject::Node(id) = holdout.subject {
-            names.insert(id, &holdout.name);
+    for blocker in view.gate.iter().flat_map(|gate| &gate.gate.blockers) {
+        if let Subject::Node(id) = blocker.subject {
+            names.insert(id, &blocker.name);
         }
     }
     let mut lines: Vec<NodeLine> = names.into_iter().map(|(id, name)| node(view, flight, id, name)).collect();
@@ -137,9 +137,9 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
         return line;
     }
     let report = view.progress.iter().find(|report| report.node == id && report.version == flight.version);
-    let holdout = view.gate.iter().flat_map(|gate| &gate.gate.holdouts);
+    let blocker = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
     let reason =
-        holdout.filter(|holdout| holdout.subject == Subject::Node(id)).map(|holdout| &holdout.reason).next();
+        blocker.filter(|blocker| blocker.subject == Subject::Node(id)).map(|blocker| &blocker.reason).next();
     let text =
         report.map(ToString::to_string).or(reason.cloned()).unwrap_or_else(|| flight.stage.name().to_owned());
     let share = report.and_then(|report| Some((report.rows_done, report.rows_total?)));
@@ -147,23 +147,23 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
 }
 
 /// Everybody but the nodes that are at work: their lines tell how far they are.
-fn holdouts(view: &Change, now: Timestamp) -> Vec<HoldoutLine> {
+fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
     let Some(waiting) = &view.gate else { return Vec::new() };
     let named =
-        waiting.gate.holdouts.iter().filter(|holdout| waiting.is_blocked || !is_at_work(view, holdout, now));
+        waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(view, blocker, now));
     named
-        .map(|holdout| HoldoutLine {
-            who: who(holdout),
-            text: format!("waits for {}: {}\n  -> {}", who(holdout), holdout.reason, holdout.remedy),
+        .map(|blocker| BlockerLine {
+            who: who(blocker),
+            text: format!("waits for {}: {}\n  -> {}", who(blocker), blocker.reason, blocker.remedy),
         })
         .collect()
 }
 
-fn is_at_work(view: &Change, holdout: &Holdout, now: Timestamp) -> bool {
-    let Subject::Node(node) = holdout.subject else { return false };
+fn is_at_work(view: &Change, blocker: &Blocker, now: Timestamp) -> bool {
+    let Subject::Node(node) = blocker.subject else { return false };
     let tells = |report: &Progress| report.node == node && report.age_ms < AT_WORK_MS;
-    AT_WORK_REASONS.iter().any(|reason| holdout.reason.starts_with(reason))
-        && (now.since_ms(holdout.since) < AT_WORK_MS || view.progress.iter().any(tells))
+    AT_WORK_REASONS.iter().any(|reason| blocker.reason.starts_with(reason))
+        && (now.since_ms(blocker.since) < AT_WORK_MS || view.progress.iter().any(tells))
 }
 
 /// What a change that failed or was cancelled left in the databases.

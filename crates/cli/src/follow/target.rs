@@ -1,7 +1,7 @@
 //! What a follower waits for. Pure.
 
+use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::Status;
-use lockstep_core::holdout::{Holdout, Subject};
 use lockstep_proto::view::Change;
 use std::fmt;
 
@@ -61,9 +61,9 @@ impl Target {
 
 /// True when no step is in flight and the change waits for a person or a time.
 fn only_waits(view: &Change) -> bool {
-    let holdouts = view.gate.iter().flat_map(|gate| &gate.gate.holdouts);
-    let is_on_purpose = |holdout: &Holdout| matches!(holdout.subject, Subject::Operator(_) | Subject::Time(_));
-    view.in_flight.is_none() && view.gate.is_some() && holdouts.into_iter().all(is_on_purpose)
+    let blockers = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
+    let is_on_purpose = |blocker: &Blocker| matches!(blocker.subject, Subject::Operator(_) | Subject::Time(_));
+    view.in_flight.is_none() && view.gate.is_some() && blockers.into_iter().all(is_on_purpose)
 }
 
 impl fmt::Display for Target {

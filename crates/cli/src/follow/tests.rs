@@ -15,7 +15,7 @@ fn check(view: &Change, expected: &[&str]) {
     let (done, total) = snapshot.steps;
     let mut lines = vec![format!("[{done}/{total}] {}", snapshot.dated_headline(sample::NOW))];
     lines.extend(snapshot.nodes.iter().map(|node| format!("{} {:?}: {}", node.name, node.share, node.text)));
-    lines.extend(snapshot.holdouts.iter().flat_map(|holdout| holdout.text.lines()).map(str::to_owned));
+    lines.extend(snapshot.blockers.iter().flat_map(|blocker| blocker.text.lines()).map(str::to_owned));
     assert_eq!(lines, expected);
 }
 
@@ -30,8 +30,8 @@ fn executing() -> Change {
     };
     view.progress = vec![sample::progress()];
     let gate = view.gate.as_mut().unwrap();
-    gate.gate.holdouts.truncate(1);
-    gate.gate.holdouts[0].reason = "has not executed yet: backfill of users".to_owned();
+    gate.gate.blockers.truncate(1);
+    gate.gate.blockers[0].reason = "has not executed yet: backfill of users".to_owned();
     view
 }
 
@@ -65,12 +65,12 @@ fn a_step_that_executes_shows_rows() {
 }
 
 #[test]
-fn a_node_is_named_as_a_holdout_when_it_tells_of_no_work() {
-    let shown = |view: &Change| Snapshot::of(view, sample::NOW).holdouts.len();
+fn a_node_is_named_as_a_blocker_when_it_tells_of_no_work() {
+    let shown = |view: &Change| Snapshot::of(view, sample::NOW).blockers.len();
     let mut silent = executing();
     silent.progress[0].age_ms = 60_000;
     assert_eq!(shown(&silent), 1, "for minutes");
-    silent.gate.as_mut().unwrap().gate.holdouts[0].since = sample::ago(1);
+    silent.gate.as_mut().unwrap().gate.blockers[0].since = sample::ago(1);
     assert_eq!(shown(&silent), 0, "for a second");
     silent.gate.as_mut().unwrap().is_blocked = true;
     assert_eq!(shown(&silent), 1, "blocked");

@@ -31,7 +31,7 @@ pub(crate) fn line(status: &Status, look: Look) -> String {
     };
     format!(
         "answered by {} at {}: {trust}; as of log index {}, term {}, asked {}",
-        status.answered_by_node(),
+        status.answered_by_agent(),
         status.answered_by,
         status.status.revision,
         status.status.term,

@@ -2,10 +2,10 @@
 
 use super::look::{Look, Tone, cell, finish};
 use super::time;
-use lockstep_core::audit::Record;
+use lockstep_proto::view::AuditRecord;
 
 /// Who did what, one act a line.
-pub(crate) fn audit(records: &[Record], look: Look) -> String {
+pub(crate) fn audit(records: &[AuditRecord], look: Look) -> String {
     if records.is_empty() {
         return "nothing in the audit trail".to_owned();
     }

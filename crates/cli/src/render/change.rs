@@ -27,7 +27,7 @@ pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
             String::new(),
             gate::headline(&waiting, look, now),
             look.paint(Tone::Faint, &gate::deadline(&waiting, now)),
-            gate::holdouts(&waiting.gate.holdouts, look, now),
+            gate::blockers(&waiting.gate.blockers, look, now),
         ]);
     }
     if !view.progress.is_empty() {

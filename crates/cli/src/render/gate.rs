@@ -3,12 +3,12 @@
 use super::look::{Look, Tone};
 use super::time;
 use lockstep_core::Timestamp;
-use lockstep_core::holdout::Holdout;
+use lockstep_core::blocker::Blocker;
 use lockstep_proto::view::{Gate, who};
 use std::fmt::Write as _;
 
-/// Holdouts that are listed; `-o json` has all.
-const HOLDOUTS_SHOWN_MAX: usize = 20;
+/// Blockers that are listed; `-o json` has all.
+const BLOCKERS_SHOWN_MAX: usize = 20;
 
 /// One line: the step, how far it is, since when, and whether that is too long.
 pub(crate) fn headline(gate: &Gate, look: Look, now: Timestamp) -> String {
@@ -36,23 +36,23 @@ pub(crate) fn deadline(gate: &Gate, now: Timestamp) -> String {
 }
 
 /// Who, since when, why, and on the line below it what to do. Lines are not wrapped, so that a command can be copied whole.
-pub(crate) fn holdouts(holdouts: &[Holdout], look: Look, now: Timestamp) -> String {
-    let shown = &holdouts[..holdouts.len().min(HOLDOUTS_SHOWN_MAX)];
-    let rows: Vec<(String, String, &Holdout)> =
-        shown.iter().map(|holdout| (who(holdout), time::age(holdout.since, now), holdout)).collect();
+pub(crate) fn blockers(blockers: &[Blocker], look: Look, now: Timestamp) -> String {
+    let shown = &blockers[..blockers.len().min(BLOCKERS_SHOWN_MAX)];
+    let rows: Vec<(String, String, &Blocker)> =
+        shown.iter().map(|blocker| (who(blocker), time::age(blocker.since, now), blocker)).collect();
     let who_width = width("WHO", rows.iter().map(|(who, ..)| who));
     let age_width = width("AGE", rows.iter().map(|(_, age, _)| age));
     let mut text = look.paint(Tone::Strong, &format!("{:who_width$}  {:age_width$}  WHY", "WHO", "AGE"));
-    for (who, age, holdout) in &rows {
-        let remedy = look.paint(Tone::Faint, &format!("-> {}", holdout.remedy));
+    for (who, age, blocker) in &rows {
+        let remedy = look.paint(Tone::Faint, &format!("-> {}", blocker.remedy));
         let _ = write!(
             text,
             "\n{who:who_width$}  {age:age_width$}  {}\n{:who_width$}  {:age_width$}  {remedy}",
-            holdout.reason, "", ""
+            blocker.reason, "", ""
         );
     }
-    if holdouts.len() > shown.len() {
-        let _ = write!(text, "\n... and {} more: lockstep cluster why -o json", holdouts.len() - shown.len());
+    if blockers.len() > shown.len() {
+        let _ = write!(text, "\n... and {} more: lockstep cluster why -o json", blockers.len() - shown.len());
     }
     text
 }

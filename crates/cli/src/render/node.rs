@@ -20,10 +20,10 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
         ("version", node.position.to_string()),
         ("schema", node.fingerprint.0.clone()),
         ("database", format!("{role}; database id {}", node.database_id)),
-        ("raft", status::raft(member).to_owned()),
+        ("raft", status::raft(member)),
         ("health", look.paint(health_tone, &health)),
-        ("agents reach it at", node.addresses.peer.clone()),
-        ("clients reach it at", node.addresses.client.clone()),
+        ("agents reach it at", member.agent.addresses.peer.clone()),
+        ("clients reach it at", member.agent.addresses.client.clone()),
         ("joined", format!("{} ago ({})", time::age(node.joined_at, now), time::point(node.joined_at))),
     ];
     if let Some(drift) = &node.drift {

@@ -10,6 +10,8 @@ use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, Warning, who};
 /// Characters of a node's health in a table of nodes; more would push the rest off the screen.
 const HEALTH_CHARS_MAX: usize = 50;
 
+const ROWS_MAX: usize = 20;
+
 /// The whole screen.
 pub(crate) fn status(view: &Status, look: Look) -> String {
     let cluster = &view.status;
@@ -17,7 +19,11 @@ pub(crate) fn status(view: &Status, look: Look) -> String {
     parts.extend([headline(cluster, look), answered::line(view, look)]);
     parts.extend(answered::silent(view, look));
     parts.push(String::new());
-    parts.push(table(&cluster.members, |member| view.is_silent(member), look));
+    let shown = most_telling(&cluster.members);
+    parts.push(table(&shown, |member| view.is_silent(member), look));
+    if shown.len() < cluster.members.len() {
+        parts.push(format!("and {} more nodes (lockstep node list)", cluster.members.len() - shown.len()));
+    }
     parts.push(String::new());
     parts.push(agreement(cluster, look));
     parts.push(format!("sessions: {}; versions in use differ by {}", cluster.sessions, spread(cluster, look)));
@@ -31,6 +37,21 @@ pub(crate) fn status(view: &Status, look: Look) -> String {
         parts.extend(warnings.into_iter().map(|warning| warning_line(warning, look)));
     }
     parts.join("\n")
+}
+
+/// Of many nodes, those that fit on a screen: first one of each agent, and those in trouble before the others.
+fn most_telling(members: &[Member]) -> Vec<Member> {
+    let mut shown = members.to_vec();
+    if shown.len() > ROWS_MAX {
+        shown.sort_by_key(|member| {
+            (member.health == Health::Healthy, member.node.is_active(), member.progress.is_empty())
+        });
+        let mut agents = std::collections::BTreeSet::new();
+        let (first, others): (Vec<_>, Vec<_>) =
+            shown.into_iter().partition(|member| agents.insert(member.agent.id));
+        shown = first.into_iter().chain(others).take(ROWS_MAX).collect();
+    }
+    shown
 }
 
 fn headline(cluster: &ClusterStatus, look: Look) -> String {
@@ -77,7 +98,7 @@ fn row(member: &Member, (health_tone, health): (Tone, String)) -> Vec<Cell> {
         cell(Tone::Plain, raft(member)),
         cell(health_tone, health),
         cell(Tone::Plain, seen),
-        cell(Tone::Plain, &node.addresses.client),
+        cell(Tone::Plain, &member.agent.addresses.client),
         cell(Tone::Plain, doing),
     ]
 }
@@ -100,13 +121,14 @@ pub(crate) fn state(node: &node::Node) -> (Tone, &'static str) {
     }
 }
 
-/// What the member is in Raft.
-pub(crate) fn raft(member: &Member) -> &'static str {
-    match member.raft_role {
+/// What the member's agent is in Raft, with its name where that differs.
+pub(crate) fn raft(member: &Member) -> String {
+    let role = match member.raft_role {
         _ if member.is_leader => "leader",
         Some(role) => role.name(),
         None => "unknown",
-    }
+    };
+    if member.agent.name == member.node.name { role.to_owned() } else { format!("{role} ({})", member.agent.name) }
 }
 
 /// How the member is doing, with why if not well.
@@ -160,8 +182,8 @@ fn spread(cluster: &ClusterStatus, look: Look) -> String {
 }
 
 fn waiting(waiting: &Gate, look: Look, now: Timestamp) -> String {
-    let count = waiting.gate.holdouts.len();
-    let names: Vec<String> = waiting.gate.holdouts.iter().take(3).map(who).collect();
+    let count = waiting.gate.blockers.len();
+    let names: Vec<String> = waiting.gate.blockers.iter().take(3).map(who).collect();
     let more = if count > names.len() { format!(" and {} more", count - names.len()) } else { String::new() };
     format!(
         "{}\n  waits for {}{more} (lockstep cluster why)",

@@ -7,9 +7,7 @@ use lockstep_core::node::Fingerprint;
 use lockstep_core::session::{Compatibility, Eviction};
 use lockstep_core::step::{Action, Assertion, Backfill, RowWrite};
 use lockstep_core::version::{Entry, Outcome};
-use lockstep_core::{
-    ChangeId, Difference, Drift, LogIndex, SessionId, Version, audit as core_audit, node as core_node,
-};
+use lockstep_core::{ChangeId, Difference, Drift, LogIndex, SessionId, Version, node as core_node};
 use lockstep_proto::view;
 use std::collections::BTreeSet;
 
@@ -61,14 +59,14 @@ fn ages_and_deadlines_are_told_by_the_clusters_time() {
     ahead(&mut waiting.now);
     ahead(&mut waiting.gate.since);
     ahead(&mut waiting.gate.blocked_at);
-    waiting.gate.holdouts.iter_mut().for_each(|holdout| ahead(&mut holdout.since));
+    waiting.gate.blockers.iter_mut().for_each(|blocker| ahead(&mut blocker.since));
     assert_eq!(why(&status, Look::PLAIN), expected);
 }
 
 #[test]
 fn a_change_that_is_paused() {
     let mut view = change_view();
-    let hold = Hold { reason: "sale until noon".to_owned(), by: "kim".to_owned(), at: ago(60) };
+    let hold = Hold { reason: "sale until noon".into(), by: "kim".to_owned(), at: ago(60) };
     view.change.holds.insert("operator".to_owned(), hold);
     let text = change(&view, Look::PLAIN, NOW);
     assert!(text.contains("running, PAUSED"), "{text}");
@@ -141,9 +139,9 @@ fn why_without_a_quorum() {
 fn why_stays_on_one_screen() {
     let mut status = sample::waiting();
     let gate = status.status.gates.first_mut().unwrap();
-    let session = gate.gate.holdouts[1].clone();
-    gate.gate.holdouts.extend((100..300).map(|id| lockstep_core::holdout::Holdout {
-        subject: lockstep_core::holdout::Subject::Session(SessionId(id)),
+    let session = gate.gate.blockers[1].clone();
+    gate.gate.blockers.extend((100..300).map(|id| lockstep_core::blocker::Blocker {
+        subject: lockstep_core::blocker::Subject::Session(SessionId(id)),
         ..session.clone()
     }));
     let text = why(&status, Look::PLAIN);
@@ -311,7 +309,7 @@ fn a_list_of_versions() {
 #[test]
 fn an_audit_trail() {
     let records = [
-        core_audit::Record {
+        lockstep_proto::view::AuditRecord {
             index: LogIndex(1_200),
             at: ago(20),
             actor: "kim".to_owned(),
@@ -319,7 +317,7 @@ fn an_audit_trail() {
             reason: "its machine burnt".to_owned(),
             overridden: vec!["shard-d".to_owned()],
         },
-        core_audit::Record {
+        lockstep_proto::view::AuditRecord {
             index: LogIndex(1_000),
             at: ago(300),
             actor: "dana".to_owned(),

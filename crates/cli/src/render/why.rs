@@ -5,7 +5,7 @@ use super::look::{Look, Tone};
 use super::status::warning_line;
 use super::{answered, at_work};
 use crate::view::{Status, Why};
-use lockstep_core::holdout::Subject;
+use lockstep_core::blocker::Subject;
 use lockstep_proto::view::{Progress, Warning};
 
 /// What the next move waits for, who said so, and who could not be asked.
@@ -24,7 +24,7 @@ pub(crate) fn why(status: &Status, look: Look) -> String {
                 format!(
                     "{}\n{deadline}\n\n{}",
                     gate::headline(waiting, look, now),
-                    gate::holdouts(&waiting.gate.holdouts, look, now)
+                    gate::blockers(&waiting.gate.blockers, look, now)
                 )
             };
             parts.push(gates.iter().map(section).collect::<Vec<_>>().join("\n\n"));
@@ -50,10 +50,10 @@ fn cut_off(status: &Status) -> impl Iterator<Item = &Warning> {
     status.findings.iter().filter(|warning| warning.kind == "cut_off")
 }
 
-/// Long work of nodes that are no holdouts: the reasons of holdouts tell already what they do.
+/// Long work of nodes that are no blockers: the reasons of blockers tell already what they do.
 fn working(status: &Status) -> Vec<&Progress> {
-    let holdouts = || status.status.gates.iter().flat_map(|gate| &gate.gate.holdouts);
-    let is_named = |report: &&Progress| holdouts().any(|holdout| holdout.subject == Subject::Node(report.node));
+    let blockers = || status.status.gates.iter().flat_map(|gate| &gate.gate.blockers);
+    let is_named = |report: &&Progress| blockers().any(|blocker| blocker.subject == Subject::Node(report.node));
     let reports = status.status.members.iter().flat_map(|member| &member.progress);
     let is_long = |report: &&Progress| report.rows_done > 0 || report.rows_total.is_some();
     reports.filter(is_long).filter(|report| !is_named(report)).collect()

@@ -85,7 +85,7 @@ pub(crate) fn schema_groups(status: &ClusterStatus) -> BTreeMap<Position, BTreeM
 /// One more lost voter and the cluster stands still.
 fn unheard(best: &ClusterStatus) -> Option<Warning> {
     let (heard, voters) = voters_heard(best);
-    let is_known = best.leader == Some(best.this_node);
+    let is_known = best.leader == Some(best.this_agent);
     (is_known && voters > 2 && 2 * heard > voters && 2 * (heard - 1) <= voters).then(|| {
         warning(
             "quorum_at_risk",

@@ -125,20 +125,19 @@ impl Agent {
 }
 
 impl Status {
-    /// Name of the node whose agent answered.
-    pub(crate) fn answered_by_node(&self) -> &str {
+    /// Name of the agent that answered.
+    pub(crate) fn answered_by_agent(&self) -> &str {
         this_name(&self.status).unwrap_or("an agent that is no member any more")
     }
 
     /// Name of the leader, if the answering agent knows one.
     pub(crate) fn leader(&self) -> Option<&str> {
-        let leader = self.status.leader?;
-        self.status.members.iter().find(|member| member.node.id == leader).map(|member| member.node.name.as_str())
+        self.status.agent_name(self.status.leader?)
     }
 
     /// True when the member's agent was asked at its client address and did not answer.
     pub(crate) fn is_silent(&self, member: &Member) -> bool {
-        let address = &member.node.addresses.client;
+        let address = &member.agent.addresses.client;
         self.agents.iter().any(|agent| agent.error.is_some() && bare(&agent.endpoint) == address)
     }
 
@@ -151,8 +150,7 @@ impl Status {
 }
 
 pub(super) fn this_name(status: &ClusterStatus) -> Option<&str> {
-    let this = status.members.iter().find(|member| member.node.id == status.this_node);
-    this.map(|member| member.node.name.as_str())
+    status.agent_name(status.this_agent)
 }
 
 /// A leader with a majority is trusted most, then the highest term, then who has applied most.
@@ -165,7 +163,7 @@ fn trust(status: &ClusterStatus) -> (Freshness, u64, LogIndex) {
 pub(super) fn freshness(status: &ClusterStatus) -> Freshness {
     match status.leader {
         None => Freshness::Stale,
-        Some(leader) if leader != status.this_node => Freshness::Follower,
+        Some(leader) if leader != status.this_agent => Freshness::Follower,
         Some(_) => {
             let (heard, voters) = voters_heard(status);
             if 2 * heard > voters { Freshness::Leader } else { Freshness::Stale }
@@ -175,9 +173,9 @@ pub(super) fn freshness(status: &ClusterStatus) -> Freshness {
 
 /// How many voters the leader hears, itself among them, and how many there are.
 pub(crate) fn voters_heard(status: &ClusterStatus) -> (usize, usize) {
-    let voters = || status.members.iter().filter(|member| member.raft_role == Some(RaftRole::Voter));
+    let voters = || status.agents().filter(|member| member.raft_role == Some(RaftRole::Voter));
     let is_heard = |health| matches!(health, Health::Healthy | Health::Degraded);
-    let heard = voters().filter(|member| member.node.id == status.this_node || is_heard(member.health));
+    let heard = voters().filter(|member| member.agent.id == status.this_agent || is_heard(member.health));
     (heard.count(), voters().count())
 }
 

@@ -2,7 +2,7 @@
 
 use super::sample::{self, NOW, cluster};
 use super::{Answer, Freshness, Observation, Status, Why};
-use lockstep_core::{LogIndex, NodeId};
+use lockstep_core::{AgentId, LogIndex, NodeId};
 use lockstep_proto::view::{ClusterStatus, Health};
 
 /// The format that programs depend on: fields are added, never renamed or taken away.
@@ -22,15 +22,15 @@ fn observe(statuses: impl IntoIterator<Item = ClusterStatus>) -> Status {
 
 fn observation(statuses: impl IntoIterator<Item = ClusterStatus>, quorum_problem: Option<String>) -> Observation {
     let answer =
-        |status: ClusterStatus| Answer { endpoint: format!("agent-{}", status.this_node), result: Ok(status) };
+        |status: ClusterStatus| Answer { endpoint: format!("agent-{}", status.this_agent), result: Ok(status) };
     Observation { asked_at: NOW, answers: statuses.into_iter().map(answer).collect(), quorum_problem }
 }
 
 /// The view of another agent of the sample cluster.
 fn seen_by(node: u64, leader: Option<u64>, term: u64, revision: u64) -> ClusterStatus {
     ClusterStatus {
-        this_node: NodeId(node),
-        leader: leader.map(NodeId),
+        this_agent: AgentId(node),
+        leader: leader.map(AgentId),
         term,
         revision: LogIndex(revision),
         history_digest: format!("digest-of-{revision}"),
@@ -58,7 +58,7 @@ fn the_most_trustworthy_answer_is_shown() {
         (vec![leading(1, 3, 0), seen_by(3, Some(2), 4, 900)], "shard-c", Freshness::Follower),
     ] {
         let status = observe(statuses);
-        assert_eq!((status.answered_by_node(), status.freshness), (expected_node, expected));
+        assert_eq!((status.answered_by_agent(), status.freshness), (expected_node, expected));
     }
 }
 

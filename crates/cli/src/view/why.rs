@@ -13,7 +13,7 @@ pub(crate) struct Why {
     /// The endpoint that answered.
     pub(crate) answered_by: String,
     /// Its node's name.
-    pub(crate) answered_by_node: String,
+    pub(crate) answered_by_agent: String,
     /// How far that can be trusted.
     pub(crate) freshness: Freshness,
     /// Why nothing can be decided now; `null` when it can.
@@ -53,7 +53,7 @@ impl Why {
         Self {
             asked_at: status.asked_at,
             answered_by: status.answered_by.clone(),
-            answered_by_node: status.answered_by_node().to_owned(),
+            answered_by_agent: status.answered_by_agent().to_owned(),
             freshness: status.freshness,
             quorum_problem: status.quorum_problem.clone(),
             revision: status.status.revision,

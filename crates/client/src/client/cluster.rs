@@ -6,7 +6,7 @@ use super::{
 };
 use crate::watch::Watch;
 use crate::{Error, view};
-use lockstep_core::{LogIndex, Timestamp, audit};
+use lockstep_core::{LogIndex, Timestamp};
 use lockstep_proto::{convert, v1};
 use std::time::Duration;
 
@@ -73,12 +73,25 @@ impl Client {
     ///
     /// # Errors
     ///
-    /// [`crate::Kind::Denied`] without the role admin; [`crate::Kind::NotNow`], with the holdouts, when it takes force.
+    /// [`crate::Kind::Denied`] without the role admin; [`crate::Kind::NotNow`], with the blockers, when it takes force.
     pub async fn remove_node(&self, name: &str, reason: &str, force: bool) -> Result<LogIndex, Error> {
+        self.remove(name, reason, force, false).await
+    }
+
+    /// Removes an agent and all its nodes for good. Returns the log index at which that took effect.
+    ///
+    /// # Errors
+    ///
+    /// As [`Client::remove_node`].
+    pub async fn remove_agent(&self, name: &str, reason: &str, force: bool) -> Result<LogIndex, Error> {
+        self.remove(name, reason, force, true).await
+    }
+
+    async fn remove(&self, name: &str, reason: &str, force: bool, is_agent: bool) -> Result<LogIndex, Error> {
         let request_id = self.next_request_id();
         let call = self.writing("remove node", &request_id);
         let (name, reason) = (name.to_owned(), reason.to_owned());
-        let message = v1::RemoveNodeRequest { request_id, name, reason, force };
+        let message = v1::RemoveNodeRequest { request_id, name, reason, force, is_agent };
         Ok(LogIndex(self.call(call, message, send!(cluster, remove_node)).await?.message.revision))
     }
 
@@ -141,7 +154,7 @@ impl Client {
     /// # Errors
     ///
     /// [`crate::Kind::Invalid`] when the page token is none.
-    pub async fn list_audit(&self, page: &PageRequest) -> Result<view::Page<audit::Record>, Error> {
+    pub async fn list_audit(&self, page: &PageRequest) -> Result<view::Page<view::AuditRecord>, Error> {
         const OPERATION: &str = "list audit";
         let message = v1::ListAuditRequest { page_size: page.size, page_token: page.token() };
         let answer = self.call(self.reading(OPERATION), message, send!(cluster, list_audit)).await?.message;

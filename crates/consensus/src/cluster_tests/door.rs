@@ -1,6 +1,6 @@
 use super::harness::{CLUSTER, Cluster, admin, call, config, header};
 use crate::{Config, Error, Proposal};
-use lockstep_core::{Command, NodeId};
+use lockstep_core::{AgentId, Command};
 use lockstep_proto::v1::{
     FindMembersRequest, ForwardProposalsRequest, GetAuthorityRequest, PushSoftStateRequest,
     RenewCertificateRequest,
@@ -88,8 +88,8 @@ async fn an_agent_reports_for_itself_alone() {
     let cluster = Cluster::of(2).await;
     cluster.active().await;
     let (leader, follower) = (&cluster.agents[cluster.leader().await], &cluster.agents[cluster.follower().await]);
-    let forward = async |node: Option<NodeId>| {
-        let node = node.expect("a member");
+    let forward = async |node: Option<AgentId>| {
+        let node = lockstep_core::NodeId(node.expect("a member").0);
         let report = Proposal::of_agent(&follower.name, Command::ReportDrift { node, drift: Default::default() });
         let proposals = vec![serde_json::to_vec(&report).expect("encoded").into()];
         let request = ForwardProposalsRequest { header: header(leader.id().expect("a member").0), proposals };

@@ -7,7 +7,7 @@ use lockstep_core::command::{Actor, FORMAT, Role};
 use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::session::Compatibility;
 use lockstep_core::token;
-use lockstep_core::{Command, Engine, LogIndex, NodeId, RequestId, State, Timestamp, Version};
+use lockstep_core::{AgentId, Command, Engine, LogIndex, RequestId, State, Timestamp, Version};
 use lockstep_proto::v1::PeerHeader;
 use lockstep_proto::v1::peer_service_client::PeerServiceClient;
 use lockstep_storage::{OpenOptions, Store};
@@ -155,7 +155,7 @@ impl Cluster {
     pub(super) async fn active(&self) {
         for agent in &self.agents {
             let command = Command::ReportCaughtUp {
-                node: agent.id().expect("a member"),
+                node: lockstep_core::NodeId(agent.id().expect("a member").0),
                 position: Default::default(),
                 drift: Default::default(),
             };
@@ -327,7 +327,7 @@ impl Agent {
         self.run(|consensus| async move { consensus.confirm_leadership().await }).await
     }
 
-    pub(super) async fn bootstrap(&self) -> Result<NodeId, Error> {
+    pub(super) async fn bootstrap(&self) -> Result<AgentId, Error> {
         let candidate = self.candidate();
         let admin = token::hash(ADMIN_SECRET);
         let node =
@@ -351,13 +351,14 @@ impl Agent {
         call(address, Connector::to_members(self.consensus().credentials(), CLUSTER))
     }
 
-    pub(super) fn join(&self, via: &str) -> BoxFuture<'static, Result<NodeId, Error>> {
+    pub(super) fn join(&self, via: &str) -> BoxFuture<'static, Result<AgentId, Error>> {
         let (candidate, via, token) = (self.candidate(), vec![via.to_owned()], self.token(SECRET));
         self.run(|consensus| async move { consensus.join(&via, candidate, &token, false).await })
     }
 
     pub(super) fn candidate(&self) -> Candidate {
         Candidate {
+            agent: self.name.clone(),
             name: self.name.clone(),
             engine: Engine::Sqlite,
             role: lockstep_core::node::Role::Primary,
@@ -372,8 +373,8 @@ impl Agent {
         }
     }
 
-    pub(super) fn id(&self) -> Option<NodeId> {
-        self.consensus().identity().map(|identity| NodeId(identity.node_id))
+    pub(super) fn id(&self) -> Option<AgentId> {
+        self.consensus().identity().map(|identity| AgentId(identity.node_id))
     }
 
     pub(super) fn status(&self) -> Status {

@@ -1,6 +1,6 @@
 use super::harness::{CLUSTER, Cluster, SECRET, config, eventually, open_session};
 use crate::Error;
-use lockstep_core::{NodeId, Refusal};
+use lockstep_core::{AgentId, Refusal};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 #[tokio::test]
@@ -13,7 +13,7 @@ async fn a_node_joins_through_a_follower_and_its_id_is_the_log_index() {
     cluster.settled(4).await;
     cluster.agents[3].propose(open_session("client")).await.expect("the new one forwards");
     cluster.equal_digests().await;
-    assert_eq!(cluster.agents[3].state(|state| state.node_named("node-4").map(|node| node.id)), Some(id));
+    assert_eq!(cluster.agents[3].state(|state| state.agent_named("node-4").map(|node| node.id)), Some(id));
 }
 
 #[tokio::test]
@@ -25,7 +25,7 @@ async fn joining_again_with_the_same_data_is_the_same_node() {
     cluster.agents[1].kill();
     cluster.agents[1].restart().await;
     assert_eq!(cluster.agents[1].join(&via).await.ok(), id);
-    assert_eq!(cluster.agents[0].state(|state| state.nodes().len()), 2);
+    assert_eq!(cluster.agents[0].state(|state| state.agents().len()), 2);
 }
 
 /// A way to `target` on which no answer comes back but that to the greeting: without it, nothing would be asked.
@@ -67,7 +67,7 @@ async fn an_answer_that_was_lost_does_not_make_two_nodes() {
     cluster.add_agent().await;
     let joining = tokio::spawn(cluster.agents[1].join(&deaf));
     let leader = &cluster.agents[0];
-    eventually("the cluster has let it in", || leader.state(|state| state.nodes().len() == 2)).await;
+    eventually("the cluster has let it in", || leader.state(|state| state.agents().len() == 2)).await;
     assert_eq!(cluster.agents[1].id(), None, "it does not know yet");
     cluster.agents[1].kill();
     assert!(joining.await.expect("no panic").is_err());
@@ -75,8 +75,8 @@ async fn an_answer_that_was_lost_does_not_make_two_nodes() {
     let id = cluster.agents[1].join(&via).await.expect("joined");
     cluster.settled(2).await;
     assert_eq!(
-        cluster.agents[0].state(|state| state.nodes().keys().copied().collect::<Vec<_>>()),
-        [NodeId(1), id]
+        cluster.agents[0].state(|state| state.agents().keys().copied().collect::<Vec<_>>()),
+        [AgentId(1), id]
     );
 }
 
@@ -114,7 +114,7 @@ async fn a_live_node_is_replaced_only_once_it_has_stopped() {
 #[tokio::test]
 async fn bootstrap_goes_on_where_it_was_interrupted_and_never_takes_over_other_data() {
     let mut cluster = Cluster::of(1).await;
-    assert_eq!(cluster.agents[0].bootstrap().await.ok(), Some(NodeId(1)));
+    assert_eq!(cluster.agents[0].bootstrap().await.ok(), Some(AgentId(1)));
     let candidate = cluster.agents[0].candidate();
     let outcome = cluster.agents[0]
         .run(|consensus| async move { consensus.bootstrap("another", candidate, "").await })
@@ -134,7 +134,7 @@ async fn the_first_agent_may_ask_again_for_its_cluster_while_another_one_leads()
         cluster.leader().await;
         cluster.agents[0].restart().await;
     }
-    assert_eq!(cluster.agents[0].bootstrap().await.ok(), Some(NodeId(1)));
+    assert_eq!(cluster.agents[0].bootstrap().await.ok(), Some(AgentId(1)));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

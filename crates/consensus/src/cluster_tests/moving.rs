@@ -68,7 +68,7 @@ async fn all_that_moved_at_once_find_each_other_at_the_configured_addresses() {
     cluster.settled(5).await;
     cluster.equal_digests().await;
     let told: Vec<_> =
-        cluster.agents[0].state(|state| state.nodes().values().map(|node| node.addresses.peer.clone()).collect());
+        cluster.agents[0].state(|state| state.agents().values().map(|node| node.addresses.peer.clone()).collect());
     let expected: Vec<_> = cluster.agents.iter().map(|agent| agent.address.clone()).collect();
     assert_eq!(told, expected);
 }

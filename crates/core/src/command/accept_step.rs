@@ -4,12 +4,11 @@
 //! are adopted if they are equal on all nodes, and count as drift if not: from there `node repair` and `node accept` lead on.
 
 use super::Reply;
-use super::change::wrong_state;
 use crate::change::{Change, StepStatus};
 use crate::event::Event;
 use crate::gate;
 use crate::in_flight::{RevertReason, Stage};
-use crate::refusal::Refusal;
+use crate::message::{Action, Ending, Objection, Refusal, Situation};
 use crate::state::{Context, State, require_reason};
 
 pub(super) fn accept(
@@ -18,7 +17,7 @@ pub(super) fn accept(
     name: &str,
     reason: &str,
 ) -> Result<Reply, Refusal> {
-    let action = format!("accept change {name} as it is");
+    let action = Action::Accept { change: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
     let id = state.change_id(name)?;
@@ -26,23 +25,20 @@ pub(super) fn accept(
     if let Some(how) = state.how_it_was_accepted(change) {
         return Ok(Reply::unchanged(how, state.ended_at(change)));
     }
-    let refuse = |how: &str| Err(wrong_state("accept change", name, how));
-    let Some(flight) = state.flight_of(id) else { return refuse("none of its steps is in flight") };
+    let refuse = |how: Situation| Err(action.refused(how));
+    let Some(flight) = state.flight_of(id) else { return refuse(Situation::NothingInFlight) };
     match flight.stage {
         Stage::Reverting { .. } => {}
         Stage::Executing { .. } if !state.is_reversible(flight) => {}
         Stage::Executing { .. } | Stage::Settling { .. } if state.doubt().is_some() => {}
         Stage::Executing { .. } | Stage::Preparing { .. } => {
-            return refuse(&format!(
-                "its step in flight can be reverted: lockstep change cancel {name} --reason ..."
-            ));
+            return refuse(Situation::Reversible { change: name.to_owned() });
         }
         Stage::Settling { .. } => {
-            return refuse("every node holds its version; lockstep cluster why says what is waited for");
+            return refuse(Situation::AwaitsClients);
         }
     }
-    let overridden =
-        state.flight_holdouts(flight).map(|holdout| format!("{} ({})", holdout.name, holdout.reason)).collect();
+    let overridden = state.flight_blockers(flight).map(Objection::from).collect();
     let (by, version) = (context.actor.name.clone(), flight.version);
     gate::start_reverting(state, context, version, RevertReason::Accepted { by, reason: reason.to_owned() });
     context.record(state, action, reason, overridden);
@@ -52,15 +48,15 @@ pub(super) fn accept(
 
 impl State {
     /// `None` unless a step of the change was, or is being, accepted as it is.
-    pub(super) fn how_it_was_accepted(&self, change: &Change) -> Option<String> {
-        if let Some(Stage::Reverting { reason: reason @ RevertReason::Accepted { .. }, .. }) =
+    pub(super) fn how_it_was_accepted(&self, change: &Change) -> Option<Ending> {
+        if let Some(Stage::Reverting { reason: RevertReason::Accepted { by, reason }, .. }) =
             self.flight_of(change.id).map(|flight| &flight.stage)
         {
-            return Some(format!("it is being {reason}"));
+            return Some(Ending::Accepting { by: by.clone(), reason: reason.clone() });
         }
         change.steps.iter().rev().find_map(|record| match &record.status {
             StepStatus::Accepted { by, reason, .. } => {
-                Some(format!("step {} was accepted as it is by {by}: {reason}", record.step.name))
+                Some(Ending::Accepted { step: record.step.name.clone(), by: by.clone(), reason: reason.clone() })
             }
             _ => None,
         })

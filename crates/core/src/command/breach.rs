@@ -9,8 +9,8 @@ use crate::gate;
 use crate::ids::{ChangeId, NodeId, Version};
 use crate::in_flight::{InFlight, RevertReason, Stage};
 use crate::limits::Breach;
+use crate::message::{Action, Reason, Refusal, Staleness};
 use crate::node::Node;
-use crate::refusal::Refusal;
 use crate::state::{Context, State};
 
 /// Under this name a step that cannot be undone is held instead.
@@ -30,19 +30,19 @@ pub(super) fn report(
     let (node, flight) = require_reporter(state, context, id, version)?;
     let (change, is_reversible) = (flight.change, state.is_reversible(flight));
     match flight.stage {
-        Stage::Preparing { .. } => return Err(stale(node, version, "the step is not confirmed")),
-        Stage::Reverting { .. } => return Err(stale(node, version, "the step is being reverted already")),
+        Stage::Preparing { .. } => return Err(stale(node, version, Staleness::NotConfirmed)),
+        Stage::Reverting { .. } => return Err(stale(node, version, Staleness::AlreadyReverting)),
         Stage::Executing { .. } | Stage::Settling { .. } => {}
     }
     if !state.nodes.get(&id).is_some_and(Node::is_active) {
-        return Err(stale(node, version, "the node is not active"));
+        return Err(stale(node, version, Staleness::NotActive));
     }
     context.events.push(Event::NodeReported { node: id, version });
-    let reason = RevertReason::Breached { node, breach: breach.clone() };
+    let breach = breach.clone();
     if is_reversible {
-        gate::start_reverting(state, context, version, reason);
+        gate::start_reverting(state, context, version, RevertReason::Breached { node, breach });
     } else {
-        hold(state, context, change, HOLD, format!("{reason}; its step in flight has no revert"));
+        hold(state, context, change, HOLD, Reason::Breached { node, breach, is_irreversible: true });
     }
     Ok(Reply::Done)
 }
@@ -57,7 +57,7 @@ pub(super) fn observe(
     let (node, _) = require_reporter(state, context, id, version)?;
     let has_executed = |canary: &NodeId| state.nodes.get(canary).is_some_and(|node| node.position.holds(version));
     let Some(trial) = state.trials.get_mut(&version).filter(|trial| has_executed(&trial.node)) else {
-        return Err(stale(node, version, "the step is not soaking"));
+        return Err(stale(node, version, Staleness::NotSoaking));
     };
     trial.observations.insert(id, observation.clone());
     context.events.push(Event::NodeReported { node: id, version });
@@ -73,24 +73,24 @@ pub(crate) fn judge_canary(state: &mut State, context: &mut Context<'_>, flight:
     };
     context.events.push(Event::ChangeUpdated { change: flight.change });
     let Some(breach) = trial.breach() else { return };
-    let reason = RevertReason::Breached { node: node.name.clone(), breach };
+    let (node, is_irreversible) = (node.name.clone(), !state.is_reversible(flight));
     let pauses = state.changes[&flight.change].canary.as_ref().is_some_and(|canary| canary.pauses);
-    if pauses || !state.is_reversible(flight) {
-        hold(state, context, flight.change, CANARY_HOLD, reason.to_string());
+    if pauses || is_irreversible {
+        hold(state, context, flight.change, CANARY_HOLD, Reason::Breached { node, breach, is_irreversible });
     } else {
-        gate::start_reverting(state, context, flight.version, reason);
+        gate::start_reverting(state, context, flight.version, RevertReason::Breached { node, breach });
     }
 }
 
 /// Placed once: an existing hold tells of the first breach.
-pub(super) fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, name: &str, reason: String) {
+pub(super) fn hold(state: &mut State, context: &mut Context<'_>, id: ChangeId, name: &str, reason: Reason) {
     let change = state.change_mut(id);
     if change.holds.contains_key(name) {
         return;
     }
-    let action = format!("hold change {} ({name})", change.name);
+    let action = Action::Pause { change: change.name.clone() };
     let by = context.actor.name.clone();
     change.holds.insert(name.to_owned(), Hold { reason: reason.clone(), by, at: context.at });
-    context.record(state, action, &reason, Vec::new());
+    context.record(state, action, reason, Vec::new());
     context.events.push(Event::ChangeUpdated { change: id });
 }

@@ -9,7 +9,7 @@ use crate::event::Event;
 use crate::gate;
 use crate::ids::{ChangeId, Timestamp};
 use crate::in_flight::{InFlight, RevertReason, Stage};
-use crate::refusal::Refusal;
+use crate::message::{Action, Ending, Flaw, Named, Objection, Refusal, Situation};
 use crate::state::{Context, State, require_reason};
 
 pub(super) fn submit(
@@ -18,7 +18,7 @@ pub(super) fn submit(
     spec: &Spec,
     defaults: &Defaults,
 ) -> Result<Reply, Refusal> {
-    context.require_operator(&format!("submit change {}", spec.name))?;
+    context.require_operator(&Action::Submit { change: spec.name.clone() })?;
     let engine = state.require_cluster()?.engine;
     if spec.engine != engine {
         return Err(Refusal::WrongEngine { subject: spec.name.clone(), found: spec.engine, expected: engine });
@@ -31,7 +31,7 @@ pub(super) fn submit(
     }
     let canary = spec.canary.as_ref().and_then(|canary| canary.node.as_ref());
     if let Some(node) = canary.filter(|name| !state.node_named(name).is_some_and(|node| node.is_primary())) {
-        let problem = format!("its canary {node} is not a primary node; `lockstep node list` shows all");
+        let problem = Flaw::CanaryNotPrimary { node: node.clone() };
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }
     let id = ChangeId(context.index.0);
@@ -58,7 +58,7 @@ pub(super) fn submit(
     state.change_names.insert(spec.name.clone(), id);
     state.changes.insert(id, change);
     state.open_changes.insert(id);
-    context.record(state, format!("submit change {}", spec.name), "", Vec::new());
+    context.record(state, Action::Submit { change: spec.name.clone() }, "", Vec::new());
     context.events.push(Event::ChangeSubmitted { change: id });
     Ok(Reply::Submitted { change: id })
 }
@@ -73,7 +73,7 @@ fn name_taken(known: &Change, spec: &Spec) -> Refusal {
             known_file: there.file.clone(),
             known_sha256: there.sha256.clone(),
         },
-        _ => Refusal::NameTaken { what: "change".to_owned(), name: spec.name.clone() },
+        _ => Refusal::NameTaken { what: Named::Change, name: spec.name.clone() },
     }
 }
 
@@ -89,14 +89,13 @@ pub(super) fn require_second_person(
     context: &mut Context<'_>,
     required: bool,
 ) -> Result<Reply, Refusal> {
-    let action =
-        if required { "require a second person's approval" } else { "let people approve their own changes" };
-    context.require(super::Role::Admin, action)?;
+    let action = if required { Action::RequireSecondPerson } else { Action::AllowOwnApproval };
+    context.require(super::Role::Admin, &action)?;
     if state.requires_second_person == required {
-        return Ok(Reply::unchanged("it was set before", None));
+        return Ok(Reply::unchanged(Situation::AlreadySet, None));
     }
     state.requires_second_person = required;
-    context.record(state, action.to_owned(), "", Vec::new());
+    context.record(state, action, "", Vec::new());
     Ok(Reply::Done)
 }
 
@@ -108,10 +107,10 @@ pub(super) fn approve(
     step: Option<&str>,
     now: Option<&str>,
 ) -> Result<Reply, Refusal> {
-    let action = format!("approve a step of change {name}");
+    let action = Action::Approve { change: name.to_owned(), early: now.is_some() };
     context.require_operator(&action)?;
     if let Some(reason) = now {
-        require_reason(reason, &format!("{action} before its time"))?;
+        require_reason(reason, &action)?;
     }
     let id = state.change_id(name)?;
     if state.requires_second_person && state.changes[&id].submitted_by == context.actor.name {
@@ -120,63 +119,60 @@ pub(super) fn approve(
     let is_meant = |flight: &&InFlight| step == Some(&state.step_of(flight).name);
     let soaking = state.flight_of(id).filter(is_meant).filter(|flight| state.trial(flight.version).is_some());
     if let (Some(flight), Some(reason)) = (soaking, now) {
-        let (version, overridden) =
-            (flight.version, state.flight_holdouts(flight).map(|holdout| holdout.name).collect());
+        let (version, overridden) = (flight.version, state.flight_blockers(flight).map(Objection::from).collect());
         state.trials.remove(&version);
-        context.record(
-            state,
-            format!("skip the canary of version {version} of change {name}"),
-            reason,
-            overridden,
-        );
+        context.record(state, Action::SkipCanary { change: name.to_owned(), version }, reason, overridden);
         context.events.push(Event::ChangeUpdated { change: id });
         return Ok(Reply::Done);
     }
     let change = &state.changes[&id];
     // A step that is tried again keeps its name: the newest try counts.
     let named = |step: &str| change.steps.iter().rposition(|record| record.step.name == step);
+    let of_step =
+        |step: &str| Action::ApproveStep { change: name.to_owned(), step: step.to_owned(), early: now.is_some() };
     let found = match step {
         None => change.next_consent(now.is_some()),
-        Some(step) => Some(named(step).ok_or_else(|| {
-            wrong_state(&format!("approve step {step} of change"), name, "it has no step of that name")
-        })?),
+        Some(step) => Some(named(step).ok_or_else(|| of_step(step).refused(Situation::UnknownStep))?),
     };
     let is_new = |index: &usize| change.steps[*index].lacks_consent(now.is_some());
     let Some(index) = found.filter(is_new) else {
-        return nothing_to_approve(state, id, name, found.filter(|_| step.is_some()));
+        return nothing_to_approve(state, id, &action, found.filter(|_| step.is_some()));
     };
     let record = state.record_mut(id, index);
     record.approval = Some(Approval { by: context.actor.name.clone(), at: context.at, now: now.is_some() });
-    let (step_name, change) = (record.step.name.clone(), &state.changes[&id]);
-    let overridden: Vec<String> = now.map(|_| change.retention_in_words()).into_iter().collect();
-    let early = if now.is_some() { " before its time" } else { "" };
-    let action = format!("approve step {step_name} of change {name}{early}");
+    let (action, retention_ms) = (of_step(&record.step.name), state.changes[&id].retention_ms);
+    let overridden = now.map(|_| Objection::Retention { retention_ms }).into_iter().collect();
     context.record(state, action, now.unwrap_or_default(), overridden);
     context.events.push(Event::ChangeUpdated { change: id });
     Ok(Reply::Done)
 }
 
-fn nothing_to_approve(state: &State, id: ChangeId, name: &str, named: Option<usize>) -> Result<Reply, Refusal> {
+fn nothing_to_approve(
+    state: &State,
+    id: ChangeId,
+    action: &Action,
+    named: Option<usize>,
+) -> Result<Reply, Refusal> {
     let change = &state.changes[&id];
-    if let Some(over) = state.how_it_was_accepted(change) {
-        return Err(wrong_state("approve a step of change", name, &over));
+    if let Some(ending) = state.how_it_was_accepted(change) {
+        return Err(action.refused(ending));
     }
-    if let Some(over) = state.how_it_failed(change) {
-        let when = if state.flight_of(id).is_some() { "once that is done, " } else { "" };
-        let remedy = format!("{over}; {when}lockstep change retry {name} runs it again");
-        return Err(wrong_state("approve a step of change", name, &remedy));
+    if let Some(ending) = state.how_it_failed(change) {
+        let later = state.flight_of(id).is_some();
+        return Err(action.refused(Situation::NeedsRetry { ending, change: change.name.clone(), later }));
     }
     let asked = named.map_or(&change.steps[..], |index| &change.steps[index..=index]);
     let approved = asked.iter().rev().find_map(|record| Some((record, record.approval.as_ref()?)));
     Ok(match approved {
         Some((record, Approval { by, at, .. })) => {
-            Reply::unchanged(format!("step {} was approved by {by}", record.step.name), Some(*at))
+            Reply::unchanged(Situation::Approved { step: record.step.name.clone(), by: by.clone() }, Some(*at))
         }
         None => match named {
-            Some(index) => {
-                Reply::unchanged(format!("step {} needs no approval", change.steps[index].step.name), None)
-            }
-            None => Reply::unchanged("none of its steps needs an approval", None),
+            Some(index) => Reply::unchanged(
+                Situation::StepNeedsNoApproval { step: change.steps[index].step.name.clone() },
+                None,
+            ),
+            None => Reply::unchanged(Situation::NeedsNoApproval, None),
         },
     })
 }
@@ -187,7 +183,7 @@ pub(super) fn cancel(
     name: &str,
     reason: &str,
 ) -> Result<Reply, Refusal> {
-    let action = format!("cancel change {name}");
+    let action = Action::Cancel { change: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
     let id = state.change_id(name)?;
@@ -209,10 +205,10 @@ fn nothing_to_cancel(state: &State, id: ChangeId, name: &str) -> Result<Reply, R
     let change = &state.changes[&id];
     match (state.how_it_failed(change), change.status(false)) {
         (Some(over), _) => Ok(Reply::unchanged(over, state.ended_at(change))),
-        (None, Status::RolledBack) => Ok(Reply::unchanged("it was rolled back", state.ended_at(change))),
+        (None, Status::RolledBack) => Ok(Reply::unchanged(Ending::RolledBack, state.ended_at(change))),
         (None, _) => {
-            let how = format!("it has settled; lockstep change rollback {name} --reason ... undoes it");
-            Err(wrong_state("cancel change", name, &how))
+            let change = name.to_owned();
+            Err(Action::Cancel { change: change.clone() }.refused(Situation::NeedsRollback { change }))
         }
     }
 }
@@ -227,21 +223,13 @@ pub(super) fn stop(
     let flight = state.flight_of(id).filter(|flight| !matches!(flight.stage, Stage::Reverting { .. }));
     let version = flight.map(|flight| flight.version);
     let is_confirmed = flight.is_some_and(|flight| flight.stage.is_confirmed());
+    let change = state.changes[&id].name.clone();
+    let action = Action::Cancel { change: change.clone() };
     if is_confirmed && flight.is_some_and(|flight| !state.is_reversible(flight)) {
-        let name = state.change_mut(id).name.clone();
-        let how = format!(
-            "its step in flight has no revert: once it has settled, lockstep change pause {name} --reason ... stops the rest; \
-             if it cannot be executed: lockstep change accept {name} --reason ..."
-        );
-        return Err(wrong_state("cancel change", &name, &how));
+        return Err(action.refused(Situation::Irreversible { change }));
     }
     if let Some(doubt) = state.doubt().filter(|_| is_confirmed) {
-        let name = &state.changes[&id].name;
-        let how = format!(
-            "{doubt}, so undoing its step could drop what is in use; to leave the databases as they are: lockstep change accept {name} \
-             --reason ..."
-        );
-        return Err(wrong_state("cancel change", name, &how));
+        return Err(action.refused(Situation::RevertUnsafe { doubt, change }));
     }
     let mut stopped = version.is_some();
     for record in &mut state.change_mut(id).steps {
@@ -257,29 +245,25 @@ pub(super) fn stop(
     Ok(stopped)
 }
 
-pub(super) fn wrong_state(action: &str, subject: &str, state: &str) -> Refusal {
-    Refusal::WrongState { action: action.to_owned(), subject: subject.to_owned(), state: state.to_owned() }
-}
-
-/// How a change that does not move forward came to that, in words for an answer.
+/// How a change that does not move forward came to that.
 impl State {
     /// `None` unless it is being reverted, or was reverted, accepted as it is or cancelled.
-    pub(super) fn how_it_failed(&self, change: &Change) -> Option<String> {
+    pub(super) fn how_it_failed(&self, change: &Change) -> Option<Ending> {
         if let Some(how) = self.how_it_was_accepted(change) {
             return Some(how);
         }
         if let Some(Stage::Reverting { reason, .. }) = self.flight_of(change.id).map(|flight| &flight.stage) {
-            return Some(format!("it is being reverted: {reason}"));
+            return Some(Ending::Reverting { reason: reason.clone().into() });
         }
         if change.is_being_undone() {
-            return Some("it is being rolled back".to_owned());
+            return Some(Ending::RollingBack);
         }
         match change.status(false) {
             Status::Reverted => change.steps.iter().rev().find_map(|record| match &record.status {
-                StepStatus::Reverted { reason, .. } => Some(format!("it was reverted: {reason}")),
+                StepStatus::Reverted { reason, .. } => Some(Ending::Reverted { reason: reason.clone().into() }),
                 _ => None,
             }),
-            Status::Cancelled => Some("it was cancelled".to_owned()),
+            Status::Cancelled => Some(Ending::Cancelled),
             _ => None,
         }
     }

@@ -5,8 +5,8 @@ use super::{Reply, Role};
 use crate::change::{Change, StepStatus};
 use crate::ids::Timestamp;
 use crate::in_flight::{InFlight, Preparation, Stage};
+use crate::message::{Action, Refusal, Situation};
 use crate::node::{self, Node};
-use crate::refusal::Refusal;
 use crate::state::{Context, State, require_reason};
 use crate::version::{Entry, Outcome};
 
@@ -15,24 +15,19 @@ pub const CLOCKS_DISAGREE_MS: u64 = 5_000;
 
 /// The leader stamps this command with what the clocks of a majority show, even when that is before the newest stamp.
 pub(super) fn repair(state: &mut State, context: &mut Context<'_>, reason: &str) -> Result<Reply, Refusal> {
-    const ACTION: &str = "repair the cluster's clock";
-    context.require(Role::Admin, ACTION)?;
-    require_reason(reason, ACTION)?;
+    context.require(Role::Admin, &Action::RepairClock)?;
+    require_reason(reason, &Action::RepairClock)?;
     let now = context.stamp;
     // Also when the leader has not yet heard that clocks were corrected: a repair would set the time to the wrong one.
     if state.clock.since_ms(now) <= CLOCKS_DISAGREE_MS {
-        return Err(Refusal::WrongState {
-            action: "repair".to_owned(),
-            subject: "the cluster's clock".to_owned(),
-            state: "it is not ahead of the clocks of most agents".to_owned(),
-        });
+        return Err(Action::RepairClock.refused(Situation::ClockNotAhead));
     }
     let ahead_seconds = state.clock.since_ms(now).div_ceil(1_000);
     (state.clock, context.at, state.clock_repaired_at) = (now, now, context.index);
     // A wrong clock may have set when they expire.
     state.join_tokens.clear();
     state.set_stamps_back(now);
-    context.record(state, format!("{ACTION}, which was {ahead_seconds} s ahead"), reason, Vec::new());
+    context.record(state, Action::SetClockBack { seconds: ahead_seconds }, reason, Vec::new());
     Ok(Reply::Done)
 }
 

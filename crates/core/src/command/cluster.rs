@@ -2,11 +2,10 @@
 
 use super::Reply;
 use crate::event::Event;
-use crate::ids::{NodeId, Timestamp, Version};
-use crate::node::{Candidate, NAME_RULE, Node, Role, Status};
-use crate::objects::listed;
+use crate::ids::{AgentId, NodeId, Timestamp, Version};
+use crate::message::{Action, Flaw, JoinProblem, Refusal};
+use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, is_name};
 use crate::position::Position;
-use crate::refusal::Refusal;
 use crate::state::{Cluster, Context, State};
 
 pub(super) fn bootstrap(
@@ -17,7 +16,8 @@ pub(super) fn bootstrap(
     candidate: &Candidate,
     admin_token_hash: &str,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("bootstrap a cluster")?;
+    let action = Action::Bootstrap { cluster_id: cluster_id.to_owned() };
+    context.require_agent(&action)?;
     if let Some(cluster) = &state.cluster {
         return Err(Refusal::AlreadyBootstrapped { cluster_id: cluster.id.clone() });
     }
@@ -26,13 +26,11 @@ pub(super) fn bootstrap(
         return Err(foreign_ledger(candidate));
     }
     if candidate.role == Role::Replica {
-        let reason = "a replica executes nothing, and the first node has nobody to follow";
-        return Err(refuse(candidate, reason, "bootstrap the cluster with the agent of its primary"));
+        return Err(refuse(candidate, JoinProblem::FirstIsReplica));
     }
     // Ids of later nodes are later log indexes: this one must be out of their way.
     if node.0 > context.index.0 {
-        let reason = format!("its id {node} would be given again at log index {node}");
-        return Err(refuse(candidate, &reason, "bootstrap with an id that is not above the log's present index"));
+        return Err(refuse(candidate, JoinProblem::IdAhead { id: node }));
     }
     state.cluster = Some(Cluster {
         id: cluster_id.to_owned(),
@@ -41,9 +39,10 @@ pub(super) fn bootstrap(
         created_at: context.at,
     });
     state.objects = candidate.objects.clone();
-    add(state, context, node, candidate, Status::Active);
+    let agent = add_agent(state, node, candidate);
+    add(state, context, (agent, node), candidate, Status::Active);
     super::token::add_first(state, context, admin_token_hash);
-    context.record(state, format!("bootstrap cluster {cluster_id}"), "", Vec::new());
+    context.record(state, action, "", Vec::new());
     context.events.push(Event::Bootstrapped);
     Ok(Reply::Joined { node, cluster_id: cluster_id.to_owned() })
 }
@@ -54,17 +53,17 @@ pub(super) fn issue_join_token(
     token_hash: &str,
     expires_at: Timestamp,
 ) -> Result<Reply, Refusal> {
-    context.require(super::Role::Admin, "issue a join token")?;
+    context.require(super::Role::Admin, &Action::IssueJoinToken)?;
     let now = context.at;
     state.join_tokens.retain(|_, expiry| *expiry >= now);
     if state.join_tokens.len() >= JOIN_TOKENS_MAX {
         return Err(Refusal::InvalidToken {
             name: "join token".to_owned(),
-            problem: format!("{JOIN_TOKENS_MAX} are valid already; wait until some have expired"),
+            problem: Flaw::TooManyJoinTokens { valid: JOIN_TOKENS_MAX },
         });
     }
     state.join_tokens.insert(token_hash.to_owned(), expires_at);
-    context.record(state, "issue a join token".to_owned(), "", Vec::new());
+    context.record(state, Action::IssueJoinToken, "", Vec::new());
     Ok(Reply::Done)
 }
 
@@ -78,26 +77,63 @@ pub(super) fn join(
     state.check_join_token(&candidate.name, token_hash, context.at)?;
     require_name(candidate)?;
     let cluster_id = require_fit(state, candidate)?;
-    let replaced = require_free_name(state, candidate, replace)?;
-    require_own_database(state, candidate, replaced)?;
-    require_known_ledger(state, candidate, replaced.is_some())?;
-    let holds_gates = replaced.and_then(|id| state.nodes.get(&id)).is_some_and(Node::counts);
-    if let Some(replaced) = replaced {
-        super::node::forget(state, context, replaced);
+    let replaced = require_free_name(state, candidate, replace)?.cloned();
+    if replaced.is_none() && state.agent_named(&candidate.agent).is_some() {
+        return Err(refuse(candidate, JoinProblem::AgentNameTaken { agent: candidate.agent.clone() }));
     }
-    let node = NodeId(context.index.0);
-    add(state, context, node, candidate, Status::CatchingUp { since: context.at, holds_gates });
-    let place = replaced.map(|id| format!(" in place of #{id}")).unwrap_or_default();
-    context.record(state, format!("node {} joins as #{node}{place}", candidate.name), "", Vec::new());
-    Ok(Reply::Joined { node, cluster_id })
+    require_own_database(state, candidate, replaced.as_ref().map(|node| node.id))?;
+    require_known_ledger(state, candidate, replaced.is_some())?;
+    let (id, node) = (NodeId(context.index.0), candidate.name.clone());
+    let agent = add_agent(state, id, candidate);
+    let action = match &replaced {
+        None => Action::AddNode { node, id },
+        Some(replaced) => {
+            super::node::forget(state, context, replaced.id);
+            super::node::hand_over(state, context, replaced.agent_id, agent);
+            Action::ReplaceNode { node, id, replaced: replaced.id }
+        }
+    };
+    let status =
+        Status::CatchingUp { since: context.at, holds_gates: replaced.as_ref().is_some_and(Node::counts) };
+    add(state, context, (agent, id), candidate, status);
+    context.record(state, action, "", Vec::new());
+    Ok(Reply::Joined { node: id, cluster_id })
 }
 
-fn add(state: &mut State, context: &mut Context<'_>, id: NodeId, candidate: &Candidate, status: Status) {
+pub(super) fn add_node(
+    state: &mut State,
+    context: &mut Context<'_>,
+    agent: AgentId,
+    candidate: &Candidate,
+) -> Result<Reply, Refusal> {
+    let id = NodeId(context.index.0);
+    let action = Action::AddNode { node: candidate.name.clone(), id };
+    context.require_agent(&action)?;
+    state.check_new_node(agent, candidate)?;
+    let cluster_id = state.require_cluster()?.id.clone();
+    add(state, context, (agent, id), candidate, Status::CatchingUp { since: context.at, holds_gates: false });
+    context.record(state, action, "", Vec::new());
+    Ok(Reply::Joined { node: id, cluster_id })
+}
+
+fn add_agent(state: &mut State, first: NodeId, candidate: &Candidate) -> AgentId {
+    let id = AgentId(first.0);
+    state.agents.insert(id, Agent { id, name: candidate.agent.clone(), addresses: candidate.addresses.clone() });
+    id
+}
+
+fn add(
+    state: &mut State,
+    context: &mut Context<'_>,
+    (agent_id, id): (AgentId, NodeId),
+    candidate: &Candidate,
+    status: Status,
+) {
     let node = Node {
         id,
         name: candidate.name.clone(),
         role: candidate.role,
-        addresses: candidate.addresses.clone(),
+        agent_id,
         database_id: candidate.database_id.clone(),
         status,
         position: position_of(state, candidate).unwrap_or_default(),
@@ -117,17 +153,31 @@ impl State {
     ///
     /// The refusal that the new node is to see.
     pub fn check_join_token(&self, node: &str, token_hash: &str, at: Timestamp) -> Result<(), Refusal> {
-        let refuse = |reason: &str| Refusal::JoinRefused {
-            node: node.to_owned(),
-            reason: reason.to_owned(),
-            remedy: "get a new one with `lockstep cluster join-token`".to_owned(),
-            compare_with: None,
+        let problem = match self.join_tokens.get(token_hash) {
+            Some(expires_at) if *expires_at >= at => return Ok(()),
+            Some(_) => JoinProblem::TokenExpired,
+            None => JoinProblem::TokenUnknown,
         };
-        match self.join_tokens.get(token_hash) {
-            Some(expires_at) if *expires_at >= at => Ok(()),
-            Some(_) => Err(refuse("its join token has expired")),
-            None => Err(refuse("the cluster has not issued its join token")),
+        Err(Refusal::JoinRefused { node: node.to_owned(), problem })
+    }
+
+    /// Whether an agent may add this node. It asks before it proposes: its retries must not fill the log.
+    ///
+    /// # Errors
+    ///
+    /// The refusal that [`super::Command::AddNode`] would get now.
+    pub fn check_new_node(&self, agent: AgentId, candidate: &Candidate) -> Result<(), Refusal> {
+        if !self.agents.contains_key(&agent) || self.is_left_behind(agent) {
+            return Err(Refusal::UnknownAgent { name: candidate.agent.clone() });
         }
+        if self.nodes_of(agent).count() >= NODES_PER_AGENT_MAX {
+            return Err(refuse(candidate, JoinProblem::AgentFull));
+        }
+        require_name(candidate)?;
+        require_fit(self, candidate)?;
+        require_free_name(self, candidate, false)?;
+        require_own_database(self, candidate, None)?;
+        require_known_ledger(self, candidate, false)
     }
 }
 
@@ -135,10 +185,10 @@ impl State {
 const JOIN_TOKENS_MAX: usize = 1_000;
 
 fn require_name(candidate: &Candidate) -> Result<(), Refusal> {
-    if crate::node::is_name(&candidate.name) {
+    if is_name(&candidate.name) && is_name(&candidate.agent) {
         return Ok(());
     }
-    Err(refuse(candidate, &format!("a name has {NAME_RULE}"), "set another `name` in its configuration"))
+    Err(refuse(candidate, JoinProblem::BadName))
 }
 
 fn require_fit(state: &State, candidate: &Candidate) -> Result<String, Refusal> {
@@ -151,37 +201,30 @@ fn require_fit(state: &State, candidate: &Candidate) -> Result<String, Refusal> 
         });
     }
     if candidate.command_format != cluster.command_format {
-        let reason = format!(
-            "its program applies command format {} and the cluster writes {}",
-            candidate.command_format, cluster.command_format
-        );
-        return Err(refuse(
-            candidate,
-            &reason,
-            "install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md",
-        ));
+        let (found, expected) = (candidate.command_format, cluster.command_format);
+        return Err(refuse(candidate, JoinProblem::OtherFormat { found, expected }));
     }
     Ok(cluster.id.clone())
 }
 
-fn require_free_name(state: &State, candidate: &Candidate, replace: bool) -> Result<Option<NodeId>, Refusal> {
-    match (state.node_named(&candidate.name), replace) {
-        (None, _) => Ok(None),
-        (Some(node), true) if node.database_id == candidate.database_id => Ok(Some(node.id)),
-        (Some(node), true) => Err(refuse(
-            candidate,
-            &format!("node #{} has that name, and looks after another database", node.id),
-            &format!(
-                "choose another name; or, if that database is lost for good: lockstep node remove {} --force --reason ..., then start this agent again",
-                node.name
-            ),
-        )),
-        (Some(node), false) => Err(refuse(
-            candidate,
-            &format!("node #{} has that name", node.id),
-            "choose another name, or join with `replace = true` if that node's data directory is lost for good",
-        )),
-    }
+/// Returns the node that is replaced, if any.
+fn require_free_name<'a>(
+    state: &'a State,
+    candidate: &Candidate,
+    replace: bool,
+) -> Result<Option<&'a Node>, Refusal> {
+    let Some(known) = state.node_named(&candidate.name) else { return Ok(None) };
+    let (id, node, agent) = (known.id, known.name.clone(), state.agents[&known.agent_id].name.clone());
+    let problem = if agent != candidate.agent {
+        JoinProblem::OtherAgent { agent, node }
+    } else if !replace {
+        JoinProblem::NameTaken { id }
+    } else if known.database_id != candidate.database_id {
+        JoinProblem::OtherDatabase { id, node }
+    } else {
+        return Ok(Some(known));
+    };
+    Err(refuse(candidate, problem))
 }
 
 fn require_own_database(state: &State, candidate: &Candidate, replaced: Option<NodeId>) -> Result<(), Refusal> {
@@ -190,16 +233,10 @@ fn require_own_database(state: &State, candidate: &Candidate, replaced: Option<N
     let primary = state.nodes.values().filter(|node| node.role == Role::Primary).find(is_its);
     match (candidate.role, primary) {
         (Role::Primary, None) | (Role::Replica, Some(_)) => Ok(()),
-        (Role::Replica, None) => Err(refuse(
-            candidate,
-            "the primary that it follows is no node of this cluster",
-            "let the agent of its primary join first",
-        )),
-        (Role::Primary, Some(node)) => Err(refuse(
-            candidate,
-            &format!("its database is already served by node {}", node.name),
-            "one database has one agent: give this one a database of its own, or remove that node first",
-        )),
+        (Role::Replica, None) => Err(refuse(candidate, JoinProblem::PrimaryUnknown)),
+        (Role::Primary, Some(node)) => {
+            Err(refuse(candidate, JoinProblem::DatabaseTaken { node: node.name.clone() }))
+        }
     }
 }
 
@@ -227,34 +264,18 @@ fn require_known_ledger(state: &State, candidate: &Candidate, replaces: bool) ->
         return Ok(());
     }
     let fits = |node: &&Node| node.is_active() && node.drift.is_none() && node.position == position;
-    Err(Refusal::JoinRefused {
-        node: candidate.name.clone(),
-        reason: format!(
-            "at version {position} its schema differs from the cluster's in {}",
-            listed(differing.keys())
-        ),
-        remedy: "make its schema equal to that of the other nodes at that version, then start the agent again"
-            .to_owned(),
-        compare_with: state.nodes.values().find(fits).map(|node| node.addresses.client.clone()),
-    })
+    let compare_with =
+        state.nodes.values().find(fits).map(|node| state.agents[&node.agent_id].addresses.client.clone());
+    Err(refuse(
+        candidate,
+        JoinProblem::SchemaDiffers { position, objects: differing.into_keys().collect(), compare_with },
+    ))
 }
 
 fn foreign_ledger(candidate: &Candidate) -> Refusal {
-    refuse(
-        candidate,
-        &format!(
-            "its database's ledger is at version {}, which is not in this cluster's version log",
-            candidate.version
-        ),
-        "restore the database that belongs to this cluster, or point the agent at another one",
-    )
+    refuse(candidate, JoinProblem::ForeignLedger { version: candidate.version })
 }
 
-fn refuse(candidate: &Candidate, reason: &str, remedy: &str) -> Refusal {
-    Refusal::JoinRefused {
-        node: candidate.name.clone(),
-        reason: reason.to_owned(),
-        remedy: remedy.to_owned(),
-        compare_with: None,
-    }
+fn refuse(candidate: &Candidate, problem: JoinProblem) -> Refusal {
+    Refusal::JoinRefused { node: candidate.name.clone(), problem }
 }

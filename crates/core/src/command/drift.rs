@@ -4,15 +4,14 @@
 //! and gets the object by hand as well.
 
 use super::Reply;
-use super::change::wrong_state;
 use crate::change::{Change, StepRecord, StepStatus};
 use crate::drift::Drift;
 use crate::event::Event;
 use crate::ids::NodeId;
 use crate::in_flight::InFlight;
+use crate::message::{Action, Reason, Refusal, Situation};
 use crate::node::Node;
-use crate::objects::{Adoption, Delta, listed};
-use crate::refusal::Refusal;
+use crate::objects::{Adoption, Delta};
 use crate::state::{Context, State, require_reason};
 use crate::version::Outcome;
 
@@ -22,7 +21,7 @@ pub(super) fn report(
     id: NodeId,
     drift: &Drift,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("report for a node")?;
+    context.require_agent(&Action::Report)?;
     let mut drift = drift.clone();
     // What an accepted step has left was reported with the step, maybe after this was read.
     if let Some(known) = &state.node(id)?.drift {
@@ -85,47 +84,39 @@ pub(super) fn accept(
     name: &str,
     reason: &str,
 ) -> Result<Reply, Refusal> {
-    const ACTION: &str = "accept the schema of node";
-    let action = format!("{ACTION} {name}");
+    let action = Action::AcceptSchema { node: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
     let node = state.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() })?;
-    let refuse = |why: &str| Err(wrong_state(ACTION, name, why));
+    let refuse = |why: Situation| Err(action.refused(why));
     if let Some(late) =
         state.nodes.values().find(|other| !other.is_active() && (other.counts() || other.id == node.id))
     {
-        return refuse(&format!("{0} must catch up first; lockstep node show {0} says why it has not", late.name));
+        return refuse(Situation::MustCatchUp { node: late.name.clone() });
     }
     let Some(drift) = &node.drift else {
         // The operator may know of a change that the agents have not seen yet.
         state.schemas_asked_at = context.index;
-        return Ok(Reply::unchanged("it has the expected schema", None));
+        return Ok(Reply::unchanged(Situation::NoDrift, None));
     };
     let common = state.common_drift();
     if common.is_empty() {
         if let Some(flight) = state.flight_on(drift) {
-            let change = &state.changes[&flight.change].name;
-            return refuse(&format!(
-                "a step of change {change} is half way; wait until it is settled or reverted"
-            ));
+            return refuse(Situation::StepHalfWay { change: state.changes[&flight.change].name.clone() });
         }
         if let Some(change) = state.copier_of(drift) {
-            return refuse(&format!(
-                "change {} has made a copy without it, which would replace it; undo it (lockstep node repair {name}), and \
-                 repeat it once that change has ended",
-                change.name
-            ));
+            return refuse(Situation::CopyLacksIt { change: change.name.clone(), node: name.to_owned() });
         }
         let differs = |other: &&Node| other.drift.as_ref().is_none_or(|its| its.objects != drift.objects);
         let others = state.nodes.values().filter(|other| other.is_active()).filter(differs);
-        return refuse(&format!(
-            "the definition of {} is not the same on {}; make the same change there (agents look once a minute), or undo it on {name} \
-             (lockstep node repair {name})",
-            listed(drift.objects.keys()),
-            listed(others.map(|other| &other.name))
-        ));
+        return refuse(Situation::DriftDiffers {
+            node: name.to_owned(),
+            objects: drift.objects.keys().cloned().collect(),
+            others: others.map(|other| other.name.clone()).collect(),
+        });
     }
-    context.record(state, format!("{action}: {}", listed(common.keys())), reason, Vec::new());
+    let action = Action::AcceptObjects { node: name.to_owned(), objects: common.keys().cloned().collect() };
+    context.record(state, action, reason, Vec::new());
     adopt(state, context, common);
     Ok(Reply::Done)
 }
@@ -136,7 +127,8 @@ pub(crate) fn adopt_where_allowed(state: &mut State, context: &mut Context<'_>) 
     let drifts = || state.nodes.values().filter(|node| node.counts()).filter_map(|node| node.drift.as_ref());
     common.retain(|name, _| drifts().all(|drift| drift.adoptable.contains(name)));
     if !common.is_empty() && !state.is_unproved {
-        context.record(state, format!("adopt {}", listed(common.keys())), "drift.adopt", Vec::new());
+        let action = Action::Adopt { objects: common.keys().cloned().collect() };
+        context.record(state, action, Reason::AdoptedBySetting, Vec::new());
         adopt(state, context, common);
     }
 }

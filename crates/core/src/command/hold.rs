@@ -1,11 +1,10 @@
 //! Holds: an operator pauses a change and lets it go on.
 
 use super::Reply;
-use super::change::wrong_state;
 use crate::change::{Change, Hold, Status};
 use crate::event::Event;
 use crate::ids::ChangeId;
-use crate::refusal::Refusal;
+use crate::message::{Action, Ending, Refusal, Situation};
 use crate::state::{Context, State, require_reason};
 
 pub(super) fn place(
@@ -15,18 +14,19 @@ pub(super) fn place(
     hold: &str,
     reason: &str,
 ) -> Result<Reply, Refusal> {
-    let action = format!("hold change {name}");
+    let action = Action::Pause { change: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
     let id = state.change_id(name)?;
     let change = &state.changes[&id];
     if let Some(Hold { reason, by, at }) = change.holds.get(hold) {
-        return Ok(Reply::unchanged(format!("it was paused by {by} ({hold}): {reason}"), Some(*at)));
+        let paused = Situation::AlreadyPaused { hold: hold.to_owned(), by: by.clone(), reason: reason.clone() };
+        return Ok(Reply::unchanged(paused, Some(*at)));
     }
-    if let Some(over) = state.how_it_ended(change) {
-        return Err(wrong_state("pause change", name, &format!("{over}, nothing of it is left to pause")));
+    if let Some(ending) = state.how_it_ended(change) {
+        return Err(action.refused(Situation::NothingToPause { ending }));
     }
-    let order = Hold { reason: reason.to_owned(), by: context.actor.name.clone(), at: context.at };
+    let order = Hold { reason: reason.into(), by: context.actor.name.clone(), at: context.at };
     state.change_mut(id).holds.insert(hold.to_owned(), order);
     done(state, context, id, action, reason)
 }
@@ -37,7 +37,7 @@ pub(super) fn release(
     name: &str,
     hold: &str,
 ) -> Result<Reply, Refusal> {
-    let action = format!("release change {name}");
+    let action = Action::Resume { change: name.to_owned() };
     context.require_operator(&action)?;
     let id = state.change_id(name)?;
     if state.change_mut(id).holds.remove(hold).is_none() {
@@ -50,7 +50,7 @@ fn done(
     state: &mut State,
     context: &mut Context<'_>,
     id: ChangeId,
-    action: String,
+    action: Action,
     reason: &str,
 ) -> Result<Reply, Refusal> {
     context.record(state, action, reason, Vec::new());
@@ -59,32 +59,22 @@ fn done(
 }
 
 /// What is so when there is no hold of that name.
-fn how_it_is_held(change: &Change, hold: &str) -> String {
-    let others: Vec<String> = change
-        .holds
-        .iter()
-        .map(|(other, order)| {
-            format!(
-                "by {} ({other}: lockstep change resume {} --hold {other}): {}",
-                order.by, change.name, order.reason
-            )
-        })
-        .collect();
-    if others.is_empty() {
-        return "it is not paused".to_owned();
+fn how_it_is_held(change: &Change, hold: &str) -> Situation {
+    if change.holds.is_empty() {
+        return Situation::NotPaused;
     }
-    format!("it has no hold named {hold}, but is paused {}", others.join("; "))
+    Situation::OtherHolds { change: change.name.clone(), hold: hold.to_owned(), holds: change.holds.clone() }
 }
 
 impl State {
     /// How a change came to its end; `None` while something of it is left to do.
-    fn how_it_ended(&self, change: &Change) -> Option<String> {
+    fn how_it_ended(&self, change: &Change) -> Option<Ending> {
         if change.steps.iter().any(crate::change::StepRecord::is_unfinished) {
             return None;
         }
         match change.status(false) {
-            Status::Settled => Some("it has settled".to_owned()),
-            Status::RolledBack => Some("it was rolled back".to_owned()),
+            Status::Settled => Some(Ending::Settled),
+            Status::RolledBack => Some(Ending::RolledBack),
             _ => self.how_it_failed(change),
         }
     }

@@ -19,18 +19,17 @@ mod token;
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub(crate) use recover::note_proved;
-pub(crate) use retention::in_words;
 
 use crate::canary::Observation;
 use crate::change::{Defaults, Spec};
 use crate::drift::Drift;
-use crate::ids::{ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
+use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{Execution, Preparation};
 use crate::limits::Breach;
+use crate::message::{Refusal, Situation};
 use crate::node::{Addresses, Candidate};
 use crate::objects::Delta;
 use crate::position::Position;
-use crate::refusal::Refusal;
 pub use crate::role::Role;
 use crate::session::Compatibility;
 use crate::state::{Context, State};
@@ -40,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 /// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 3;
+pub const FORMAT: u32 = 4;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -61,7 +60,7 @@ pub struct Stamped {
 /// Who asks for a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
-    /// For the audit trail, e.g. `deploy-bot` or `node shard-1`.
+    /// For the audit trail, e.g. `deploy-bot` or `agent shard-1`.
     pub name: String,
     /// What it may do.
     pub role: Role,
@@ -116,19 +115,35 @@ pub enum Command {
         /// Not accepted later.
         expires_at: Timestamp,
     },
-    /// A new node; its id is the log index.
+    /// A new agent with its first node. The id of both is the log index.
     JoinNode {
         /// What it tells of itself.
         candidate: Candidate,
         /// Of the secret that it showed.
         token_hash: String,
-        /// True: takes the place of the node with the same name and database, whose data directory is lost.
+        /// True: takes over all nodes of the agent with the same name, whose data directory is lost. The database must be one of them.
         replace: bool,
     },
+    /// An agent looks after one more database. The node's id is the log index.
+    AddNode {
+        /// Which agent.
+        agent: AgentId,
+        /// The database.
+        candidate: Candidate,
+    },
+    /// An agent leaves the cluster for good, with all its nodes.
+    RemoveAgent {
+        /// Its name.
+        agent: String,
+        /// Why.
+        reason: String,
+        /// True: even when a gate waits for one of its nodes.
+        force: bool,
+    },
     /// An agent came back at other addresses.
-    MoveNode {
+    MoveAgent {
         /// Which.
-        node: NodeId,
+        agent: AgentId,
         /// Where it listens now.
         addresses: Addresses,
     },
@@ -141,11 +156,11 @@ pub enum Command {
         /// True: even when a gate waits for it.
         force: bool,
     },
-    /// The cluster goes on from one node, because the majority was lost or from a backup. Never proposed: it is applied to a state that
+    /// The cluster goes on from one agent, because the majority was lost or from a backup. Never proposed: it is applied to a state that
     /// no agent serves, and begins another history.
     RecoverCluster {
-        /// Name of the node.
-        node: String,
+        /// Name of the agent.
+        agent: String,
         /// Why.
         reason: String,
         /// Hash of the administrator's token on that node's machine; see [`crate::token::hash`].
@@ -375,7 +390,7 @@ pub enum Reply {
     /// Nothing to do: it is so already.
     Unchanged {
         /// How it is, and by whom if somebody made it so.
-        state: String,
+        state: Box<Situation>,
         /// Since when, if that is known.
         since: Option<Timestamp>,
     },
@@ -401,8 +416,8 @@ pub enum Reply {
 }
 
 impl Reply {
-    pub(crate) fn unchanged(state: impl Into<String>, since: Option<Timestamp>) -> Self {
-        Self::Unchanged { state: state.into(), since }
+    pub(crate) fn unchanged(state: impl Into<Situation>, since: Option<Timestamp>) -> Self {
+        Self::Unchanged { state: Box::new(state.into()), since }
     }
 }
 
@@ -473,10 +488,14 @@ impl Command {
             Self::JoinNode { candidate, token_hash, replace } => {
                 cluster::join(state, context, candidate, token_hash, *replace)
             }
-            Self::MoveNode { node, addresses } => node::move_to(state, context, *node, addresses),
+            Self::AddNode { agent, candidate } => cluster::add_node(state, context, *agent, candidate),
+            Self::MoveAgent { agent, addresses } => node::move_agent(state, context, *agent, addresses),
+            Self::RemoveAgent { agent, reason, force } => {
+                node::remove_agent(state, context, agent, reason, *force)
+            }
             Self::RemoveNode { node, reason, force } => node::remove(state, context, node, reason, *force),
-            Self::RecoverCluster { node, reason, admin_token_hash } => {
-                recover::recover(state, context, node, reason, admin_token_hash)
+            Self::RecoverCluster { agent, reason, admin_token_hash } => {
+                recover::recover(state, context, agent, reason, admin_token_hash)
             }
             Self::ReportCaughtUp { node, position, drift } => {
                 node::report_caught_up(state, context, *node, position, drift)

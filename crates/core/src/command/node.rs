@@ -5,23 +5,24 @@ use super::drift::set_drift;
 use super::report::stale;
 use crate::drift::Drift;
 use crate::event::Event;
-use crate::gate;
-use crate::ids::NodeId;
+use crate::ids::{AgentId, NodeId};
 use crate::in_flight::Stage;
+use crate::message::{Action, Objection, Refusal, Situation, Staleness};
 use crate::node::{Addresses, Node, Role, Status};
 use crate::position::Position;
-use crate::refusal::Refusal;
 use crate::state::{Context, State, require_reason};
 use crate::version::Entry;
+use std::collections::BTreeSet;
 
-pub(super) fn move_to(
+pub(super) fn move_agent(
     state: &mut State,
     context: &mut Context<'_>,
-    id: NodeId,
+    id: AgentId,
     addresses: &Addresses,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("move a node")?;
-    state.node_mut(id)?.addresses = addresses.clone();
+    context.require_agent(&Action::MoveAgent)?;
+    let agent = state.agents.get_mut(&id).ok_or_else(|| Refusal::UnknownAgent { name: format!("#{id}") })?;
+    agent.addresses = addresses.clone();
     Ok(Reply::Done)
 }
 
@@ -32,41 +33,79 @@ pub(super) fn remove(
     reason: &str,
     force: bool,
 ) -> Result<Reply, Refusal> {
-    let action = format!("remove node {name}");
+    let node = state.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() });
+    let leaving = node.map(|node| [node.id].into());
+    remove_all(state, context, Action::RemoveNode { node: name.to_owned() }, leaving, reason, force)
+}
+
+pub(super) fn remove_agent(
+    state: &mut State,
+    context: &mut Context<'_>,
+    name: &str,
+    reason: &str,
+    force: bool,
+) -> Result<Reply, Refusal> {
+    let agent = state.agent_named(name).ok_or_else(|| Refusal::UnknownAgent { name: name.to_owned() });
+    let leaving = agent.map(|agent| state.nodes_of(agent.id).map(|node| node.id).collect());
+    remove_all(state, context, Action::RemoveAgent { agent: name.to_owned() }, leaving, reason, force)
+}
+
+fn remove_all(
+    state: &mut State,
+    context: &mut Context<'_>,
+    action: Action,
+    leaving: Result<BTreeSet<NodeId>, Refusal>,
+    reason: &str,
+    force: bool,
+) -> Result<Reply, Refusal> {
     context.require(super::Role::Admin, &action)?;
     require_reason(reason, &action)?;
-    let node = state.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() })?;
-    let id = node.id;
-    let is_last =
-        |kind: fn(&Node) -> bool| kind(node) && state.nodes.values().filter(|node| kind(node)).count() == 1;
-    if is_last(Node::is_active) || is_last(Node::counts) {
-        return Err(Refusal::WrongState {
-            action: "remove node".to_owned(),
-            subject: name.to_owned(),
-            state: "nobody would be left to go on; let another node join and become active first".to_owned(),
-        });
+    let leaving = leaving?;
+    let (gone, staying): (Vec<&Node>, Vec<&Node>) =
+        state.nodes.values().partition(|node| leaving.contains(&node.id));
+    let are_last = |kind: fn(&Node) -> bool| gone.iter().copied().any(kind) && !staying.iter().copied().any(kind);
+    if are_last(Node::is_active) || are_last(Node::counts) {
+        return Err(action.refused(Situation::LastNode));
     }
-    let holdouts = gate::node_holdouts(state, id).into_iter().chain(followers(state, id)).collect::<Vec<_>>();
-    if !holdouts.is_empty() && !force {
-        return Err(Refusal::NeedsForce { action, holdouts });
+    // Without its primary, nothing reaches a replica.
+    let is_orphaned = |node: &&Node| {
+        node.role == Role::Replica
+            && gone.iter().any(|gone| gone.is_primary() && gone.database_id == node.database_id)
+    };
+    let mut blockers = state.blockers_among(&leaving);
+    blockers.extend(
+        staying.into_iter().filter(is_orphaned).map(|node| Objection::Replica { node: node.name.clone() }),
+    );
+    if !blockers.is_empty() && !force {
+        return Err(Refusal::NeedsForce { action, blockers });
     }
-    forget(state, context, id);
-    context.record(state, action, reason, holdouts);
+    leaving.into_iter().for_each(|id| forget(state, context, id));
+    context.record(state, action, reason, blockers);
     Ok(Reply::Done)
 }
 
-/// The replicas of a primary: without it nothing reaches them any more.
-fn followers(state: &State, id: NodeId) -> impl Iterator<Item = String> {
-    let primary = state.nodes.get(&id).filter(|node| node.role == Role::Primary);
-    let follows = move |node: &&Node| {
-        node.role == Role::Replica && primary.is_some_and(|primary| primary.database_id == node.database_id)
-    };
-    state.nodes.values().filter(follows).map(|node| format!("{} (its replica)", node.name))
+/// Takes a node out of the cluster, and its agent if it has no other.
+pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
+    if let Some(node) = state.nodes.remove(&id)
+        && state.nodes_of(node.agent_id).next().is_none()
+    {
+        state.agents.remove(&node.agent_id);
+    }
+    forget_reports(state, id);
+    context.events.push(Event::NodeRemoved { node: id });
 }
 
-/// Takes the node out of the cluster and out of everything that waits for it.
-pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
-    state.nodes.remove(&id);
+/// An agent takes the place of another. Gates stay closed until it has compared each of the databases.
+pub(super) fn hand_over(state: &mut State, context: &Context<'_>, from: AgentId, to: AgentId) {
+    state.agents.remove(&from);
+    for node in state.nodes_of(from).cloned().collect::<Vec<_>>() {
+        forget_reports(state, node.id);
+        let status = Status::CatchingUp { since: context.at, holds_gates: node.counts() };
+        state.nodes.insert(node.id, Node { agent_id: to, status, ..node });
+    }
+}
+
+fn forget_reports(state: &mut State, id: NodeId) {
     for flight in state.flights.values_mut() {
         match &mut flight.stage {
             Stage::Preparing { reports } => {
@@ -83,7 +122,6 @@ pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
             Stage::Settling { .. } => {}
         }
     }
-    context.events.push(Event::NodeRemoved { node: id });
 }
 
 pub(super) fn report_caught_up(
@@ -93,13 +131,13 @@ pub(super) fn report_caught_up(
     position: &Position,
     drift: &Drift,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("report for a node")?;
+    context.require_agent(&Action::Report)?;
     let node = state.node(id)?;
     if node.is_active() {
         return Ok(Reply::Done);
     }
     if let Some(problem) = state.activation_problem(position) {
-        return Err(stale(node.name.clone(), position.version, &problem));
+        return Err(stale(node.name.clone(), position.version, problem));
     }
     let position = state.position(state.version, |entry| entry.is_effective() && position.holds(entry.version));
     for (version, flight) in &mut state.flights {
@@ -125,25 +163,25 @@ pub(super) fn report_caught_up(
 
 impl State {
     /// Why a node at this position cannot become active now: it would widen the spread, or pull a version from under clients.
-    fn activation_problem(&self, position: &Position) -> Option<String> {
+    fn activation_problem(&self, position: &Position) -> Option<Staleness> {
         let named = position.beyond.iter().chain([&position.version]).filter(|version| version.0 > 0);
         if let Some(void) =
             named.into_iter().find(|version| !self.entry(**version).is_some_and(Entry::is_effective))
         {
-            return Some(format!("no database may hold version {void}"));
+            return Some(Staleness::Holds { version: *void });
         }
         self.entries_after(self.version.min(position.version)).iter().find_map(|entry| {
             let (version, holds) = (entry.version, position.holds(entry.version));
             match self.flight(version).map(|flight| &flight.stage) {
-                Some(Stage::Reverting { owing, .. }) if !owing.is_empty() => Some(format!(
-                    "no node can become active until clients have stepped back from version {version}"
-                )),
+                Some(Stage::Reverting { owing, .. }) if !owing.is_empty() => {
+                    Some(Staleness::ClientsStepBack { version })
+                }
                 Some(Stage::Preparing { .. } | Stage::Reverting { .. }) => {
-                    holds.then(|| format!("no database may hold version {version}"))
+                    holds.then_some(Staleness::Holds { version })
                 }
                 Some(Stage::Executing { .. }) => None,
                 Some(Stage::Settling { .. }) | None => {
-                    (entry.is_effective() && !holds).then(|| format!("it lacks version {version}"))
+                    (entry.is_effective() && !holds).then_some(Staleness::Lacks { version })
                 }
             }
         })
@@ -157,7 +195,7 @@ pub(super) fn quarantine(
     id: NodeId,
     reason: &str,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("report for a node")?;
+    context.require_agent(&Action::Report)?;
     let node = state.node_mut(id)?;
     let since = match node.status {
         Status::Quarantined { since, .. } => since,

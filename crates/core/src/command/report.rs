@@ -6,8 +6,8 @@ use crate::event::Event;
 use crate::gate;
 use crate::ids::{NodeId, Version};
 use crate::in_flight::{Execution, Failure, InFlight, Obstacle, Preparation, RevertReason, Stage};
-use crate::objects::{Delta, listed};
-use crate::refusal::Refusal;
+use crate::message::{Action, Reason, Refusal, Staleness};
+use crate::objects::Delta;
 use crate::state::{Context, State};
 use crate::turn::Contention;
 
@@ -21,7 +21,7 @@ pub(super) fn preparation(
     let (name, flight) = require_reporter(state, context, id, version)?;
     let is_behind = matches!(state.contender(flight), Some((_, Contention::Table)));
     let Some(Stage::Preparing { reports }) = state.stage_mut(version).filter(|_| !is_behind) else {
-        return Err(stale(name, version, "the step is not being prepared"));
+        return Err(stale(name, version, Staleness::NotPreparing));
     };
     let mut preparation = preparation.clone();
     let mut outdated = None;
@@ -52,9 +52,9 @@ pub(super) fn executed(
     let (change, step) = (flight.change, flight.step);
     let expected = expected_effect(state, flight, &execution.changed);
     match state.stage_mut(version) {
-        None | Some(Stage::Preparing { .. }) => return Err(stale(name, version, "the step is not confirmed")),
+        None | Some(Stage::Preparing { .. }) => return Err(stale(name, version, Staleness::NotConfirmed)),
         Some(Stage::Reverting { reverted, .. }) if reverted.contains(&id) => {
-            return Err(stale(name, version, "the node has reverted the step since"));
+            return Err(stale(name, version, Staleness::RevertedSince));
         }
         Some(Stage::Executing { executed, failures, .. }) => {
             executed.insert(id, execution.measurement.clone());
@@ -116,17 +116,21 @@ pub(super) fn execute_failed(
     let (name, flight) = require_reporter(state, context, id, version)?;
     let is_reversible = state.is_reversible(flight);
     let Some(Stage::Executing { executed, failures, .. }) = state.stage_mut(version) else {
-        return Err(stale(name, version, "the step is not being executed"));
+        return Err(stale(name, version, Staleness::NotExecuting));
     };
     if executed.contains_key(&id) {
-        return Err(stale(name, version, "the node has executed the step since"));
+        return Err(stale(name, version, Staleness::ExecutedSince));
     }
     context.events.push(Event::NodeReported { node: id, version });
-    let message = message.to_owned();
     if is_reversible {
-        gate::start_reverting(state, context, version, RevertReason::Failed { node: name, message });
+        gate::start_reverting(
+            state,
+            context,
+            version,
+            RevertReason::Failed { node: name, message: message.to_owned() },
+        );
     } else {
-        failures.insert(id, Failure { message, at: context.at });
+        failures.insert(id, Failure { message: message.into(), at: context.at });
     }
     Ok(Reply::Done)
 }
@@ -142,16 +146,16 @@ pub(super) fn reverted(
     let (name, flight) = require_reporter(state, context, id, version)?;
     let accepted = flight.stage.is_accepting().then(|| flight.clone());
     let Some(Stage::Reverting { owing, reverted, failures, .. }) = state.stage_mut(version) else {
-        return Err(stale(name, version, "the step is not being reverted"));
+        return Err(stale(name, version, Staleness::NotReverting));
     };
     if !owing.is_empty() {
-        return Err(stale(name, version, "clients may still be using the version"));
+        return Err(stale(name, version, Staleness::StillInUse));
     }
     if changed.is_empty() || accepted.is_some() {
         failures.remove(&id);
         reverted.insert(id);
     } else {
-        let message = format!("the revert did not restore {}", listed(changed.keys()));
+        let message = Reason::NotRestored { objects: changed.keys().cloned().collect() };
         failures.insert(id, Failure { message, at: context.at });
         reverted.remove(&id);
     }
@@ -172,12 +176,12 @@ pub(super) fn revert_failed(
 ) -> Result<Reply, Refusal> {
     let (name, _) = require_reporter(state, context, id, version)?;
     let Some(Stage::Reverting { reverted, failures, .. }) = state.stage_mut(version) else {
-        return Err(stale(name, version, "the step is not being reverted"));
+        return Err(stale(name, version, Staleness::NotReverting));
     };
     if reverted.contains(&id) {
-        return Err(stale(name, version, "the node has reverted the step since"));
+        return Err(stale(name, version, Staleness::RevertedSince));
     }
-    failures.insert(id, Failure { message: message.to_owned(), at: context.at });
+    failures.insert(id, Failure { message: message.into(), at: context.at });
     context.events.push(Event::NodeReported { node: id, version });
     Ok(Reply::Done)
 }
@@ -189,18 +193,18 @@ pub(super) fn require_reporter<'a>(
     id: NodeId,
     version: Version,
 ) -> Result<(String, &'a InFlight), Refusal> {
-    context.require_agent("report for a node")?;
+    context.require_agent(&Action::Report)?;
     let node = state.node(id)?;
     let name = node.name.clone();
     if matches!(node.status, crate::node::Status::CatchingUp { .. }) {
-        return Err(super::change::wrong_state("take a report of node", &name, "it is catching up"));
+        return Err(stale(name, version, Staleness::NotActive));
     }
     match state.flight(version) {
         Some(flight) => Ok((name, flight)),
-        None => Err(stale(name, version, "the version is not in flight")),
+        None => Err(stale(name, version, Staleness::NotInFlight)),
     }
 }
 
-pub(super) fn stale(node: String, version: Version, state: &str) -> Refusal {
-    Refusal::StaleReport { node, version, state: state.to_owned() }
+pub(super) fn stale(node: String, version: Version, state: Staleness) -> Refusal {
+    Refusal::StaleReport { node, version, state }
 }

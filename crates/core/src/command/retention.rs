@@ -2,15 +2,15 @@
 //! to say when the time has come: the leader does, and is wrong when its stamp is too early.
 
 use super::Reply;
+use crate::blocker::Subject;
 use crate::change::{Change, StepStatus};
-use crate::holdout::Subject;
 use crate::ids::{ChangeId, Timestamp};
-use crate::refusal::Refusal;
+use crate::message::{Action, Refusal};
 use crate::state::{Context, State};
 use crate::step::Phase;
 
 pub(super) fn wake(state: &mut State, context: &mut Context<'_>) -> Result<Reply, Refusal> {
-    context.require_agent("say that a time has come")?;
+    context.require_agent(&Action::Wake)?;
     match state.turns().into_iter().filter_map(|(change, _)| state.kept_until(change)).min() {
         Some(due) if due <= context.at => Ok(Reply::Done),
         due_at => Err(Refusal::NotDue { due_at }),
@@ -23,7 +23,7 @@ impl State {
     #[must_use]
     pub fn due_at(&self) -> Option<Timestamp> {
         let waits = |(change, step): &(ChangeId, usize)| {
-            self.turn_holdouts(*change, *step).any(|holdout| holdout.subject == Subject::Time(*change))
+            self.turn_blockers(*change, *step).any(|blocker| blocker.subject == Subject::Time(*change))
         };
         self.turns().into_iter().filter(waits).filter_map(|(change, _)| self.kept_until(change)).min()
     }
@@ -61,16 +61,4 @@ impl Change {
         });
         settled.max()
     }
-
-    /// E.g. `the old form is kept for 72 h after clients left it`.
-    pub(crate) fn retention_in_words(&self) -> String {
-        format!("the old form is kept for {} after clients left it", in_words(self.retention_ms))
-    }
-}
-
-/// In the largest unit that needs no fraction.
-pub(crate) fn in_words(ms: u64) -> String {
-    let units = [(3_600_000, "h"), (60_000, "min"), (1_000, "s")];
-    let whole = units.into_iter().find(|(unit, _)| ms.is_multiple_of(*unit));
-    whole.map_or_else(|| format!("{ms} ms"), |(unit, name)| format!("{} {name}", ms / unit))
 }

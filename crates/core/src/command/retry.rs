@@ -4,19 +4,18 @@
 //! What drift or a quarantined node blocks has every schema compared at once.
 
 use super::Reply;
-use super::change::wrong_state;
 use super::rollback::{changes_built_on, reverting_steps};
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
 use crate::in_flight::Stage;
+use crate::message::{Action, Ending, Refusal, Situation};
 use crate::node;
-use crate::refusal::Refusal;
 use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 pub(super) fn retry(state: &mut State, context: &mut Context<'_>, name: &str) -> Result<Reply, Refusal> {
-    let action = format!("retry change {name}");
+    let action = Action::Retry { change: name.to_owned() };
     context.require_operator(&action)?;
     let id = state.change_id(name)?;
     let blocks = |node: &node::Node| {
@@ -25,20 +24,19 @@ pub(super) fn retry(state: &mut State, context: &mut Context<'_>, name: &str) ->
     let is_kept_back = state.nodes.values().any(blocks);
     if let Some(flight) = state.flights.values_mut().find(|flight| flight.change == id) {
         if matches!(flight.stage, Stage::Settling { .. }) && !is_kept_back {
-            return Ok(Reply::unchanged("every node holds its version, only clients are waited for", None));
+            return Ok(Reply::unchanged(Situation::AwaitsClients, None));
         }
         flight.hurried_at = context.index;
     } else if state.changes[&id].next_step().is_some() {
         if !is_kept_back || state.changes[&id].is_held() {
             return Ok(not_begun(state, id, name));
         }
-    } else if let Some(how) = state.how_it_was_accepted(&state.changes[&id]) {
-        let how = format!("{how}; submit what is left of it as a change of its own");
-        return Err(wrong_state("retry change", name, &how));
+    } else if let Some(ending) = state.how_it_was_accepted(&state.changes[&id]) {
+        return Err(action.refused(Situation::RestNeedsOwnChange { ending }));
     } else {
         let again = steps_again(state, id, name)?;
         if again.is_empty() {
-            return Ok(Reply::unchanged("it has settled", state.ended_at(&state.changes[&id])));
+            return Ok(Reply::unchanged(Ending::Settled, state.ended_at(&state.changes[&id])));
         }
         state.add_steps(id, again);
     }
@@ -62,11 +60,11 @@ impl State {
 fn not_begun(state: &State, id: ChangeId, name: &str) -> Reply {
     let change = &state.changes[&id];
     let how = match change.next_step().map(|step| &change.steps[step]) {
-        _ if change.is_held() => format!("it is paused; lockstep change resume {name} lets it go on"),
+        _ if change.is_held() => Situation::Paused { change: name.to_owned() },
         Some(StepRecord { status: StepStatus::AwaitingApproval { .. }, step, .. }) => {
-            format!("step {} waits for approval; lockstep change approve {name} gives it", step.name)
+            Situation::AwaitsApproval { change: name.to_owned(), step: step.name.clone() }
         }
-        _ => "it goes on by itself; lockstep cluster why says what it waits for".to_owned(),
+        _ => Situation::GoesOn,
     };
     Reply::unchanged(how, None)
 }
@@ -88,10 +86,7 @@ fn steps_again(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord
     let only_takes_away = left().all(|index| change.steps[index].is_contract());
     let oldest = oldest_in_effect(state, id).filter(|_| !only_takes_away);
     if let Some(other) = oldest.and_then(|oldest| changes_built_on(state, id, oldest).pop()) {
-        let how = format!(
-            "change {other} has been built on top of its settled steps; submit what is left of it as a change of its own"
-        );
-        return Err(wrong_state("retry change", name, &how));
+        return Err(Action::Retry { change: name.to_owned() }.refused(Situation::BuiltUpon { by: other }));
     }
     let again = |index: usize| {
         let step = change.steps[index].step.clone();

@@ -8,9 +8,9 @@ use super::{Reply, Role};
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
-use crate::refusal::Refusal;
+use crate::message::{Action, Ending, Objection, Refusal, Situation};
 use crate::state::{Context, State, require_reason};
-use crate::step::{Action, ClientRequirement, Phase, Step};
+use crate::step::{self, ClientRequirement, Phase, Step};
 
 pub(super) fn rollback(
     state: &mut State,
@@ -19,7 +19,7 @@ pub(super) fn rollback(
     reason: &str,
     force: bool,
 ) -> Result<Reply, Refusal> {
-    let action = format!("roll back change {name}{}", if force { " by force" } else { "" });
+    let action = Action::RollBack { change: name.to_owned(), force };
     context.require(if force { Role::Admin } else { Role::Operator }, &action)?;
     require_reason(reason, &action)?;
     let id = state.change_id(name)?;
@@ -36,9 +36,12 @@ pub(super) fn rollback(
 }
 
 fn refuse_accepted(state: &State, id: ChangeId, name: &str) -> Result<(), Refusal> {
-    let Some(how) = state.how_it_was_accepted(&state.changes[&id]) else { return Ok(()) };
-    let reason = format!("{how}; submit what is to be undone as a change of its own");
-    Err(Refusal::RollbackRefused { change: name.to_owned(), reason })
+    let Some(ending) = state.how_it_was_accepted(&state.changes[&id]) else { return Ok(()) };
+    Err(refuse(name, Situation::UndoNeedsOwnChange { ending }))
+}
+
+fn refuse(change: &str, situation: Situation) -> Refusal {
+    Refusal::RollbackRefused { change: change.to_owned(), situation: situation.into() }
 }
 
 impl State {
@@ -72,17 +75,16 @@ impl State {
 fn undone_already(state: &State, id: ChangeId) -> Option<Reply> {
     let change = &state.changes[&id];
     if change.is_being_undone() {
-        return Some(Reply::unchanged("it is being rolled back", None));
+        return Some(Reply::unchanged(Ending::RollingBack, None));
     }
     let since = state.ended_at(change);
     if change.status(false) == Status::RolledBack {
-        return Some(Reply::unchanged("it was rolled back", since));
+        return Some(Reply::unchanged(Ending::RolledBack, since));
     }
     if change.planned().any(|index| change.settled_version(index).is_some()) {
         return None;
     }
-    let over = state.how_it_failed(change)?;
-    Some(Reply::unchanged(format!("{over}; nothing of it is in effect"), since))
+    Some(Reply::unchanged(Situation::NothingInEffect { ending: state.how_it_failed(change)? }, since))
 }
 
 /// What undoes the settled steps of a change.
@@ -90,57 +92,39 @@ pub(super) struct Undoing {
     /// In the order in which they run.
     pub(super) steps: Vec<StepRecord>,
     /// What would have been refused without force.
-    overridden: Vec<String>,
+    overridden: Vec<Objection>,
 }
 
 pub(super) fn reverting_steps(state: &State, id: ChangeId, force: bool) -> Result<Undoing, Refusal> {
     let change = &state.changes[&id];
     let name = &change.name;
-    let refuse = |reason: String| Refusal::RollbackRefused { change: name.clone(), reason };
     let mut overridden = Vec::new();
-    let mut object = |objection: String, remedy: &str| {
-        if force {
-            overridden.push(objection);
-            return Ok(());
-        }
-        Err(refuse(format!("{objection}; {remedy}: lockstep change rollback {name} --force --reason ...")))
-    };
     let settled: Vec<(usize, Version)> = (0..change.steps.len())
         .filter(|index| !change.steps[*index].is_rollback())
         .filter_map(|index| Some((index, change.settled_version(index)?)))
         .collect();
     let Some((_, oldest)) = settled.first().copied() else {
-        let how = format!("none of its steps has settled; lockstep change cancel {name} --reason ... stops it");
-        return Err(refuse(how));
+        return Err(refuse(name, Situation::NothingSettled { change: name.clone() }));
     };
     if let Some(doubt) = state.doubt() {
-        return Err(refuse(format!(
-            "{doubt}, so undoing it could drop what is in use; lockstep cluster why says what to do"
-        )));
+        return Err(refuse(name, Situation::RollbackUnsafe { doubt }));
     }
-    let others = changes_built_on(state, id, oldest);
-    if !others.is_empty() {
-        object(
-            format!("later changes are built on top of it: {}", crate::objects::listed(&others)),
-            &format!(
-                "to roll them back, too: lockstep change rollback {name} --cascade --reason ...; if that is impossible, an administrator can force it"
-            ),
-        )?;
+    match changes_built_on(state, id, oldest) {
+        none if none.is_empty() => {}
+        changes if force => overridden.push(Objection::Dependents { changes }),
+        dependents => return Err(refuse(name, Situation::HasDependents { change: name.clone(), dependents })),
     }
     let mut steps = Vec::new();
     for (index, _) in settled.into_iter().rev() {
+        let step = change.steps[index].step.name.clone();
         match change.undoing(index) {
             Some(undoing) => steps.push(undoing),
-            None => object(
-                format!("step {} has no revert", change.steps[index].step.name),
-                "an administrator can undo the other steps",
-            )?,
+            None if force => overridden.push(Objection::NoRevert { step }),
+            None => return Err(refuse(name, Situation::StepLacksRevert { change: name.clone(), step })),
         }
     }
     if steps.is_empty() {
-        return Err(refuse(
-            "none of its steps has a revert; submit what is to be undone as a change of its own".to_owned(),
-        ));
+        return Err(refuse(name, Situation::NoReverts));
     }
     Ok(Undoing { steps, overridden })
 }
@@ -195,7 +179,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
-            is_heavy: matches!(self.revert, Some(Action::Backfill(_))),
+            is_heavy: matches!(self.revert, Some(step::Action::Backfill(_))),
             prediction: None,
         })
     }

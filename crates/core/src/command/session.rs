@@ -4,7 +4,7 @@ use super::{Reply, Role};
 use crate::event::Event;
 use crate::ids::{LogIndex, SessionId};
 use crate::in_flight::Stage;
-use crate::refusal::Refusal;
+use crate::message::{Action, Flaw, Objection, Refusal, Situation};
 use crate::session::{
     BYTES_PER_OWNER_MAX, Compatibility, Eviction, NAME_BYTES_MAX, SESSIONS_PER_OWNER_MAX, Session, TTL_MAX_MS,
     TTL_MIN_MS, UNDERSTANDS_BYTES_MAX, UNDERSTANDS_MAX, Usage,
@@ -20,7 +20,7 @@ pub(super) fn open(
     ttl_ms: u64,
     carries_on: bool,
 ) -> Result<Reply, Refusal> {
-    context.require(Role::Client, "open a session")?;
+    context.require(Role::Client, &Action::OpenSession)?;
     if let Some(problem) = problem_of(app, instance, compatibility, ttl_ms) {
         // Refusals are kept, too.
         let short = |name: &str| name.chars().take(NAME_CHARS_SHOWN).collect::<String>();
@@ -28,8 +28,7 @@ pub(super) fn open(
     }
     let client = format!("{app}/{instance}");
     if let Some(doubt) = state.doubt() {
-        let state = format!("{doubt}; lockstep cluster why says what to do");
-        return Err(Refusal::WrongState { action: "open a session for".to_owned(), subject: client, state });
+        return Err(Action::OpenSession.refused(Situation::Unproved { doubt }));
     }
     if let Some(problem) = state.incompatibility(compatibility) {
         return Err(Refusal::ClientIncompatible { client, problem });
@@ -66,41 +65,30 @@ pub(super) fn open(
 
 const NAME_CHARS_SHOWN: usize = 40;
 
-fn problem_of(app: &str, instance: &str, compatibility: &Compatibility, ttl_ms: u64) -> Option<String> {
+fn problem_of(app: &str, instance: &str, compatibility: &Compatibility, ttl_ms: u64) -> Option<Flaw> {
     let names = compatibility.names().count();
     if app.is_empty() || instance.is_empty() {
-        return Some("app and instance must have a name".to_owned());
+        return Some(Flaw::UnnamedClient);
     }
     if app.len().max(instance.len()) > NAME_BYTES_MAX {
-        return Some(format!("the names of app and instance may have {NAME_BYTES_MAX} bytes each"));
+        return Some(Flaw::LongClientName);
     }
     if names > UNDERSTANDS_MAX || compatibility.names().map(String::len).sum::<usize>() > UNDERSTANDS_BYTES_MAX {
-        return Some(format!(
-            "it names {names} changes; {UNDERSTANDS_MAX} of {UNDERSTANDS_BYTES_MAX} bytes together are allowed: \
-             set `knows_up_to`, and leave out the changes up to there"
-        ));
+        return Some(Flaw::TooManyChanges { changes: names });
     }
     if !(TTL_MIN_MS..=TTL_MAX_MS).contains(&ttl_ms) {
-        return Some(format!("a lease of {ttl_ms} ms is not within {TTL_MIN_MS} ms and {TTL_MAX_MS} ms"));
+        return Some(Flaw::Lease { ttl_ms });
     }
     None
 }
 
 /// Every agent keeps all sessions in memory.
-fn too_much(owner: &str, usage: Usage) -> Option<String> {
+fn too_much(owner: &str, usage: Usage) -> Option<Flaw> {
+    let owner = owner.to_owned();
     if usage.sessions > SESSIONS_PER_OWNER_MAX {
-        return Some(format!(
-            "{owner} has {SESSIONS_PER_OWNER_MAX} sessions already; close some, or use another token"
-        ));
+        return Some(Flaw::TooManySessions { owner });
     }
-    (usage.bytes > BYTES_PER_OWNER_MAX).then(|| {
-        format!(
-            "the {} sessions of {owner} take {} MiB, which is all that they may; close some, use another token, or set \
-             `knows_up_to` and leave out the changes up to there",
-            usage.sessions - 1,
-            BYTES_PER_OWNER_MAX >> 20
-        )
-    })
+    (usage.bytes > BYTES_PER_OWNER_MAX).then_some(Flaw::SessionsTooLarge { owner, sessions: usage.sessions - 1 })
 }
 
 pub(super) fn acknowledge(
@@ -109,7 +97,7 @@ pub(super) fn acknowledge(
     id: SessionId,
     revision: LogIndex,
 ) -> Result<Reply, Refusal> {
-    require_own(state, context, id, "acknowledge for")?;
+    require_own(state, context, id, |owner| Action::Acknowledge { session: id, owner })?;
     let newest = state.announced_at.max(LogIndex(id.0));
     if revision > newest {
         return Err(Refusal::UnknownAnnouncement { session: id, revision, newest });
@@ -124,20 +112,25 @@ pub(super) fn acknowledge(
 }
 
 pub(super) fn close(state: &mut State, context: &mut Context<'_>, id: SessionId) -> Result<Reply, Refusal> {
-    require_own(state, context, id, "close")?;
+    require_own(state, context, id, |owner| Action::CloseSession { session: id, owner })?;
     let_go(state, context, id)
 }
 
 /// A session is its owner's business: others may do to it only what an operator may.
-fn require_own(state: &State, context: &Context<'_>, id: SessionId, what: &str) -> Result<(), Refusal> {
+fn require_own(
+    state: &State,
+    context: &Context<'_>,
+    id: SessionId,
+    action: impl FnOnce(String) -> Action,
+) -> Result<(), Refusal> {
     let session = state.sessions.get(&id).ok_or(Refusal::UnknownSession { session: id })?;
-    let action = format!("{what} session {id} of {}", session.owner);
+    let action = action(session.owner.clone());
     let needed = if session.owner == context.actor.name { Role::Client } else { Role::Operator };
     context.require(needed, &action)
 }
 
 pub(super) fn resume(state: &mut State, context: &mut Context<'_>, id: SessionId) -> Result<Reply, Refusal> {
-    context.require_agent("resume a session")?;
+    context.require_agent(&Action::ResumeSession)?;
     let session = state.sessions.get_mut(&id).ok_or(Refusal::UnknownSession { session: id })?;
     session.renew_counter += 1;
     state.silent_sessions.remove(&id);
@@ -154,7 +147,7 @@ pub(super) fn expire(
     id: SessionId,
     renew_counter: u64,
 ) -> Result<Reply, Refusal> {
-    context.require_agent("expire a session")?;
+    context.require_agent(&Action::ExpireSession)?;
     let session = state.sessions.get(&id).ok_or(Refusal::UnknownSession { session: id })?;
     if session.renew_counter != renew_counter {
         return Err(Refusal::ExpiryVoid { session: id });
@@ -175,18 +168,23 @@ pub(super) fn evict(
     reason: &str,
     force: bool,
 ) -> Result<Reply, Refusal> {
-    let action = format!("evict session {id}");
+    let action = Action::Evict { session: id };
     context.require(Role::Admin, &action)?;
     require_reason(reason, &action)?;
     let session = state.sessions.get_mut(&id).ok_or(Refusal::UnknownSession { session: id })?;
     let title = session.title();
     if force {
-        context.record(state, format!("{action} ({title}) by force"), reason, vec![title]);
+        context.record(
+            state,
+            Action::EvictClient { session: id, client: title.clone(), force },
+            reason,
+            vec![Objection::Client { client: title }],
+        );
         return let_go(state, context, id);
     }
     session.eviction =
         Some(Eviction { reason: reason.to_owned(), by: context.actor.name.clone(), at: context.at });
-    context.record(state, format!("{action} ({title})"), reason, Vec::new());
+    context.record(state, Action::EvictClient { session: id, client: title, force }, reason, Vec::new());
     context.events.push(Event::SessionEvicting { session: id });
     Ok(Reply::Done)
 }

@@ -3,7 +3,7 @@
 use super::{Reply, Role};
 use crate::change::NAME_BYTES_MAX;
 use crate::ids::Timestamp;
-use crate::refusal::Refusal;
+use crate::message::{Action, Flaw, Named, Refusal, Situation};
 use crate::state::{Context, State};
 use crate::token::{FIRST_ADMIN, TOKENS_MAX, Token, USE_RESOLUTION_MS, is_hash};
 
@@ -15,32 +15,31 @@ pub(super) fn create(
     token_hash: &str,
     expires_at: Option<Timestamp>,
 ) -> Result<Reply, Refusal> {
-    let action = format!("create token {name} with role {role}");
+    let action = Action::CreateToken { name: name.to_owned(), role };
     context.require(Role::Admin, &action)?;
     if let Some(problem) = problem_of(state, name, role, token_hash) {
         return Err(Refusal::InvalidToken { name: name.to_owned(), problem });
     }
     if state.tokens.values().any(|token| token.name == name) {
-        return Err(Refusal::NameTaken { what: "token".to_owned(), name: name.to_owned() });
+        return Err(Refusal::NameTaken { what: Named::Token, name: name.to_owned() });
     }
     add(state, context, name, role, token_hash, expires_at);
     context.record(state, action, "", Vec::new());
     Ok(Reply::Done)
 }
 
-fn problem_of(state: &State, name: &str, role: Role, token_hash: &str) -> Option<String> {
+fn problem_of(state: &State, name: &str, role: Role, token_hash: &str) -> Option<Flaw> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.@".contains(&byte);
     if name.is_empty() || name.len() > NAME_BYTES_MAX || !name.bytes().all(is_plain) {
-        return Some(format!("a name has 1 to {NAME_BYTES_MAX} letters, digits, `_`, `-`, `.` or `@`"));
+        return Some(Flaw::TokenName);
     }
     if !Role::OF_TOKENS.contains(&role) {
-        return Some(format!("no token has the role {role}"));
+        return Some(Flaw::TokenRole { role });
     }
     if state.tokens.contains_key(token_hash) || !is_hash(token_hash) {
-        return Some("its secret must be new and random, or its certificate unknown".to_owned());
+        return Some(Flaw::TokenSecret);
     }
-    (state.tokens.len() >= TOKENS_MAX)
-        .then(|| format!("there are {TOKENS_MAX} tokens already; lockstep token revoke removes one"))
+    (state.tokens.len() >= TOKENS_MAX).then_some(Flaw::TooManyTokens)
 }
 
 /// The token of the first administrator: whoever can read its file on the first agent's machine.
@@ -69,20 +68,14 @@ fn add(
 }
 
 pub(super) fn revoke(state: &mut State, context: &mut Context<'_>, name: &str) -> Result<Reply, Refusal> {
-    let action = format!("revoke token {name}");
+    let action = Action::RevokeToken { name: name.to_owned() };
     context.require(Role::Admin, &action)?;
     let (hash, token) = find(state, name)?;
     let now = context.at;
     let is_valid_admin = |token: &Token| token.role == Role::Admin && !token.has_expired(now);
     let others = state.tokens.iter().filter(|(other, token)| **other != hash && is_valid_admin(token));
     if is_valid_admin(token) && others.count() == 0 {
-        return Err(Refusal::WrongState {
-            action: "revoke token".to_owned(),
-            subject: name.to_owned(),
-            state:
-                "nobody else could administer the cluster; first: lockstep token create --name ... --role admin"
-                    .to_owned(),
-        });
+        return Err(action.refused(Situation::LastAdministrator));
     }
     state.tokens.remove(&hash);
     context.record(state, action, "", Vec::new());
@@ -90,7 +83,7 @@ pub(super) fn revoke(state: &mut State, context: &mut Context<'_>, name: &str) -
 }
 
 pub(super) fn record_use(state: &mut State, context: &mut Context<'_>, name: &str) -> Result<Reply, Refusal> {
-    context.require(Role::Agent, "record that a token was used")?;
+    context.require(Role::Agent, &Action::RecordTokenUse)?;
     let (hash, _) = find(state, name)?;
     if let Some(token) = state.tokens.get_mut(&hash)
         && token.used_at.is_none_or(|used_at| context.at.since_ms(used_at) >= USE_RESOLUTION_MS)

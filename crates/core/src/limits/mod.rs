@@ -12,6 +12,7 @@ pub use breach::{Breach, Stop};
 pub use kind::{Kind, Side, Unit};
 pub use text::read_setting;
 
+use crate::message::Flaw;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -59,9 +60,9 @@ impl Limits {
 
     /// What is wrong with it; `None` if nothing is.
     #[must_use]
-    pub fn problem(&self) -> Option<String> {
+    pub fn problem(&self) -> Option<Flaw> {
         let misplaced = self.throttle.keys().find(|kind| !kind.throttles())?;
-        Some(format!("`{}` cannot throttle: work does not wait for it; make it a threshold", misplaced.name()))
+        Some(Flaw::CannotThrottle { reading: *misplaced })
     }
 }
 

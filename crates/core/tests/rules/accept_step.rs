@@ -29,7 +29,7 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         all ready v2                 | ok; v2 -> executing
         all executed v2              | ok; v2 -> settling; clients are told v2; v2 -> settled
         rollback users               | no: change `users` cannot be rolled back: step expand was accepted as it is by operator: because; submit what is to be undone as a change of its own
-        retry users                  | no: cannot retry change `users`: step expand was accepted as it is by operator: because; submit what is left of it as a change of its own
+        retry users                  | no: cannot retry change users: step expand was accepted as it is by operator: because; submit what is left of it as a change of its own
         status orders                | settled: expand settled v2
         "#,
     );
@@ -70,7 +70,7 @@ fn nodes_that_are_left_with_different_schemas_are_quarantined() {
         why                                     | orders/expand queued: shard-1: drift in users; shard-3: drift in users
         # The old column may be gone on a node.
         open shop/a                             | no: client shop/a cannot run: it does not understand change users
-        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: the definition of users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                     | no: cannot accept the schema of node shard-1: the definition of users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-3 schema s0                 | ok; shard-3 repaired
         open shop/a                             | no: client shop/a cannot run: it does not understand change users
         drift shard-1 schema s0                 | ok; shard-1 repaired; v2 -> preparing
@@ -113,7 +113,7 @@ fn clients_step_back_before_a_step_is_accepted_that_they_were_told_of() {
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         all executed v1     | ok; v1 -> settling; clients are told v1
-        accept users        | no: cannot accept change `users`: every node holds its version; lockstep cluster why says what is waited for
+        accept users        | no: cannot accept change users as it is: every node holds its version, only clients are waited for
         cancel users        | ok; v1 -> reverting; clients are told v0
         accept users        | ok; v1 -> accepting
         reverted shard-1 v1 | no: the report of node `shard-1` on version 1 is out of date: clients may still be using the version

@@ -83,7 +83,7 @@ fn an_approval_in_advance_goes_to_the_step_that_needs_one() {
         approve users step last     | ok
         audit                       | operator: approve step last of change users [] overrode []
         approve users step drop     | no change: step drop needs no approval
-        approve users step nothing  | no: cannot approve step nothing of change `users`: it has no step of that name
+        approve users step nothing  | no: cannot approve step nothing of change users: it has no step of that name
         pass v1                     | ok; v1 -> settling; clients are told v1; v1 -> settled
         why                         | users/drop queued: users: the old form is kept for 1 min after clients left it
         # It is the turn of a step that only keeps the old form: consent to an early start is for that one.
@@ -103,13 +103,13 @@ fn a_hold_stops_a_queued_step() {
         submit users expand backfill | ok; v1 -> preparing
         all ready v1                 | ok; v1 -> executing
         pause users                  | ok
-        audit                        | operator: hold change users [because] overrode []
+        audit                        | operator: pause change users [because] overrode []
         executed shard-1 v1          | ok; v1 -> settling; clients are told v1; v1 -> settled
         why                          | users/backfill queued: users: paused by operator (operator): because
         remedies                     | users/backfill queued: users: lockstep change resume users
         status users                 | running: expand settled v1, backfill queued
         resume users                 | ok; v2 -> preparing
-        audit                        | operator: release change users [] overrode []
+        audit                        | operator: resume change users [] overrode []
         pass v2                      | ok; v2 -> settling; clients are told v2; v2 -> settled
         "#,
     );
@@ -167,9 +167,9 @@ fn holds_are_for_operators_with_a_reason() {
         r#"
         cluster 1              | shard-1 v0
         submit users expand    | ok; v1 -> preparing
-        as client: pause users | no: client may not hold change users: that takes the role operator, and it has the role client
-        pause users no-reason  | no: to hold change users, give a reason: it goes into the audit trail
-        as agent: resume users | no: agent may not release change users: that takes the role operator, and it has the role agent
+        as client: pause users | no: client may not pause change users: that takes the role operator, and it has the role client
+        pause users no-reason  | no: to pause change users, give a reason: it goes into the audit trail
+        as agent: resume users | no: agent may not resume change users: that takes the role operator, and it has the role agent
         pause nothing          | no: there is no change named `nothing`; `lockstep change list` shows those there are
         resume nothing         | no: there is no change named `nothing`; `lockstep change list` shows those there are
         "#,

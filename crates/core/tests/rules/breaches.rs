@@ -58,7 +58,7 @@ fn only_a_node_that_counts_is_believed_and_only_on_the_version_in_flight() {
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         breach shard-9 v1   | no: there is no node named `#999`; `lockstep node list` shows those there are
-        breach shard-3 v1   | no: cannot take a report of node `shard-3`: it is catching up
+        breach shard-3 v1   | no: the report of node `shard-3` on version 1 is out of date: the node is not active
         breach shard-1 v2   | no: the report of node `shard-1` on version 2 is out of date: the version is not in flight
         lost shard-2        | ok; shard-2 quarantined
         breach shard-2 v1   | no: the report of node `shard-2` on version 1 is out of date: the node is not active
@@ -75,7 +75,7 @@ fn a_step_without_revert_is_held_where_it_stands_until_an_operator_resumes_it() 
         all ready v1                  | ok; v1 -> executing
         executed shard-1 v1           | ok
         breach shard-2 v1             | ok
-        audit                         | agent: hold change users (threshold) [on shard-2, probe_p99 was 512 ms, over its threshold of 200 ms; its step in flight has no revert] overrode []
+        audit                         | agent: pause change users [on shard-2, probe_p99 was 512 ms, over its threshold of 200 ms; its step in flight has no revert] overrode []
         breach shard-1 v1             | ok
         why                           | users/contract executing: users: paused by agent (threshold): on shard-2, probe_p99 was 512 ms, over its threshold of 200 ms; its step in flight has no revert; shard-2: has not executed yet
         remedies                      | users/contract executing: users: lockstep change resume users --hold threshold; shard-2: lockstep node show shard-2

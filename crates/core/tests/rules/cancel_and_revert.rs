@@ -135,7 +135,7 @@ fn a_failure_of_a_step_without_revert_waits_and_is_named() {
         failed shard-2 v1      | ok
         why                    | users/contract executing: shard-2: cannot execute, goes on trying: disk full
         remedies               | users/contract executing: shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is)
-        cancel users           | no: cannot cancel change `users`: its step in flight has no revert: once it has settled, lockstep change pause users --reason ... stops the rest; if it cannot be executed: lockstep change accept users --reason ...
+        cancel users           | no: cannot cancel change users: its step in flight has no revert: once it has settled, lockstep change pause users --reason ... stops the rest; if it cannot be executed: lockstep change accept users --reason ...
         rollback users         | no: change `users` cannot be rolled back: none of its steps has settled; lockstep change cancel users --reason ... stops it
         executed shard-2 v1    | ok; v1 -> settling; clients are told v1; v1 -> settled
         status users           | settled: contract settled v1

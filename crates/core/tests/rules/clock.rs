@@ -22,7 +22,7 @@ fn a_repair_takes_an_operator_and_a_reason_and_what_is_kept_is_kept_from_then_on
         back 90000                                              | 
         repair-clock no-reason                                  | no: to repair the cluster's clock, give a reason: it goes into the audit trail
         repair-clock                                            | ok
-        repair-clock                                            | no: cannot repair `the cluster's clock`: it is not ahead of the clocks of most agents
+        repair-clock                                            | no: cannot repair the cluster's clock: it is not ahead of the clocks of most agents
         join shard-2 token t2                                   | no: node `shard-2` may not join: the cluster has not issued its join token; get a new one with `lockstep cluster join-token`
         wait 590                                                | 
         wake                                                    | no: no time has come that the cluster waits for

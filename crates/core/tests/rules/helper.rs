@@ -1,14 +1,14 @@
-//! What everybody would do who means well: answers a holdout with the command that removes it.
+//! What everybody would do who means well: answers a blocker with the command that removes it.
 
 use crate::make;
+use lockstep_core::blocker::{Blocker, Gate, Subject};
 use lockstep_core::command::{Command, Role};
-use lockstep_core::holdout::{Gate, Holdout, Subject};
 use lockstep_core::in_flight::{Preparation, Stage};
 use lockstep_core::{ChangeId, Drift, NodeId, SessionId, State};
 
 /// Who has to say what; `None` when somebody else must move first.
-fn answer(state: &State, gate: &Gate, holdout: &Holdout) -> Option<(Role, Command)> {
-    match holdout.subject {
+fn answer(state: &State, gate: &Gate, blocker: &Blocker) -> Option<(Role, Command)> {
+    match blocker.subject {
         Subject::Node(id) => Some((Role::Agent, of_node(state, gate, id)?)),
         Subject::Session(id) => of_session(state, id),
         Subject::Operator(id) => Some((Role::Operator, of_operator(state, id))),
@@ -50,7 +50,7 @@ pub(crate) fn answers(state: &State) -> Vec<(Role, Command)> {
     state
         .gates()
         .iter()
-        .flat_map(|gate| gate.holdouts.iter().filter_map(|holdout| answer(state, gate, holdout)))
+        .flat_map(|gate| gate.blockers.iter().filter_map(|blocker| answer(state, gate, blocker)))
         .collect()
 }
 

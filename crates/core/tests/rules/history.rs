@@ -149,7 +149,13 @@ impl Numbers<'_> {
             245..=247 => self.order(4),
             248 => self.order(5),
             249 => self.order(6),
-            250 => (Role::Agent, Command::MoveNode { node: self.node(), addresses: make::addresses("new") }),
+            250 => (
+                Role::Agent,
+                Command::MoveAgent {
+                    agent: lockstep_core::AgentId(self.node().0),
+                    addresses: make::addresses("new"),
+                },
+            ),
             251..=253 => self.token(),
             _ => {
                 let candidate = make::candidate("shard-9");

@@ -1,11 +1,11 @@
 //! What must hold after every command, whatever came before: DESIGN.md's invariants, written down a second time and apart from
 //! the code under test.
 
+use lockstep_core::blocker::{Gate, Subject};
 use lockstep_core::change::{Change, StepStatus};
 use lockstep_core::command::{Command, Role, Stamped};
 use lockstep_core::event::Event;
 use lockstep_core::footprint::Claim;
-use lockstep_core::holdout::{Gate, Subject};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::node::{Node, Status};
 use lockstep_core::session::{Session, Usage};
@@ -57,7 +57,7 @@ impl Invariants {
         nothing_waits_silently(state)?;
         refusals_change_nothing(applying)?;
         sessions_leave_by_the_door(applying)?;
-        holdouts_are_passed_by_force_only(applying)?;
+        blockers_are_passed_by_force_only(applying)?;
         moves_are_earned(applying)?;
         self.requests_take_effect_once(applying)?;
         self.node_ids_are_new(applying)?;
@@ -279,9 +279,9 @@ fn is_unready(state: &State, flight: &InFlight, session: &Session) -> bool {
 
 fn bookkeeping(state: &State) -> Result<(), Broken> {
     for flight in state.flights() {
-        let holdouts = state.gate_of(flight.change).into_iter().flat_map(|gate| gate.holdouts);
-        let named: BTreeSet<SessionId> = holdouts
-            .filter_map(|holdout| match holdout.subject {
+        let blockers = state.gate_of(flight.change).into_iter().flat_map(|gate| gate.blockers);
+        let named: BTreeSet<SessionId> = blockers
+            .filter_map(|blocker| match blocker.subject {
                 Subject::Session(id) => Some(id),
                 _ => None,
             })
@@ -323,12 +323,12 @@ fn nothing_waits_silently(state: &State) -> Result<(), Broken> {
 }
 
 fn names_its_blockers(state: &State, gate: &Gate) -> Result<(), Broken> {
-    require!(!gate.holdouts.is_empty(), "14: {}/{} waits for nobody", gate.change_name, gate.step_name);
+    require!(!gate.blockers.is_empty(), "14: {}/{} waits for nobody", gate.change_name, gate.step_name);
     require!(gate.since <= state.clock(), "14: it waits since {}", gate.since);
-    for holdout in &gate.holdouts {
+    for blocker in &gate.blockers {
         let is_named =
-            [&holdout.name, &holdout.reason, &holdout.remedy].iter().all(|text| !text.trim().is_empty());
-        require!(is_named && holdout.since <= state.clock(), "14: {holdout:?}");
+            [&blocker.name, &blocker.reason, &blocker.remedy].iter().all(|text| !text.trim().is_empty());
+        require!(is_named && blocker.since <= state.clock(), "14: {blocker:?}");
     }
     Ok(())
 }
@@ -390,10 +390,10 @@ fn sessions_leave_by_the_door(applying: &Applying<'_>) -> Result<(), Broken> {
 }
 
 /// 9
-fn holdouts_are_passed_by_force_only(applying: &Applying<'_>) -> Result<(), Broken> {
+fn blockers_are_passed_by_force_only(applying: &Applying<'_>) -> Result<(), Broken> {
     let (before, after) = (applying.before, applying.after);
-    for holdout in before.gates().into_iter().flat_map(|gate| gate.holdouts) {
-        let (is_gone, by_itself) = match holdout.subject {
+    for blocker in before.gates().into_iter().flat_map(|gate| gate.blockers) {
+        let (is_gone, by_itself) = match blocker.subject {
             Subject::Node(id) => (!after.nodes().contains_key(&id), is_replacing(applying)),
             Subject::Session(id) => {
                 let command = &applying.stamped.command;
@@ -409,13 +409,14 @@ fn holdouts_are_passed_by_force_only(applying: &Applying<'_>) -> Result<(), Brok
             continue;
         }
         let record = after.audit().back().filter(|record| record.index == applying.index);
-        let names = |text: &String| text.contains(&holdout.name);
-        let stands = record.is_some_and(|r| !r.reason.trim().is_empty() && r.overridden.iter().any(names));
+        let names = |objection: &lockstep_core::message::Objection| objection.to_string().contains(&blocker.name);
+        let stands =
+            record.is_some_and(|r| !r.reason.to_string().trim().is_empty() && r.overridden.iter().any(names));
         let role = applying.stamped.actor.role;
         require!(
             role.includes(Role::Operator) && stands,
             "9: {} was passed by {role:?}, {record:?}",
-            holdout.name
+            blocker.name
         );
     }
     Ok(())

@@ -66,7 +66,7 @@ fn a_change_has_its_own_limits_and_for_the_rest_the_usual_ones() {
 #[test]
 fn what_work_does_not_wait_for_cannot_throttle() {
     let limits = Limits { throttle: [(Kind::Cost, Some(300))].into(), ..Limits::default() };
-    let problem = limits.problem().expect("a problem");
+    let problem = limits.problem().expect("a problem").to_string();
     assert_eq!(problem, "`cost` cannot throttle: work does not wait for it; make it a threshold");
     assert_eq!(Limits::usual().problem(), None);
 }

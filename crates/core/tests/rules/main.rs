@@ -4,6 +4,7 @@
 //! differently fails the test and prints the whole table as it is.
 
 mod accept_step;
+mod agents;
 mod approval_and_holds;
 mod bootstrap;
 mod breaches;
@@ -12,7 +13,7 @@ mod cancel_and_revert;
 mod clock;
 mod compatibility;
 mod flights;
-mod gate_holdouts;
+mod gate_blockers;
 mod helper;
 mod history;
 mod invariants;

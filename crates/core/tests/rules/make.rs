@@ -31,6 +31,7 @@ pub(crate) fn addresses(name: &str) -> Addresses {
 /// An empty database that fits.
 pub(crate) fn candidate(name: &str) -> Candidate {
     Candidate {
+        agent: name.to_owned(),
         name: name.to_owned(),
         engine: Engine::Sqlite,
         role: Default::default(),

@@ -124,10 +124,10 @@ fn the_last_node_that_counts_stays_even_when_quarantined() {
         all ready v1         | ok; v1 -> executing
         all executed v1      | ok; v1 -> settling; clients are told v1
         lost shard-1         | ok; shard-1 quarantined
-        remove shard-2 force | no: cannot remove node `shard-2`: nobody would be left to go on; let another node join and become active first
+        remove shard-2 force | no: cannot remove node shard-2: nobody would be left to go on; let another node join and become active first
         lost shard-2         | ok; shard-2 quarantined
         remove shard-2 force | ok; shard-2 removed
-        remove shard-1 force | no: cannot remove node `shard-1`: nobody would be left to go on; let another node join and become active first
+        remove shard-1 force | no: cannot remove node shard-1: nobody would be left to go on; let another node join and become active first
         ack shop/a v1        | ok
         why                  | users/expand settling: cluster: it has no active node; shard-1: quarantined: it was restored
         caughtup shard-1 v1  | ok; shard-1 active; v1 -> settled
@@ -179,9 +179,9 @@ fn a_schema_is_accepted_once_every_node_has_it() {
         as client: accept-node shard-1         | no: client may not accept the schema of node shard-1: that takes the role operator, and it has the role client
         accept-node shard-1 no-reason          | no: to accept the schema of node shard-1, give a reason: it goes into the audit trail
         accept-node shard-7                    | no: there is no node named `shard-7`; `lockstep node list` shows those there are
-        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                    | no: cannot accept the schema of node shard-1: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-2 schema s8                | ok; shard-2 drifted
-        accept-node shard-1                    | no: cannot accept the schema of node `shard-1`: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
+        accept-node shard-1                    | no: cannot accept the schema of node shard-1: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-2 schema s9                | ok; shard-2 drifted
         submit more expand on users            | ok
         accept-node shard-1                    | ok; shard-1 drifted; shard-2 repaired; v2 -> preparing
@@ -203,11 +203,11 @@ fn a_schema_is_not_accepted_in_the_middle_of_a_step() {
         submit users expand           | ok; v1 -> preparing
         all ready v1                  | ok; v1 -> executing
         drift shard-1 schema s9       | ok; shard-1 drifted
-        accept-node shard-1           | no: cannot accept the schema of node `shard-1`: a step of change users is half way; wait until it is settled or reverted
+        accept-node shard-1           | no: cannot accept the schema of node shard-1: a step of change users is half way; wait until it is settled or reverted
         drift shard-1                 | ok; shard-1 repaired
         executed shard-1 v1           | ok; v1 -> settling; clients are told v1; v1 -> settled
         lost shard-1                  | ok; shard-1 quarantined
-        accept-node shard-1           | no: cannot accept the schema of node `shard-1`: shard-1 must catch up first; lockstep node show shard-1 says why it has not
+        accept-node shard-1           | no: cannot accept the schema of node shard-1: shard-1 must catch up first; lockstep node show shard-1 says why it has not
         caughtup shard-1 v1 schema s9 | ok; shard-1 active; shard-1 drifted
         accept-node shard-1           | ok; shard-1 repaired
         "#,
@@ -254,7 +254,7 @@ fn drift_is_not_accepted_while_a_copy_would_replace_it() {
         submit users expand^ contract? on users | ok; v1 -> preparing
         pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
         drift shard-1 schema s9                 | ok; shard-1 drifted
-        accept-node shard-1                     | no: cannot accept the schema of node `shard-1`: change users has made a copy without it, which would replace it; undo it (lockstep node repair shard-1), and repeat it once that change has ended
+        accept-node shard-1                     | no: cannot accept the schema of node shard-1: change users has made a copy without it, which would replace it; undo it (lockstep node repair shard-1), and repeat it once that change has ended
         remedies                                | users/contract awaiting_approval: users: lockstep change approve users; shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it), and repeat it once change users has ended
         cancel users                            | ok
         accept-node shard-1                     | ok; shard-1 repaired; v2 -> preparing

@@ -14,7 +14,7 @@ fn joining_takes_a_token() {
         join shard-2 token t2    | ok
         wait 10                  | 
         join shard-3 token t2    | no: node `shard-3` may not join: its join token has expired; get a new one with `lockstep cluster join-token`
-        audit                    | agent: node shard-2 joins as #7 [] overrode []
+        audit                    | agent: add node shard-2 as #7 [] overrode []
         nodes                    | shard-1 v0, shard-2 v0 (catching up)
         "#,
     );
@@ -29,8 +29,8 @@ fn a_node_that_does_not_fit_is_refused() {
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
         join shard-1                  | no: node `shard-1` may not join: node #1 has that name; choose another name, or join with `replace = true` if that node's data directory is lost for good
         join shard-2 engine postgres  | no: `shard-2` is for postgres, but this is a cluster of sqlite databases
-        join shard-2 format 0         | no: node `shard-2` may not join: its program applies command format 0 and the cluster writes 3; install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md
-        join shard-2 database shard-1 | no: node `shard-2` may not join: its database is already served by node shard-1; one database has one agent: give this one a database of its own, or remove that node first
+        join shard-2 format 0         | no: node `shard-2` may not join: its program applies command format 0 and the cluster writes 4; install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md
+        join shard-2 database shard-1 | no: node `shard-2` may not join: its database is already served by node shard-1; remove that node first, or if this is a copy, give it an id of its own (docs/guide/tenants.md)
         join shard-2 schema s9        | no: node `shard-2` may not join: at version 0 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
         join shard-2 at v9            | no: node `shard-2` may not join: its database's ledger is at version 9, which is not in this cluster's version log; restore the database that belongs to this cluster, or point the agent at another one
         join shard-2 at v1 hash abc   | no: node `shard-2` may not join: its database's ledger is at version 1, which is not in this cluster's version log; restore the database that belongs to this cluster, or point the agent at another one
@@ -50,8 +50,8 @@ fn a_node_counts_once_it_has_caught_up() {
         submit users expand backfill   | ok; v1 -> preparing
         pass v1                        | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         join shard-2                   | ok
-        ready shard-2 v2               | no: cannot take a report of node `shard-2`: it is catching up
-        executed shard-2 v2            | no: cannot take a report of node `shard-2`: it is catching up
+        ready shard-2 v2               | no: the report of node `shard-2` on version 2 is out of date: the node is not active
+        executed shard-2 v2            | no: the report of node `shard-2` on version 2 is out of date: the node is not active
         caughtup shard-2 v0            | no: the report of node `shard-2` on version 0 is out of date: it lacks version 1
         as client: caughtup shard-2 v1 | no: client may not report for a node: that takes the role agent, and it has the role client
         caughtup shard-9 v1            | no: there is no node named `#999`; `lockstep node list` shows those there are
@@ -129,7 +129,7 @@ fn a_replaced_node_holds_every_gate() {
         open shop/a          | ok
         submit users expand  | ok; v1 -> preparing
         join shard-2 replace | ok; #3 removed
-        audit                | agent: node shard-2 joins as #7 in place of #3 [] overrode []
+        audit                | agent: add node shard-2 as #7 in place of #3 [] overrode []
         nodes                | shard-1 v0, shard-2 v0 (replaces)
         ready shard-1 v1     | ok
         why                  | users/expand preparing: shard-2: took the place of a node, and catches up
@@ -164,7 +164,7 @@ fn a_replaced_node_is_waited_for_while_reverting() {
         join shard-2 replace at v2    | ok; #3 removed
         reverted shard-1 v2           | ok
         why                           | orders/expand reverting: shard-2: took the place of a node, and has not reverted yet
-        reverted shard-2 v2           | no: cannot take a report of node `shard-2`: it is catching up
+        reverted shard-2 v2           | no: the report of node `shard-2` on version 2 is out of date: the node is not active
         remove shard-2                | no: to remove node shard-2 would pass a gate that waits for shard-2 (took the place of a node, and has not reverted yet); repeat with force to override
         caughtup shard-2 v1           | ok; shard-2 active
         reverted shard-2 v2           | ok; v2 -> reverted
@@ -210,7 +210,7 @@ fn the_last_node_can_be_replaced_and_nothing_moves_meanwhile() {
         all ready v1         | ok; v1 -> executing
         join shard-1 replace | ok; #1 removed
         why                  | users/expand executing: cluster: it has no active node; shard-1: took the place of a node, and catches up
-        executed shard-1 v1  | no: cannot take a report of node `shard-1`: it is catching up
+        executed shard-1 v1  | no: the report of node `shard-1` on version 1 is out of date: the node is not active
         caughtup shard-1 v0  | ok; shard-1 active
         executed shard-1 v1  | ok; v1 -> settling; clients are told v1; v1 -> settled
         "#,
@@ -232,7 +232,7 @@ fn removing_takes_an_operator_a_reason_and_force_when_a_gate_waits() {
         remove shard-2 force no-reason | no: to remove node shard-2, give a reason: it goes into the audit trail
         remove shard-2 force           | ok; shard-2 removed; v1 -> executing
         audit                          | admin: remove node shard-2 [because] overrode [shard-2 (has not said whether it is ready)]
-        remove shard-1 force           | no: cannot remove node `shard-1`: nobody would be left to go on; let another node join and become active first
+        remove shard-1 force           | no: cannot remove node shard-1: nobody would be left to go on; let another node join and become active first
         "#,
     );
 }
@@ -255,7 +255,7 @@ fn removing_an_idle_node_needs_no_force() {
 }
 
 #[test]
-fn removing_the_last_holdout_of_each_stage() {
+fn removing_the_last_blocker_of_each_stage() {
     check(
         r#"
         cluster 4            | shard-1 v0, shard-2 v0, shard-3 v0, shard-4 v0
@@ -283,8 +283,8 @@ fn an_agent_may_move() {
         r#"
         cluster 1                 | shard-1 v0
         move shard-1              | ok
-        as operator: move shard-1 | no: operator may not move a node: that takes the role agent, and it has the role operator
-        move shard-9              | no: there is no node named `#999`; `lockstep node list` shows those there are
+        as operator: move shard-1 | no: operator may not move an agent: that takes the role agent, and it has the role operator
+        move shard-9              | no: there is no agent named `#999`; `lockstep node list` shows those there are
         "#,
     );
 }

@@ -1,7 +1,7 @@
 //! How a caller should take each refusal, and what it says. That each is given where it should be, the tables show.
 
 use lockstep_core::command::Role;
-use lockstep_core::refusal::Class;
+use lockstep_core::message::{Action, Class, Flaw, JoinProblem, Named, Situation, Staleness};
 use lockstep_core::{Engine, LogIndex, Refusal, RequestId, SessionId, Version};
 
 /// One of each.
@@ -14,7 +14,7 @@ fn all() -> Vec<(Class, Refusal)> {
         (Class::NotFound, Refusal::UnknownChange { name: text("users") }),
         (Class::NotFound, Refusal::UnknownNode { name: text("shard-1") }),
         (Class::NotFound, Refusal::UnknownSession { session }),
-        (Class::Conflict, Refusal::NameTaken { what: text("change"), name: text("users") }),
+        (Class::Conflict, Refusal::NameTaken { what: Named::Change, name: text("users") }),
         (
             Class::Conflict,
             Refusal::SourceDiffers {
@@ -29,7 +29,7 @@ fn all() -> Vec<(Class, Refusal)> {
             Class::Invalid,
             Refusal::WrongEngine { subject: text("users"), found: Engine::Postgres, expected: Engine::Sqlite },
         ),
-        (Class::Invalid, Refusal::InvalidChange { name: text("users"), problem: text("it has no steps") }),
+        (Class::Invalid, Refusal::InvalidChange { name: text("users"), problem: Flaw::NoName }),
         (Class::Conflict, Refusal::RequestReused { request: RequestId(text("r1")) }),
         (
             Class::NotNow,
@@ -38,44 +38,29 @@ fn all() -> Vec<(Class, Refusal)> {
                 problem: lockstep_core::session::Incompatibility::Needs { change: text("users") },
             },
         ),
-        (Class::Invalid, Refusal::InvalidSession { client: text("shop/a"), problem: text("no app") }),
-        (
-            Class::NotNow,
-            Refusal::JoinRefused {
-                node: text("shard-1"),
-                reason: text("no token"),
-                remedy: text("get one"),
-                compare_with: None,
-            },
-        ),
+        (Class::Invalid, Refusal::InvalidSession { client: text("shop/a"), problem: Flaw::NoName }),
+        (Class::NotNow, Refusal::JoinRefused { node: text("shard-1"), problem: JoinProblem::BadName }),
         (
             Class::Denied,
             Refusal::Denied {
                 actor: text("bot"),
-                action: text("cancel change users"),
+                action: Action::RepairClock,
                 role: Role::Client,
                 needed: Role::Operator,
             },
         ),
         (Class::Denied, Refusal::SecondPersonNeeded { actor: text("ann"), change: text("users") }),
         (Class::NotFound, Refusal::UnknownToken { name: text("ci") }),
-        (Class::Invalid, Refusal::InvalidToken { name: text("ci"), problem: text("it is short") }),
-        (Class::Invalid, Refusal::ReasonTooLong { action: text("cancel change users"), bytes_max: 2_000 }),
-        (Class::Invalid, Refusal::ReasonMissing { action: text("cancel change users") }),
+        (Class::Invalid, Refusal::InvalidToken { name: text("ci"), problem: Flaw::NoName }),
+        (Class::Invalid, Refusal::ReasonTooLong { action: Action::RepairClock, bytes_max: 2_000 }),
+        (Class::Invalid, Refusal::ReasonMissing { action: Action::RepairClock }),
+        (Class::NotNow, Refusal::NeedsForce { action: Action::RepairClock, blockers: Vec::new() }),
         (
             Class::NotNow,
-            Refusal::NeedsForce { action: text("remove node shard-1"), holdouts: vec![text("a"), text("b")] },
+            Refusal::RollbackRefused { change: text("users"), situation: Situation::NoReverts.into() },
         ),
-        (Class::NotNow, Refusal::RollbackRefused { change: text("users"), reason: text("nothing settled") }),
-        (
-            Class::NotNow,
-            Refusal::WrongState {
-                action: text("cancel change"),
-                subject: text("users"),
-                state: text("it is done"),
-            },
-        ),
-        (Class::NotNow, Refusal::StaleReport { node: text("shard-1"), version, state: text("it is settled") }),
+        (Class::NotNow, Action::RepairClock.refused(Situation::ClockNotAhead)),
+        (Class::NotNow, Refusal::StaleReport { node: text("shard-1"), version, state: Staleness::NotInFlight }),
         (Class::NotNow, Refusal::UnknownAnnouncement { session, revision: LogIndex(9), newest: LogIndex(8) }),
         (Class::NotNow, Refusal::ExpiryVoid { session }),
         // Not given by the state itself: the lease keeper answers a renewal with it.

@@ -117,7 +117,7 @@ fn what_others_were_built_on_is_not_tried_again() {
         pass v1                      | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         cancel users                 | ok; v2 -> reverting; v2 -> reverted
         submit orders expand         | ok; v3 -> preparing
-        retry users                  | no: cannot retry change `users`: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
+        retry users                  | no: cannot retry change users: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
         cancel orders                | ok; v3 -> reverting; v3 -> reverted
         retry users                  | ok; v4 -> preparing
         "#,

@@ -220,25 +220,25 @@ fn what_was_done_to_other_tables_since_is_no_reason_to_keep_a_change() {
 fn scaffolding_is_undone_when_a_change_fails_before_clients_use_it() {
     check(
         r#"
-        cluster 1                                                                  | shard-1 v0
+        cluster 1            | shard-1 v0
         submit users expand copy=expand^ backfill^ validate^ switch_reads contract | ok; v1 -> preparing
-        pass v1                                                                    | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
-        pass v2                                                                    | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
-        pass v3                                                                    | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
-        all ready v4                                                               | ok; v4 -> executing
-        failed shard-1 v4                                                          | ok; v4 -> reverting
-        all reverted v4                                                            | ok; v4 -> reverted; v5 -> preparing
-        status users                                                               | reverting: expand settled v1, copy settled v2, backfill settled v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill in_flight v5, undo copy queued
+        pass v1              | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        pass v2              | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
+        pass v3              | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
+        all ready v4         | ok; v4 -> executing
+        failed shard-1 v4    | ok; v4 -> reverting
+        all reverted v4      | ok; v4 -> reverted; v5 -> preparing
+        status users         | reverting: expand settled v1, copy settled v2, backfill settled v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill in_flight v5, undo copy queued
         # Once is enough.
-        cancel users                                                               | no change: it is being rolled back
-        why                                                                        | users/undo backfill preparing: shard-1: has not said whether it is ready
-        pass v5                                                                    | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
-        pass v6                                                                    | ok; v6 -> settling; clients are told v6; v6 -> settled
-        status users                                                               | reverted: expand settled v1, copy rolled_back v2, backfill rolled_back v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill settled v5, undo copy settled v6
-        submit orders expand                                                       | ok; v7 -> preparing
-        pass v7                                                                    | ok; v7 -> settling; clients are told v7; v7 -> settled
+        cancel users         | no change: it is being rolled back
+        why                  | users/undo backfill preparing: shard-1: has not said whether it is ready
+        pass v5              | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
+        pass v6              | ok; v6 -> settling; clients are told v6; v6 -> settled
+        status users         | reverted: expand settled v1, copy rolled_back v2, backfill rolled_back v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill settled v5, undo copy settled v6
+        submit orders expand | ok; v7 -> preparing
+        pass v7              | ok; v7 -> settling; clients are told v7; v7 -> settled
         # What the application can use stays, and others may have been built on it.
-        retry users                                                                | no: cannot retry change `users`: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
+        retry users          | no: cannot retry change users: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
         "#,
     );
 }

@@ -63,7 +63,7 @@ fn commands_of_the_cluster() -> Vec<Command> {
         },
         Command::IssueJoinToken { token_hash: token_hash.clone(), expires_at: Timestamp(9_000) },
         Command::JoinNode { candidate, token_hash, replace: true },
-        Command::MoveNode { node, addresses: make::addresses("new") },
+        Command::MoveAgent { agent: lockstep_core::AgentId(node.0), addresses: make::addresses("new") },
         Command::RemoveNode { node: "shard-1".to_owned(), reason, force: true },
     ]
 }

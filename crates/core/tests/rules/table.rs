@@ -9,10 +9,10 @@
 //! said "v1". `LOCKSTEP_WRITE_TABLES=1` writes what comes out into the test's file, to be read in the diff.
 
 use crate::make;
+use lockstep_core::blocker::Gate;
 use lockstep_core::canary::{Canary, Observation};
 use lockstep_core::change::StepStatus;
 use lockstep_core::command::{Command, Reply, Role, Stamped};
-use lockstep_core::holdout::Gate;
 use lockstep_core::in_flight::{Preparation, Stage};
 use lockstep_core::limits::Kind;
 use lockstep_core::node::Status;
@@ -195,7 +195,7 @@ impl World {
                 String::new()
             }
             "why" | "remedies" | "ages" | "status" | "reasons" | "audit" | "phase" | "nodes" | "running"
-            | "hurried" | "settled" => self.answer(&words),
+            | "hurried" | "settled" | "agents" => self.answer(&words),
             _ => {
                 let stamped = self.stamped(&words);
                 let applied = self.apply(&stamped);
@@ -262,8 +262,8 @@ impl World {
     fn command(&self, words: &Words<'_>) -> (Role, Command) {
         match words.at(0) {
             "credential" | "revoke" | "used" | "secondperson" => command_of_token(words),
-            "bootstrap" | "join" | "token" | "move" | "remove" | "recover" | "caughtup" | "drift" | "lost"
-            | "accept-node" | "repair-clock" => self.command_of_cluster(words),
+            "bootstrap" | "join" | "add" | "remove-agent" | "token" | "move" | "remove" | "recover"
+            | "caughtup" | "drift" | "lost" | "accept-node" | "repair-clock" => self.command_of_cluster(words),
             "ready" | "notready" | "executed" | "failed" | "reverted" | "stuck" | "breach" | "observed" => {
                 (Role::Agent, self.report(words, words.at(0), self.node(words.at(1)), words.version(2)))
             }
@@ -293,21 +293,34 @@ impl World {
                 let candidate = self.candidate(words, name);
                 (Role::Agent, Command::JoinNode { candidate, token_hash, replace: words.flag("replace") })
             }
+            "add" => {
+                let candidate = self.candidate(words, name);
+                let agent = self.state.agent_named(&candidate.agent).map(|agent| agent.id).unwrap_or_default();
+                (Role::Agent, Command::AddNode { agent, candidate })
+            }
+            "remove-agent" => {
+                let (agent, reason, force) = (name.to_owned(), words.reason(), words.flag("force"));
+                (Role::Admin, Command::RemoveAgent { agent, reason, force })
+            }
             "token" => {
                 let seconds: u64 = words.after("for").map_or(3_600, |seconds| seconds.parse().expect("seconds"));
                 let expires_at = Timestamp(self.now + 1_000 * seconds);
                 (Role::Admin, Command::IssueJoinToken { token_hash: name.to_owned(), expires_at })
             }
-            "move" => {
-                (Role::Agent, Command::MoveNode { node: self.node(name), addresses: make::addresses("new") })
-            }
+            "move" => (
+                Role::Agent,
+                Command::MoveAgent {
+                    agent: lockstep_core::AgentId(self.node(name).0),
+                    addresses: make::addresses("new"),
+                },
+            ),
             "remove" => {
                 let (node, reason, force) = (name.to_owned(), words.reason(), words.flag("force"));
                 (Role::Admin, Command::RemoveNode { node, reason, force })
             }
             "recover" => {
                 let (node, reason, admin_token_hash) = (name.to_owned(), words.reason(), "admin".to_owned());
-                (Role::Admin, Command::RecoverCluster { node, reason, admin_token_hash })
+                (Role::Admin, Command::RecoverCluster { agent: node, reason, admin_token_hash })
             }
             "drift" => (Role::Agent, Command::ReportDrift { node: self.node(name), drift: words.drift() }),
             "lost" => (
@@ -330,6 +343,7 @@ impl World {
 
     fn candidate(&self, words: &Words<'_>, name: &str) -> lockstep_core::node::Candidate {
         let mut candidate = make::candidate(name);
+        candidate.agent = words.after("of").unwrap_or(name).to_owned();
         candidate.version = words.after("at").map(version).unwrap_or_default();
         let entry = self.state.entry(candidate.version);
         candidate.version_hash = entry.map(|entry| entry.hash.clone()).unwrap_or_default();
@@ -522,8 +536,8 @@ impl World {
 
     fn answer(&self, words: &Words<'_>) -> String {
         match words.at(0) {
-            "why" => self.gate(words, |holdout| &holdout.reason),
-            "remedies" => self.gate(words, |holdout| &holdout.remedy),
+            "why" => self.gate(words, |blocker| &blocker.reason),
+            "remedies" => self.gate(words, |blocker| &blocker.remedy),
             "ages" => self.ages(),
             "status" => self.status(words.at(1)),
             "reasons" => self.reasons(words.at(1)),
@@ -531,11 +545,20 @@ impl World {
                 let phase = self.state.announced_phase(words.at(1));
                 phase.map_or_else(|| "none".to_owned(), |phase| phase.name().to_owned())
             }
+            "agents" => {
+                let nodes = |id| lockstep_core::objects::listed(self.state.nodes_of(id).map(|node| &node.name));
+                let agents = self
+                    .state
+                    .agents()
+                    .values()
+                    .map(|agent| format!("{} #{}: {}", agent.name, agent.id, nodes(agent.id)));
+                agents.collect::<Vec<_>>().join("; ")
+            }
             "running" => self.running(),
             "settled" => self.state.settled().to_string(),
             "hurried" => hurried_at(&self.state).to_string(),
             "audit" => self.state.audit().back().map_or_else(String::new, |record| {
-                let overridden = record.overridden.join(", ");
+                let overridden = lockstep_core::objects::listed(&record.overridden);
                 format!("{}: {} [{}] overrode [{overridden}]", record.actor, record.action, record.reason)
             }),
             _ => self.nodes(),
@@ -543,12 +566,12 @@ impl World {
     }
 
     /// What the cluster waits for, or the change that is named.
-    fn gate(&self, words: &Words<'_>, part: fn(&lockstep_core::holdout::Holdout) -> &str) -> String {
+    fn gate(&self, words: &Words<'_>, part: fn(&lockstep_core::blocker::Blocker) -> &str) -> String {
         let is_meant = |gate: &&Gate| words.words.get(1).is_none_or(|name| gate.change_name == *name);
         let line = |gate: &Gate| {
-            let holdouts: Vec<String> =
-                gate.holdouts.iter().map(|holdout| format!("{}: {}", holdout.name, part(holdout))).collect();
-            format!("{}/{} {}: {}", gate.change_name, gate.step_name, gate.stage, holdouts.join("; "))
+            let blockers: Vec<String> =
+                gate.blockers.iter().map(|blocker| format!("{}: {}", blocker.name, part(blocker))).collect();
+            format!("{}/{} {}: {}", gate.change_name, gate.step_name, gate.stage, blockers.join("; "))
         };
         let lines: Vec<String> = self.state.gates().iter().filter(is_meant).map(line).collect();
         if lines.is_empty() { "nothing to do".to_owned() } else { lines.join(" // ") }
@@ -557,10 +580,10 @@ impl World {
     fn ages(&self) -> String {
         let Some(gate) = self.state.gates().into_iter().next() else { return "nothing to do".to_owned() };
         let seconds = |since: Timestamp| Timestamp(self.now).since_ms(since) / 1_000;
-        let holdouts: Vec<String> =
-            gate.holdouts.iter().map(|holdout| format!("{} {} s", holdout.name, seconds(holdout.since))).collect();
+        let blockers: Vec<String> =
+            gate.blockers.iter().map(|blocker| format!("{} {} s", blocker.name, seconds(blocker.since))).collect();
         let blocked = if Timestamp(self.now) >= gate.blocked_at { ", BLOCKED" } else { "" };
-        format!("{} {} s{blocked}: {}", gate.stage, seconds(gate.since), holdouts.join("; "))
+        format!("{} {} s{blocked}: {}", gate.stage, seconds(gate.since), blockers.join("; "))
     }
 
     fn status(&self, name: &str) -> String {

@@ -114,7 +114,8 @@ fn sql_and_descriptions_have_lines() {
     assert_eq!(spec.problem(), None);
     spec.description = "one\u{1b}".to_owned();
     assert!(
-        spec.problem().is_some_and(|problem| problem.contains("`description` has the control character U+001B"))
+        spec.problem()
+            .is_some_and(|problem| problem.to_string().contains("`description` has the control character U+001B"))
     );
 }
 
@@ -137,8 +138,10 @@ fn a_node_has_a_plain_name() {
         apply(&mut state, Role::Admin, token).expect("an administrator may");
         let join = Command::JoinNode { candidate: make::candidate(name), token_hash, replace: false };
         let joined = apply(&mut state, Role::Agent, join);
-        let is_of_name =
-            matches!(&joined, Err(Refusal::JoinRefused { reason, .. }) if reason.contains("1 to 63 letters"));
+        let is_of_name = matches!(
+            &joined,
+            Err(Refusal::JoinRefused { problem: lockstep_core::message::JoinProblem::BadName, .. })
+        );
         assert_eq!(is_of_name, !is_plain, "{name}: {joined:?}");
     }
 }

@@ -27,11 +27,11 @@ fn the_last_administrator_cannot_be_locked_out() {
         "
         cluster 1                      | shard-1 v0
         credential ann admin expires 5 | ok
-        wait 10                        |
-        revoke admin                   | no: cannot revoke token `admin`: nobody else could administer the cluster; first: lockstep token create --name ... --role admin
+        wait 10                        | 
+        revoke admin                   | no: cannot revoke token admin: nobody else could administer the cluster; first: lockstep token create --name ... --role admin
         credential bob admin           | ok
         revoke admin                   | ok
-        revoke bob                     | no: cannot revoke token `bob`: nobody else could administer the cluster; first: lockstep token create --name ... --role admin
+        revoke bob                     | no: cannot revoke token bob: nobody else could administer the cluster; first: lockstep token create --name ... --role admin
         revoke ann                     | ok
         ",
     );

@@ -6,9 +6,9 @@
 use super::connect::meaning;
 use super::preflight::{UNREAD, holds, not_seen};
 use super::transaction::Run;
-use crate::blocker::Blocker;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
+use crate::lock_holder::LockHolder;
 use lockstep_core::Engine;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -78,7 +78,7 @@ impl Lookout for TableHolders<'_> {
 pub(super) const GONE_ALREADY: u16 = 1094;
 
 fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: bool) -> Holder {
-    let blocker = Blocker {
+    let blocker = LockHolder {
         process: Some(process),
         user,
         application: host,
@@ -86,7 +86,7 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
         holds: holds.to_owned(),
         is_certain,
         remedy: format!("let it end, or end it: KILL {process}"),
-        ..Blocker::default()
+        ..LockHolder::default()
     };
     Holder { blocker: blocker.with_query(query.as_deref().unwrap_or_default()), transaction: process.to_string() }
 }

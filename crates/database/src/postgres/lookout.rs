@@ -2,9 +2,9 @@
 
 use super::connect::meaning;
 use super::lock_mode::LockMode;
-use crate::blocker::Blocker;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
+use crate::lock_holder::LockHolder;
 use std::collections::HashMap;
 use tokio_postgres::{Client, Row};
 
@@ -106,7 +106,7 @@ fn holder(row: &Row) -> Holder {
         Some(process) => format!("let it end, or end it: SELECT pg_terminate_backend({process})"),
         None => "end it: COMMIT PREPARED or ROLLBACK PREPARED".to_owned(),
     };
-    let blocker = Blocker {
+    let blocker = LockHolder {
         process: process.and_then(|process| u64::try_from(process).ok()),
         user: row.get(2),
         application,
@@ -114,7 +114,7 @@ fn holder(row: &Row) -> Holder {
         holds: row.get(7),
         is_certain: true,
         remedy,
-        ..Blocker::default()
+        ..LockHolder::default()
     };
     Holder { blocker: blocker.with_query(row.get(4)), transaction: row.get(1) }
 }

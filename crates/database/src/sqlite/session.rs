@@ -2,8 +2,8 @@
 
 use super::abandoned::{INTERRUPT_RHYTHM, Waiter};
 use super::connect;
-use crate::blocker::Blocker;
 use crate::error::Error;
+use crate::lock_holder::LockHolder;
 use crate::retry::Attempts;
 use rusqlite::{Connection, InterruptHandle, TransactionBehavior};
 use std::path::PathBuf;
@@ -146,12 +146,12 @@ fn in_transaction<T>(
 }
 
 /// The engine does not tell who it is. Nobody queues behind an attempt, so it is made all the same.
-fn writer(place: &str) -> Blocker {
-    Blocker {
+fn writer(place: &str) -> LockHolder {
+    LockHolder {
         holds: format!("the write lock of {place}"),
         is_certain: true,
         remedy: "end that process or its transaction (`fuser` on the file tells which it is)".to_owned(),
-        ..Blocker::default()
+        ..LockHolder::default()
     }
 }
 

@@ -3,7 +3,8 @@
 use super::readings::Reading;
 use lockstep_core::limits::{Breach, Kind, Table};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// So many readings in a row must be beyond the threshold, however long they take.
 const READINGS_MIN: u32 = 3;

@@ -3,7 +3,8 @@
 use super::readings::{Reading, microseconds};
 use lockstep_core::Version;
 use lockstep_core::limits::Kind;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A step that is being executed.
 #[derive(Clone, Debug, PartialEq, Eq)]

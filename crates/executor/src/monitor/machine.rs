@@ -4,6 +4,7 @@ use super::readings::Reading;
 use lockstep_core::limits::Kind;
 use lockstep_database::health::Volume;
 use std::path::Path;
+use std::sync::OnceLock;
 
 /// Load and room of this machine.
 pub(super) fn readings(data_dir: Option<&Path>) -> Vec<Reading> {
@@ -16,8 +17,12 @@ pub(super) fn readings(data_dir: Option<&Path>) -> Vec<Reading> {
     load.into_iter().chain(volume).collect()
 }
 
+/// Asking the system reads several files, and each node asks twice a second.
 pub(super) fn cores() -> u32 {
-    std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(u32::MAX))
+    static CORES: OnceLock<u32> = OnceLock::new();
+    let ask =
+        || std::thread::available_parallelism().map_or(1, |cores| u32::try_from(cores.get()).unwrap_or(u32::MAX));
+    *CORES.get_or_init(ask)
 }
 
 /// `1.50 ...` on two cores is 75 %.

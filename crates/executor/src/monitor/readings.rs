@@ -4,7 +4,8 @@ use crate::surroundings::Replica;
 use lockstep_core::limits::{self, Kind, Stop, Table};
 use lockstep_database::Health;
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// One reading.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,7 +7,8 @@ use crate::settings::Probing;
 use lockstep_database::Health;
 use std::convert::Infallible;
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// A database that takes longer to tell how it does is not asked any longer.
 const HEALTH_TIME_LIMIT: Duration = Duration::from_secs(5);
@@ -17,6 +18,7 @@ impl Monitor {
     pub(crate) async fn run(self) -> Infallible {
         let kept = Mutex::new(Kept::new());
         tokio::select! {
+            biased;
             never = self.read_health(&kept) => never,
             never = self.read_probe(&kept) => never,
         }
@@ -54,7 +56,8 @@ impl Monitor {
         });
         self.parts.sink.health(&health);
         let machine = machine::readings(self.parts.settings.data_dir.as_deref());
-        let replicas = of_replicas(&self.parts.neighbours.replicas(), self.parts.settings.reading_age_max);
+        let replicas =
+            of_replicas(&self.parts.neighbours.replicas(self.parts.node), self.parts.settings.reading_age_max);
         let clients = of_clients(self.parts.neighbours.client_failures());
         self.take(kept, |kept, now| {
             kept.machine.told(machine.clone(), now);
@@ -89,7 +92,7 @@ impl Monitor {
             }
             let begun = Instant::now();
             self.probe_once(kept, probing).await;
-            tokio::time::sleep_until((begun + probing.interval).into()).await;
+            tokio::time::sleep_until(begun + probing.interval).await;
         }
     }
 

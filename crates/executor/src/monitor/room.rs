@@ -1,7 +1,8 @@
 //! How many sessions a backfill may work with: as many as there are cores that nobody else needs.
 
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Whoever worked so lately may do so again: cores are theirs at once, and free again after that time.
 const LENGTH: Duration = Duration::from_secs(10);

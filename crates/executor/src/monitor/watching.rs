@@ -13,7 +13,7 @@ use lockstep_core::limits::{Breach, Kind, Limits, Stop, Table};
 use lockstep_core::{Command, Version};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use tokio::time::Instant;
 
 const HEALTH: &[Kind] = &[Kind::SessionsRunning, Kind::LockWaiters, Kind::ReplicationLag, Kind::FreeDisk];
 const MACHINE: &[Kind] = &[Kind::Load, Kind::FreeDisk];

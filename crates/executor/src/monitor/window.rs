@@ -3,7 +3,8 @@
 use super::readings::{Reading, microseconds};
 use lockstep_core::limits::Kind;
 use std::collections::VecDeque;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Old probes say nothing of now.
 const LENGTH: Duration = Duration::from_secs(10);

@@ -4,7 +4,8 @@ use crate::repeated::Repeated;
 use crate::settings::Settings;
 use backon::{BackoffBuilder as _, ExponentialBackoff, ExponentialBuilder};
 use lockstep_database::Job;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// Attempts at one piece of work. Starts anew with other work.
 pub(super) struct Attempts {

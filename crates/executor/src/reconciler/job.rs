@@ -9,8 +9,9 @@ use lockstep_core::in_flight::Measurement;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_database::{Control, Error, Job, Progress, Volume};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -51,6 +52,7 @@ impl Running {
         loop {
             self.hold_if_needed(&mut held, job);
             tokio::select! {
+                biased;
                 done = &mut executing => {
                     self.count_waiting(held.let_go());
                     return done;

@@ -10,7 +10,7 @@ use lockstep_core::{Command, Drift, Objects, Schema, drift};
 use lockstep_database::Error;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Drift that blocks no change may stay for days: it is looked at so many times less often.
 const DRIFTED_PACE: u32 = 5;

@@ -7,8 +7,9 @@ use crate::duty::Duty;
 use crate::monitor::Doing;
 use lockstep_core::limits::Stop;
 use lockstep_database::{Job, Kind, Progress};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 impl Running {
     /// Returns once the work may go on; false when it is not owed any more, or the loop is to end.
@@ -22,6 +23,7 @@ impl Running {
             self.tell_waiting();
             let shutdown = self.shutdown.clone();
             tokio::select! {
+                biased;
                 () = self.state_or_stops_moved() => {}
                 () = shutdown.cancelled() => break false,
             }

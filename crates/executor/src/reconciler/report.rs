@@ -13,7 +13,8 @@ use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation};
 use lockstep_core::objects::Delta;
 use lockstep_core::{Command, Position, Version};
 use lockstep_database::Error;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use tokio::time::Instant;
 
 /// What was told already. The local state shows a report only some time after the cluster has taken it.
 pub(super) struct Told {

@@ -16,8 +16,9 @@ use lockstep_core::node::{Node, Role};
 use lockstep_core::{LogIndex, State, Version};
 use lockstep_database::{Database, Error, Ledger};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::sync::watch;
+use std::time::Duration;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 /// The loop of one lane, with what it keeps between two turns. None of it counts: a loop that restarts comes to the same end.
@@ -130,6 +131,7 @@ impl Running {
         }
         let shutdown = self.shutdown.clone();
         tokio::select! {
+            biased;
             () = self.state_moved() => {}
             () = tokio::time::sleep(pause) => {}
             () = shutdown.cancelled() => {}
@@ -162,6 +164,7 @@ impl Running {
     /// Returns when the local state has moved, or the reasons to wait are others.
     pub(super) async fn state_or_stops_moved(&mut self) {
         let moved = tokio::select! {
+            biased;
             moved = self.applied.changed() => moved,
             moved = self.stops.changed() => moved,
         };
@@ -197,11 +200,29 @@ impl Running {
         }
         // What was held before says nothing any more: it is to be shown again, even if it is owed again at once.
         self.held = None;
+        let _slot = match self.parts.slots.queue(self.lane, &duty) {
+            Some(queue) => match self.await_turn(&duty, queue).await {
+                None => return Next::AtOnce,
+                slot => slot,
+            },
+            None => None,
+        };
         let next = self.perform(&duty).await;
         if let Next::After(pause) = next {
             self.held = Some((duty, Instant::now() + pause));
         }
         next
+    }
+
+    /// `None` when the duty is another one by then.
+    async fn await_turn(&mut self, duty: &Duty, queue: Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
+        if let Some(job) = duty.job().filter(|_| queue.available_permits() == 0) {
+            self.show(Activity::AwaitingItsTurn, Some(job.version));
+        }
+        let since = Instant::now();
+        let slot = self.while_owed(duty, queue.acquire_owned()).await;
+        self.count_waiting(since.elapsed());
+        slot?.ok()
     }
 
     /// How long the present duty is held back, by the ledger as last read.
@@ -254,10 +275,14 @@ impl Running {
         let (database, owner) = (&self.parts.database, &self.parts.owner);
         match self.member().map(|node| node.role) {
             // Each time: a replica that somebody made a primary must not be believed any more.
-            Some(Role::Replica) => return database.follow(owner).await,
+            Some(Role::Replica) => return self.own(database.follow(owner).await?),
             Some(Role::Primary) => {
                 let mut is_claimed = self.shared.is_claimed.lock().await;
                 if !*is_claimed {
+                    // A claim would keep the rightful node out.
+                    if let Ok(ledger) = database.ledger().await {
+                        self.own(ledger)?;
+                    }
                     database.claim(owner).await?;
                     *is_claimed = true;
                     tell_missing_rights(database.as_ref(), &owner.node_name).await;
@@ -265,7 +290,18 @@ impl Running {
             }
             None => {}
         }
-        database.ledger().await
+        self.own(database.ledger().await?)
+    }
+
+    /// Refuses the database of another node: data source names were mixed up, or the wrong backup was restored.
+    fn own(&self, ledger: Ledger) -> Result<Ledger, Error> {
+        let other = self.look(|state| {
+            state.nodes().get(&self.parts.node).filter(|node| node.database_id != ledger.database_id)?;
+            Some(state.nodes().values().find(|node| node.database_id == ledger.database_id)?.name.clone())
+        });
+        other.map_or(Ok(ledger), |node| {
+            Err(Error::OtherNode { database: self.parts.database.place().to_owned(), node })
+        })
     }
 
     async fn still_out_of_reach(&mut self) -> Option<Next> {
@@ -358,6 +394,7 @@ impl Running {
         let mut doing = std::pin::pin!(doing);
         loop {
             tokio::select! {
+                biased;
                 done = &mut doing => return Some(done),
                 () = shutdown.cancelled() => return None,
                 () = self.state_moved() => {}

@@ -7,8 +7,9 @@ use lockstep_core::canary::Observation;
 use lockstep_core::limits::Kind;
 use lockstep_core::{Command, Version};
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
 impl Running {
     pub(super) async fn observe(&mut self, duty: &Duty, version: Version) -> Next {

@@ -8,7 +8,7 @@ use crate::progress::Activity;
 use lockstep_core::in_flight::{Failure, Measurement, Stage};
 use lockstep_core::{Command, Step, Version};
 use lockstep_database::{Error, Job, Kind};
-use std::time::Instant;
+use tokio::time::Instant;
 
 /// Obstacles that do not go away by themselves: executing would fail, or do harm.
 const LASTING: [&str; 3] = ["violations", "statement", "permission"];
@@ -187,7 +187,8 @@ impl Running {
             // The cluster waits for nothing of a node that catches up; its progress says why it does not.
             _ => return Ok(()),
         };
-        let is_known = self.reported_failure(version).is_some_and(|failure| failure.message == message);
+        let is_known =
+            self.reported_failure(version).is_some_and(|failure| failure.message == message.as_str().into());
         if is_known || !self.told.is_new_failure(version, &message, self.parts.settings.wording_interval) {
             return Ok(());
         }

@@ -127,7 +127,7 @@ impl ProgressSink for Shown {
 }
 
 impl Neighbours for Shown {
-    fn replicas(&self) -> Vec<Replica> {
+    fn replicas(&self, _: NodeId) -> Vec<Replica> {
         self.replicas.lock().unwrap().clone()
     }
 
@@ -165,6 +165,8 @@ pub(crate) struct Cluster {
     pub(crate) log: Arc<Log>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) settings: Settings,
+    /// As if one agent looked after all nodes.
+    pub(crate) slots: Arc<lockstep_executor::Slots>,
     directory: tempfile::TempDir,
 }
 
@@ -175,6 +177,7 @@ impl Cluster {
             log: Log::new(State::default()),
             nodes: Vec::new(),
             settings: quick(),
+            slots: lockstep_executor::Slots::new(8).into(),
             directory: tempfile::tempdir().unwrap(),
         };
         for _ in 0..count {
@@ -243,6 +246,7 @@ impl Cluster {
             Owner { cluster_id: "cluster".to_owned(), node_id: Some(node.id), node_name: node.name.clone() };
         let database = Watched { database: open(&node.file), wires: Arc::clone(&node.wires) };
         let reconciler = Reconciler {
+            slots: Arc::clone(&self.slots),
             node: node.id,
             owner,
             database: Arc::new(database),

@@ -60,6 +60,7 @@ pub(crate) fn join(state: &mut State, candidate: Candidate) -> NodeId {
 
 pub(crate) fn candidate(name: &str, role: Role, objects: lockstep_core::Objects) -> Candidate {
     Candidate {
+        agent: name.to_owned(),
         name: name.to_owned(),
         engine: Engine::Sqlite,
         role,

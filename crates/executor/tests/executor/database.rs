@@ -17,6 +17,8 @@ use tokio::sync::watch;
 pub(crate) struct Wires {
     pub(crate) preflights: watch::Sender<u64>,
     pub(crate) executions: watch::Sender<u64>,
+    /// The job of this version hangs.
+    pub(crate) stalls: watch::Sender<Option<Version>>,
     /// Schemas that were read so far.
     pub(crate) looks: watch::Sender<u64>,
     /// False: what was read of a schema is not told yet.
@@ -39,6 +41,7 @@ impl Default for Wires {
         Self {
             preflights: counter(),
             executions: counter(),
+            stalls: watch::Sender::default(),
             looks: counter(),
             tells_looks: watch::channel(true).0,
             healths: counter(),
@@ -135,6 +138,7 @@ impl Database for Watched {
         control: &Control,
     ) -> Result<Measurement, Error> {
         self.wires.executions.send_modify(|count| *count += 1);
+        let _ = self.wires.stalls.subscribe().wait_for(|stalls| *stalls != Some(job.version)).await;
         let measurement = self.database.execute(job, progress, control).await?;
         if self.wires.loses_next_answer.swap(false, Ordering::SeqCst) {
             return Err(Error::Unknown {

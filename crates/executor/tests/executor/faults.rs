@@ -128,7 +128,7 @@ async fn failure_of_a_step_without_revert_is_tried_again_until_it_works() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn unreachable_database_is_a_holdout_until_it_is_back() {
+async fn unreachable_database_is_a_blocker_until_it_is_back() {
     let mut cluster = Cluster::of(2).await;
     let file = cluster.nodes[1].file.clone();
     let away = file.with_extension("away");

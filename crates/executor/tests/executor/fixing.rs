@@ -35,8 +35,8 @@ async fn ledger_ahead_of_the_log_stops_the_node() {
     assert!(reason.contains("the ledger is ahead of the log"), "{reason}");
     assert!(reason.contains("restore the database"), "{reason}");
     cluster.submit("email", vec![leave_a_trace("email")]);
-    let holdouts = cluster.look(|state| state.gates().pop().map(|gate| gate.holdouts)).expect("the step waits");
-    assert!(holdouts.iter().any(|holdout| holdout.name == "node-1"), "{holdouts:?}");
+    let blockers = cluster.look(|state| state.gates().pop().map(|gate| gate.blockers)).expect("the step waits");
+    assert!(blockers.iter().any(|blocker| blocker.name == "node-1"), "{blockers:?}");
     assert_eq!(*cluster.nodes[1].wires.executions.borrow(), 0);
 }
 
@@ -156,7 +156,7 @@ async fn an_order_to_try_again_has_every_schema_compared_at_once() {
     cluster.submit("one", vec![leave_a_trace("one")]);
     cluster.until("node-1 has drift", |state| described_drift(state, "node-1").is_some()).await;
     cluster
-        .until("node-0 is ready", |state| state.gates().pop().is_some_and(|gate| gate.holdouts.len() == 1))
+        .until("node-0 is ready", |state| state.gates().pop().is_some_and(|gate| gate.blockers.len() == 1))
         .await;
     cluster.sql(0, "ALTER TABLE users ADD COLUMN by_hand TEXT").await;
     cluster.retry("one");
@@ -213,7 +213,7 @@ async fn drift_between_preflight_and_execution_is_not_built_upon() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.shows(1, "that it is ready", |progress| progress.activity == Activity::Preflight).await;
     cluster
-        .until("node-1 is ready", |state| state.gates().pop().is_some_and(|gate| gate.holdouts.len() == 1))
+        .until("node-1 is ready", |state| state.gates().pop().is_some_and(|gate| gate.blockers.len() == 1))
         .await;
     cluster.settings.ready_recheck_interval = Duration::from_secs(3600);
     cluster.crash(1).await;
@@ -300,8 +300,8 @@ async fn a_replica_that_was_made_a_primary_is_not_believed_any_more() {
     cluster.nodes[replica].wires.is_promoted.store(true, std::sync::atomic::Ordering::SeqCst);
     cluster.submit("email", vec![leave_a_trace("email")]);
     let is_named = |state: &State| {
-        let holdouts = state.gates().pop().map(|gate| gate.holdouts).unwrap_or_default();
-        holdouts.iter().any(|holdout| holdout.name == "node-1" && holdout.reason.contains("is no replica"))
+        let blockers = state.gates().pop().map(|gate| gate.blockers).unwrap_or_default();
+        blockers.iter().any(|blocker| blocker.name == "node-1" && blocker.reason.contains("is no replica"))
     };
     cluster.until("it says that it follows nobody", is_named).await;
     assert!(cluster.look(|state| state.flights().next().is_some_and(|flight| flight.stage.name() == "preparing")));

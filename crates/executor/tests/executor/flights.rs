@@ -10,7 +10,7 @@ use lockstep_core::node::Role;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_core::{Command, State, Version};
 use lockstep_database::Probe;
-use lockstep_executor::Probing;
+use lockstep_executor::{Probing, Slots};
 use std::time::Duration;
 
 fn add(table: &str, column: &str) -> Spec {
@@ -93,4 +93,34 @@ async fn a_step_whose_canary_is_slow_reaches_no_other_node() {
     assert_eq!(*cluster.nodes[0].wires.executions.borrow(), 1, "only to write down the revert");
     cluster.apply(on("node-0", "quick"));
     cluster.settled(2).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_agent_executes_a_step_on_only_so_many_databases_and_others_pass_it() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.slots = Slots::new(1).into();
+    for index in 0..3 {
+        cluster.nodes[index].wires.stalls.send_replace(Some(Version(1)));
+        cluster.start(index);
+    }
+    cluster.apply(submission(add("users", "slow")));
+    cluster.until("it is confirmed", |state| state.flights().any(|flight| flight.stage.is_confirmed())).await;
+    cluster.apply(submission(add("effects", "quick")));
+    cluster.until("the other one has passed", |state| all_settled(state, "quick")).await;
+    let executions: u64 = cluster.nodes.iter().map(|node| *node.wires.executions.borrow()).sum();
+    assert!(executions <= 3 + 1, "{executions}");
+    cluster.nodes.iter().for_each(|node| node.wires.stalls.send_modify(|stalls| *stalls = None));
+    cluster.settled(2).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_of_another_nodes_database_is_not_taken_over() {
+    let mut cluster = Cluster::of(2).await;
+    cluster.nodes[1].file.set_extension("wrong");
+    cluster.sql(0, &format!("VACUUM INTO '{}'", cluster.nodes[1].file.display())).await;
+    (0..2).for_each(|index| cluster.start(index));
+    cluster.apply(submission(add("users", "phone")));
+    let names_it = |state: &State| format!("{:?}", state.gates()).contains("is that of node node-0");
+    cluster.until("the gate says whose it is", names_it).await;
+    assert_eq!(cluster.ledger(1).await.owner.node_name, "node-0");
 }

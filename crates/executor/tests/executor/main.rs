@@ -13,3 +13,4 @@ mod life;
 mod load;
 mod model;
 mod outdated;
+mod simulation;

@@ -68,8 +68,9 @@ fn without_right(target: Target) -> String {
 fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
     let known = tables.iter().filter_map(|table| catalog.schema.tables.get(table));
     known
-        .flat_map(|table| table.triggers.values())
-        .any(|definition| matches!(Firing::of(definition).state, State::Replica | State::Always))
+        .flat_map(|table| &table.triggers)
+        .filter(|(trigger, _)| !name::is_helper(trigger))
+        .any(|(_, definition)| matches!(Firing::of(definition).state, State::Replica | State::Always))
 }
 
 /// Names the triggers that a written INSERT, UPDATE or DELETE fires. Who writes rows may mean them, so nothing waits for that.

@@ -198,7 +198,7 @@ impl From<v1::Unchanged> for view::Unchanged {
 
 impl From<Hold> for v1::Hold {
     fn from(hold: Hold) -> Self {
-        Self { reason: hold.reason, by: hold.by, at_ms: hold.at.0 }
+        Self { reason: hold.reason.to_string(), by: hold.by, at_ms: hold.at.0 }
     }
 }
 
@@ -206,7 +206,7 @@ impl TryFrom<v1::Hold> for Hold {
     type Error = Error;
 
     fn try_from(hold: v1::Hold) -> Result<Self, Error> {
-        Ok(Self { reason: hold.reason, by: hold.by, at: Timestamp(hold.at_ms) })
+        Ok(Self { reason: hold.reason.as_str().into(), by: hold.by, at: Timestamp(hold.at_ms) })
     }
 }
 

@@ -2,9 +2,8 @@
 
 use super::{Error, enumeration, list, optional, present, required, same_variants};
 use crate::{v1, view};
-use lockstep_core::audit::Record;
-use lockstep_core::node::{Addresses, Fingerprint, Node, Role, Status};
-use lockstep_core::{Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
+use lockstep_core::node::{Addresses, Agent, Fingerprint, Node, Role, Status};
+use lockstep_core::{AgentId, Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
 
 same_variants!(v1::NodeRole, Role, Primary, Replica);
 same_variants!(v1::Health, view::Health, Healthy, Degraded, Unreachable, Unknown);
@@ -12,6 +11,18 @@ same_variants!(v1::RaftRole, view::RaftRole, Voter, Learner);
 
 fn position(version: u64, beyond: Vec<u64>) -> Position {
     Position { version: Version(version), beyond: beyond.into_iter().map(Version).collect() }
+}
+
+impl From<Agent> for v1::Agent {
+    fn from(Agent { id, name, addresses }: Agent) -> Self {
+        Self { id: id.0, name, peer_address: addresses.peer, client_address: addresses.client }
+    }
+}
+
+impl From<v1::Agent> for Agent {
+    fn from(v1::Agent { id, name, peer_address: peer, client_address: client }: v1::Agent) -> Self {
+        Self { id: AgentId(id), name, addresses: Addresses { peer, client } }
+    }
 }
 
 impl From<Node> for v1::Node {
@@ -26,8 +37,7 @@ impl From<Node> for v1::Node {
             id: node.id.0,
             name: node.name,
             role: v1::NodeRole::from(node.role).into(),
-            peer_address: node.addresses.peer,
-            client_address: node.addresses.client,
+            agent_id: node.agent_id.0,
             database_id: node.database_id,
             state: state.into(),
             state_reason: reason,
@@ -57,7 +67,7 @@ impl TryFrom<v1::Node> for Node {
             id: NodeId(node.id),
             name: node.name,
             role: enumeration::<v1::NodeRole, _>("role", node.role)?,
-            addresses: Addresses { peer: node.peer_address, client: node.client_address },
+            agent_id: AgentId(node.agent_id),
             database_id: node.database_id,
             status,
             position: position(node.version, node.versions_beyond),
@@ -116,6 +126,7 @@ impl From<view::Member> for v1::Member {
         let raft_role = member.raft_role.map_or(v1::RaftRole::Unspecified, v1::RaftRole::from);
         Self {
             node: Some(member.node.into()),
+            agent: Some(member.agent.into()),
             raft_role: raft_role.into(),
             is_leader: member.is_leader,
             health: v1::Health::from(member.health).into(),
@@ -138,6 +149,7 @@ impl TryFrom<v1::Member> for view::Member {
         };
         Ok(Self {
             node: required("node", member.node)?,
+            agent: present("agent", member.agent)?.into(),
             raft_role,
             is_leader: member.is_leader,
             health: enumeration::<v1::Health, _>("health", member.health)?,
@@ -155,9 +167,9 @@ impl From<view::ClusterStatus> for v1::ClusterStatus {
         Self {
             cluster_id: status.cluster_id,
             engine: v1::Engine::from(status.engine).into(),
-            leader_node_id: status.leader.map(|id| id.0),
+            leader_agent_id: status.leader.map(|id| id.0),
             term: status.term,
-            this_node_id: status.this_node.0,
+            this_agent_id: status.this_agent.0,
             this_program_version: status.this_program_version,
             members: status.members.into_iter().map(Into::into).collect(),
             settled_version: status.settled.version.0,
@@ -180,9 +192,9 @@ impl TryFrom<v1::ClusterStatus> for view::ClusterStatus {
         Ok(Self {
             cluster_id: status.cluster_id,
             engine: enumeration::<v1::Engine, _>("engine", status.engine)?,
-            leader: status.leader_node_id.map(NodeId),
+            leader: status.leader_agent_id.map(AgentId),
             term: status.term,
-            this_node: NodeId(status.this_node_id),
+            this_agent: AgentId(status.this_agent_id),
             this_program_version: status.this_program_version,
             members: list("members", status.members)?,
             settled: position(status.settled_version, status.settled_beyond),
@@ -211,8 +223,8 @@ impl TryFrom<v1::Warning> for view::Warning {
     }
 }
 
-impl From<Record> for v1::AuditRecord {
-    fn from(record: Record) -> Self {
+impl From<view::AuditRecord> for v1::AuditRecord {
+    fn from(record: view::AuditRecord) -> Self {
         Self {
             index: record.index.0,
             at_ms: record.at.0,
@@ -224,7 +236,7 @@ impl From<Record> for v1::AuditRecord {
     }
 }
 
-impl TryFrom<v1::AuditRecord> for Record {
+impl TryFrom<v1::AuditRecord> for view::AuditRecord {
     type Error = Error;
 
     fn try_from(record: v1::AuditRecord) -> Result<Self, Error> {

@@ -1,9 +1,9 @@
-//! Gates, holdouts and progress: what the cluster waits for.
+//! Gates, blockers and progress: what the cluster waits for.
 
 use super::{Error, list, position, present};
-use crate::v1::holdout::Subject as MessageSubject;
+use crate::v1::blocker::Subject as MessageSubject;
 use crate::{v1, view};
-use lockstep_core::holdout::{Gate, Holdout, Subject};
+use lockstep_core::blocker::{Blocker, Gate, Subject};
 use lockstep_core::{ChangeId, NodeId, SessionId, Timestamp, Version};
 
 impl From<view::Gate> for v1::Gate {
@@ -19,7 +19,7 @@ impl From<view::Gate> for v1::Gate {
             blocked_at_ms: gate.blocked_at.0,
             is_blocked,
             now_ms: now.0,
-            holdouts: gate.holdouts.into_iter().map(Into::into).collect(),
+            blockers: gate.blockers.into_iter().map(Into::into).collect(),
         }
     }
 }
@@ -38,15 +38,15 @@ impl TryFrom<v1::Gate> for view::Gate {
             stage: gate.stage,
             since: Timestamp(gate.since_ms),
             blocked_at: Timestamp(gate.blocked_at_ms),
-            holdouts: list("holdouts", gate.holdouts)?,
+            blockers: list("blockers", gate.blockers)?,
         };
         Ok(Self { gate, is_blocked, now })
     }
 }
 
-impl From<Holdout> for v1::Holdout {
-    fn from(holdout: Holdout) -> Self {
-        let subject = match holdout.subject {
+impl From<Blocker> for v1::Blocker {
+    fn from(blocker: Blocker) -> Self {
+        let subject = match blocker.subject {
             Subject::Node(NodeId(id)) => MessageSubject::NodeId(id),
             Subject::Session(SessionId(id)) => MessageSubject::SessionId(id),
             Subject::Operator(ChangeId(id)) => MessageSubject::OperatorChangeId(id),
@@ -56,19 +56,19 @@ impl From<Holdout> for v1::Holdout {
         };
         Self {
             subject: Some(subject),
-            name: holdout.name,
-            reason: holdout.reason,
-            remedy: holdout.remedy,
-            since_ms: holdout.since.0,
+            name: blocker.name,
+            reason: blocker.reason,
+            remedy: blocker.remedy,
+            since_ms: blocker.since.0,
         }
     }
 }
 
-impl TryFrom<v1::Holdout> for Holdout {
+impl TryFrom<v1::Blocker> for Blocker {
     type Error = Error;
 
-    fn try_from(holdout: v1::Holdout) -> Result<Self, Error> {
-        let subject = match present("subject", holdout.subject)? {
+    fn try_from(blocker: v1::Blocker) -> Result<Self, Error> {
+        let subject = match present("subject", blocker.subject)? {
             MessageSubject::NodeId(id) => Subject::Node(NodeId(id)),
             MessageSubject::SessionId(id) => Subject::Session(SessionId(id)),
             MessageSubject::OperatorChangeId(id) => Subject::Operator(ChangeId(id)),
@@ -78,24 +78,24 @@ impl TryFrom<v1::Holdout> for Holdout {
         };
         Ok(Self {
             subject,
-            name: holdout.name,
-            reason: holdout.reason,
-            remedy: holdout.remedy,
-            since: Timestamp(holdout.since_ms),
+            name: blocker.name,
+            reason: blocker.reason,
+            remedy: blocker.remedy,
+            since: Timestamp(blocker.since_ms),
         })
     }
 }
 
-impl From<view::Blocker> for v1::Blocker {
-    fn from(blocker: view::Blocker) -> Self {
-        let view::Blocker { text, process, user, application, age_ms, query, remedy } = blocker;
+impl From<view::LockHolder> for v1::LockHolder {
+    fn from(blocker: view::LockHolder) -> Self {
+        let view::LockHolder { text, process, user, application, age_ms, query, remedy } = blocker;
         Self { text, process, user, application, age_ms, query, remedy }
     }
 }
 
-impl From<v1::Blocker> for view::Blocker {
-    fn from(blocker: v1::Blocker) -> Self {
-        let v1::Blocker { text, process, user, application, age_ms, query, remedy } = blocker;
+impl From<v1::LockHolder> for view::LockHolder {
+    fn from(blocker: v1::LockHolder) -> Self {
+        let v1::LockHolder { text, process, user, application, age_ms, query, remedy } = blocker;
         Self { text, process, user, application, age_ms, query, remedy }
     }
 }

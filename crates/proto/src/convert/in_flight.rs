@@ -167,7 +167,7 @@ impl TryFrom<v1::Measurement> for Measurement {
 
 impl From<Failure> for v1::Failure {
     fn from(failure: Failure) -> Self {
-        Self { message: failure.message, at_ms: failure.at.0 }
+        Self { message: failure.message.to_string(), at_ms: failure.at.0 }
     }
 }
 
@@ -175,7 +175,7 @@ impl TryFrom<v1::Failure> for Failure {
     type Error = Error;
 
     fn try_from(failure: v1::Failure) -> Result<Self, Error> {
-        Ok(Self { message: failure.message, at: Timestamp(failure.at_ms) })
+        Ok(Self { message: failure.message.as_str().into(), at: Timestamp(failure.at_ms) })
     }
 }
 

@@ -1,11 +1,11 @@
 //! Views of changes, of what they wait for, and of the version log.
 
 use super::Progress;
+use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{self, Status};
-use lockstep_core::holdout::{Holdout, Subject};
 use lockstep_core::in_flight::InFlight;
 use lockstep_core::step::Phase;
-use lockstep_core::{ChangeId, Footprint, LogIndex, NodeId, SessionId, Timestamp, holdout, version};
+use lockstep_core::{ChangeId, Footprint, LogIndex, NodeId, SessionId, Timestamp, blocker, version};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -42,7 +42,7 @@ pub struct Change {
 pub struct Gate {
     /// From the replicated state.
     #[serde(flatten)]
-    pub gate: holdout::Gate,
+    pub gate: blocker::Gate,
     /// True when it waits for longer than its change allows.
     pub is_blocked: bool,
     /// The cluster's time when this was so: ages are counted from here, not by the clock of whoever reads them.
@@ -52,7 +52,7 @@ pub struct Gate {
 impl Gate {
     /// The view of a gate at a time.
     #[must_use]
-    pub fn at(gate: holdout::Gate, now: Timestamp) -> Self {
+    pub fn at(gate: blocker::Gate, now: Timestamp) -> Self {
         let is_blocked = now >= gate.blocked_at;
         Self { gate, is_blocked, now }
     }
@@ -63,16 +63,16 @@ impl Gate {
         let moved = |time: Timestamp| Timestamp((now.0 + time.0).saturating_sub(self.now.0));
         let mut gate = self.gate.clone();
         (gate.since, gate.blocked_at) = (moved(gate.since), moved(gate.blocked_at));
-        gate.holdouts.iter_mut().for_each(|holdout| holdout.since = moved(holdout.since));
+        gate.blockers.iter_mut().for_each(|blocker| blocker.since = moved(blocker.since));
         Self { gate, is_blocked: self.is_blocked, now }
     }
 }
 
-/// Kind and name of a holdout, for people.
+/// Kind and name of a blocker, for people.
 #[must_use]
-pub fn who(holdout: &Holdout) -> String {
-    let name = &holdout.name;
-    match holdout.subject {
+pub fn who(blocker: &Blocker) -> String {
+    let name = &blocker.name;
+    match blocker.subject {
         Subject::Node(_) => format!("node {name}"),
         Subject::Session(id) => format!("session {id} ({name})"),
         Subject::Operator(_) => "an operator".to_owned(),

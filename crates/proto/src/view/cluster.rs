@@ -1,9 +1,10 @@
 //! Views of the cluster and its members.
 
 use super::{Gate, Progress};
-use lockstep_core::node::Node;
-use lockstep_core::{Engine, LogIndex, NodeId, Position, Version};
+use lockstep_core::node::{Agent, Node};
+use lockstep_core::{AgentId, Engine, LogIndex, Position, Timestamp, Version, audit};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 /// The cluster as one agent sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,11 +14,11 @@ pub struct ClusterStatus {
     /// The engine of all its databases.
     pub engine: Engine,
     /// The leader; `None` when the answering agent knows none.
-    pub leader: Option<NodeId>,
+    pub leader: Option<AgentId>,
     /// Raft term.
     pub term: u64,
     /// The answering agent.
-    pub this_node: NodeId,
+    pub this_agent: AgentId,
     /// The answering agent's program version.
     pub this_program_version: String,
     /// Members, by name.
@@ -57,9 +58,11 @@ pub struct Member {
     /// From the replicated state.
     #[serde(flatten)]
     pub node: Node,
-    /// What it is in Raft; `None` when the answering agent does not know.
+    /// Who looks after it.
+    pub agent: Agent,
+    /// What its agent is in Raft; `None` when the answering agent does not know.
     pub raft_role: Option<RaftRole>,
-    /// True for the leader, as the answering agent knows.
+    /// True when its agent leads, as the answering agent knows.
     pub is_leader: bool,
     /// How it is doing.
     pub health: Health,
@@ -119,6 +122,56 @@ impl Health {
             Self::Degraded => "degraded",
             Self::Unreachable => "unreachable",
             Self::Unknown => "unknown",
+        }
+    }
+}
+
+impl ClusterStatus {
+    /// One member for each agent: the healthiest of its nodes.
+    pub fn agents(&self) -> impl Iterator<Item = &Member> {
+        let mut agents = BTreeMap::new();
+        for member in &self.members {
+            let known = agents.entry(&member.agent.name).or_insert(member);
+            if member.health == Health::Healthy {
+                *known = member;
+            }
+        }
+        agents.into_values()
+    }
+
+    /// The name of an agent; `None` when it is no member.
+    #[must_use]
+    pub fn agent_name(&self, id: AgentId) -> Option<&str> {
+        self.members.iter().find(|member| member.agent.id == id).map(|member| member.agent.name.as_str())
+    }
+}
+
+/// A record of the audit log, in words.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditRecord {
+    /// Log index of the command.
+    pub index: LogIndex,
+    /// When.
+    pub at: Timestamp,
+    /// Who.
+    pub actor: String,
+    /// What, e.g. `evict session 17 (shop/a)`.
+    pub action: String,
+    /// Why, if the command gave a reason.
+    pub reason: String,
+    /// What the command overrode; empty unless it was forced.
+    pub overridden: Vec<String>,
+}
+
+impl From<&audit::Record> for AuditRecord {
+    fn from(record: &audit::Record) -> Self {
+        Self {
+            index: record.index,
+            at: record.at,
+            actor: record.actor.clone(),
+            action: record.action.to_string(),
+            reason: record.reason.to_string(),
+            overridden: record.overridden.iter().map(ToString::to_string).collect(),
         }
     }
 }

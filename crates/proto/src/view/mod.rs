@@ -10,9 +10,9 @@ mod session;
 
 pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
-pub use cluster::{ClusterStatus, Health, Member, RaftRole, Warning};
+pub use cluster::{AuditRecord, ClusterStatus, Health, Member, RaftRole, Warning};
 pub use duration::duration;
-pub use progress::{Blocker, Progress};
+pub use progress::{LockHolder, Progress};
 pub use session::{Announcement, Session};
 
 use crate::convert;

@@ -30,7 +30,7 @@ pub struct Progress {
     /// Attempts so far, this one included.
     pub attempts: u32,
     /// Who holds what it needs, and is waited for.
-    pub blockers: Vec<Blocker>,
+    pub blockers: Vec<LockHolder>,
     /// Age of this report at the answering agent, in milliseconds.
     pub age_ms: u64,
     /// Why its work waits; empty when nothing throttles it.
@@ -39,7 +39,7 @@ pub struct Progress {
 
 /// A transaction in a node's database that stands in the way of a step.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Blocker {
+pub struct LockHolder {
     /// All of it in one line, for people.
     pub text: String,
     /// The process or connection, as the database numbers them; `None` where it does not.

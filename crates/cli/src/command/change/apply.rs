@@ -159,7 +159,7 @@ fn limit(plans: &mut [Plan], arguments: &Arguments) -> Result<(), Failure> {
         thresholds: arguments.threshold.iter().copied().collect(),
     };
     if let Some(problem) = flags.problem() {
-        return Err(Failure::usage(problem));
+        return Err(Failure::usage(problem.to_string()));
     }
     for plan in plans {
         plan.planned.change.limits = flags.over(&plan.planned.change.limits);

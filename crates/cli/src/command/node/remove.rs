@@ -10,6 +10,9 @@ pub(crate) struct Arguments {
     /// Name of the node
     #[arg(value_name = "NODE")]
     name: String,
+    /// The name is that of an agent: remove it with all its nodes
+    #[arg(long)]
+    agent: bool,
     /// Reason, for the audit log
     #[arg(long, value_name = "TEXT")]
     reason: String,
@@ -19,7 +22,12 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { name, reason, force } = arguments;
-    let revision = context.client().await?.remove_node(name, reason, *force).await?;
-    took_effect(context, "removed", name, revision, "stop its agent, and delete its data directory")
+    let Arguments { name, agent, reason, force } = arguments;
+    let client = context.client().await?;
+    let revision = match agent {
+        true => client.remove_agent(name, reason, *force).await?,
+        false => client.remove_node(name, reason, *force).await?,
+    };
+    let next = "take it out of its agent's configuration; stop an agent that has no node left, and delete its data directory";
+    took_effect(context, "removed", name, revision, next)
 }

@@ -7,11 +7,11 @@ pub(crate) use change::{change_view, reverted_view};
 pub(crate) use plan::{explained_plan, plan};
 
 use super::{Answer, Observation, Status};
+use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::Spec;
-use lockstep_core::holdout::{self, Holdout, Subject};
 use lockstep_core::limits::{self, Stop};
 use lockstep_core::node::{Addresses, Fingerprint, Node, Role};
-use lockstep_core::{ChangeId, Engine, LogIndex, NodeId, SessionId, Timestamp, Version, node};
+use lockstep_core::{AgentId, ChangeId, Engine, LogIndex, NodeId, SessionId, Timestamp, Version, node};
 use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, Progress, RaftRole, Warning};
 
 /// When everything is looked at.
@@ -72,13 +72,18 @@ fn member(name: &str, id: u64, version: u64) -> Member {
             id: NodeId(id),
             name: name.to_owned(),
             role: Role::Primary,
-            addresses: Addresses { peer: format!("10.0.0.{id}:7401"), client: format!("127.0.0.1:{port}") },
+            agent_id: AgentId(id),
             database_id: format!("db-{id}"),
             status: node::Status::Active,
             position: Version(version).into(),
             drift: None,
             fingerprint: Fingerprint("4be1c0ffee1234567890".to_owned()),
             joined_at: ago(86_400),
+        },
+        agent: node::Agent {
+            id: AgentId(id),
+            name: name.to_owned(),
+            addresses: Addresses { peer: format!("10.0.0.{id}:7401"), client: format!("127.0.0.1:{port}") },
         },
         raft_role: Some(RaftRole::Voter),
         is_leader: id == 1,
@@ -121,9 +126,9 @@ pub(crate) fn cluster() -> ClusterStatus {
     ClusterStatus {
         cluster_id: "c-7f3a".to_owned(),
         engine: Engine::Sqlite,
-        leader: Some(NodeId(1)),
+        leader: Some(AgentId(1)),
         term: 3,
-        this_node: NodeId(1),
+        this_agent: AgentId(1),
         this_program_version: "0.1.0".to_owned(),
         members: members(7),
         settled: Version(7).into(),
@@ -137,23 +142,23 @@ pub(crate) fn cluster() -> ClusterStatus {
     }
 }
 
-fn holdout(subject: Subject, name: &str, reason: &str, remedy: &str, seconds: u64) -> Holdout {
+fn blocker(subject: Subject, name: &str, reason: &str, remedy: &str, seconds: u64) -> Blocker {
     let text = str::to_owned;
-    Holdout { subject, name: text(name), reason: text(reason), remedy: text(remedy), since: ago(seconds) }
+    Blocker { subject, name: text(name), reason: text(reason), remedy: text(remedy), since: ago(seconds) }
 }
 
 /// Waits for a node and a session.
 pub(crate) fn gate() -> Gate {
     let session_remedy = "see the log of shop/web-1; if it will not move, an administrator can: lockstep session evict 17 --reason ...";
-    let holdouts = vec![
-        holdout(
+    let blockers = vec![
+        blocker(
             Subject::Node(NodeId(2)),
             "shard-b",
             "transaction of process 4711 holds users for 3m 5s",
             "end it, or wait",
             185,
         ),
-        holdout(
+        blocker(
             Subject::Session(SessionId(17)),
             "shop/web-1",
             "has not acknowledged version 7",
@@ -162,7 +167,7 @@ pub(crate) fn gate() -> Gate {
         ),
     ];
     Gate {
-        gate: holdout::Gate {
+        gate: blocker::Gate {
             change: ChangeId(900),
             change_name: "0042_users_email".to_owned(),
             step: 1,
@@ -171,7 +176,7 @@ pub(crate) fn gate() -> Gate {
             stage: "preparing".to_owned(),
             since: ago(200),
             blocked_at: Timestamp(ago(200).0 + 900_000),
-            holdouts,
+            blockers,
         },
         is_blocked: false,
         now: NOW,
@@ -221,7 +226,7 @@ pub(crate) fn blocked() -> Status {
 pub(crate) fn stale() -> Status {
     let mut status = cluster();
     status.leader = None;
-    status.this_node = NodeId(3);
+    status.this_agent = AgentId(3);
     for member in &mut status.members {
         member.is_leader = false;
         member.health = Health::Unknown;

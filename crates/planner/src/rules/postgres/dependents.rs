@@ -240,6 +240,26 @@ pub(crate) fn column_is_free(found: &Found, column: &str) -> Assertion {
     catalog_assertion(format!("nothing but keys, indexes and statistics needs {}", found.shown(column)), query)
 }
 
+/// Fails on a node where a partition has an index, a constraint or a default of its own on a column that is replaced: it would go with the old column.
+pub(crate) fn partitions_are_plain(found: &Found, column: &str) -> Option<Assertion> {
+    let (table, name) = (literal(&found.sql()), literal(column));
+    let query = format!(
+        "SELECT DISTINCT pg_catalog.pg_describe_object(known.classid, known.objid, 0) AS problem, \
+         'drop it before, and create it again after' AS remedy \
+         FROM pg_catalog.pg_partition_tree({table}::pg_catalog.regclass) AS part \
+         JOIN pg_catalog.pg_attribute AS one ON one.attrelid = part.relid AND one.attname = {name} \
+         JOIN pg_catalog.pg_depend AS known ON known.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass \
+         AND known.refobjid = part.relid AND known.refobjsubid = one.attnum \
+         LEFT JOIN pg_catalog.pg_constraint AS rule ON known.classid = rule.tableoid AND known.objid = rule.oid \
+         LEFT JOIN pg_catalog.pg_attrdef AS own ON known.classid = own.tableoid AND known.objid = own.oid \
+         WHERE part.level > 0 AND coalesce(rule.coninhcount, 0) = 0 AND NOT EXISTS (SELECT FROM pg_catalog.pg_attrdef AS shared \
+         WHERE shared.adrelid = part.parentrelid \
+         AND pg_catalog.pg_get_expr(shared.adbin, shared.adrelid) = pg_catalog.pg_get_expr(own.adbin, own.adrelid))"
+    );
+    let name = format!("no partition has anything of its own on {}", found.shown(column));
+    found.table.is_partitioned().then(|| catalog_assertion(name, query))
+}
+
 /// Fails on a node where other tables or functions need what goes with the tables: their sequences, and the types of their rows.
 pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
     let gone = tables.iter().map(|table| format!("pg_catalog.to_regclass({})", literal(&table.sql())));

@@ -30,6 +30,8 @@ impl Trigger {
                 self.table.sql(),
                 self.function.sql()
             ),
+            // Subscriptions and bulk loaders write with `session_replication_role = replica`.
+            self.table.alter(format!("ENABLE ALWAYS TRIGGER {}", self.name())),
         ]
     }
 

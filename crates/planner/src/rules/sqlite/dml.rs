@@ -1,18 +1,21 @@
 //! INSERT, UPDATE and DELETE.
 
-use crate::draft::{Draft, Drafts, together};
+use crate::draft::{Draft, Drafts, assertion, together};
 use crate::name::{joined, quote};
 use crate::rules::batchable;
+use crate::rules::dialect::Dialect as _;
 use crate::rules::reader::{Lexeme, find_word, items};
 use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table, touched};
+use crate::rules::sqlite::dialect::{Found, Rule, Sqlite, cost, drafts, table, touched};
 use crate::rules::sqlite::table::copy::with_whole_key;
-use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, render};
+use crate::rules::sqlite::table::definition::References;
+use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, quoted_list, render};
 use crate::rules::strategy::row_writes;
 use crate::script::Directive;
 use crate::wording::Hazard;
 use crate::wording::Refused::Unreadable;
-use lockstep_core::step::{Action, Phase, RowWrite};
+use lockstep_core::schema::ConstraintKind;
+use lockstep_core::step::{Action, Assertion, Phase, RowWrite};
 
 /// An UPDATE, taken apart.
 struct Update<'a> {
@@ -108,11 +111,40 @@ pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>, tokens: &[Toke
     };
     let is_plain = find_word(reader.rest, &["order", "limit", "returning"]).is_none();
     let found = table(rule, &name)?;
-    let Some(condition) = condition.filter(|_| is_plain && is_row_by_row(rule, &found, &[])) else {
-        return Ok(whole(rule, &found, "delete from", tokens));
+    let condition = condition.filter(|_| is_plain);
+    let mut drafts = match condition.filter(|_| is_row_by_row(rule, &found, &[])) {
+        Some(condition) => in_batches(&found, RowWrite::Delete, condition, row_writes::revert(rule, false))?
+            .touching(touched(rule.catalog, tokens)),
+        None => whole(rule, &found, "delete from", tokens),
     };
-    let drafts = in_batches(&found, RowWrite::Delete, condition, row_writes::revert(rule, false))?;
-    Ok(drafts.touching(touched(rule.catalog, tokens)))
+    if let Some((step, condition)) = drafts.steps.first_mut().zip(condition).filter(|_| !found.is_new) {
+        step.require(no_orphans(rule, &found, &condition.map_or_else(|| "1".to_owned(), render)));
+    }
+    Ok(drafts)
+}
+
+/// Steps run with foreign keys off, so `ON DELETE` neither refuses nor cascades. A table that the file writes later is the file's to repair.
+fn no_orphans(rule: &Rule<'_>, found: &Found, condition: &str) -> Vec<Assertion> {
+    let is_written_later = |child: &str| {
+        let child = child.to_lowercase();
+        rule.later.iter().any(|statement| Sqlite::words(&statement.sql).iter().take(3).any(|word| *word == child))
+    };
+    let children = rule.catalog.schema.tables.iter().filter(|(child, _)| !is_written_later(child));
+    let keys = children.flat_map(|(child, table)| table.constraints.values().map(move |key| (child, key)));
+    keys.filter_map(|(child, key)| {
+        let parent = References::of(key).filter(|parent| parent.is_at(&found.name))?;
+        let primary = found.table.constraints.values().find(|key| key.kind == ConstraintKind::PrimaryKey);
+        let referred = quoted_list(if parent.columns.is_empty() { &primary?.columns } else { &parent.columns });
+        let stays = if parent.is_at(child) { format!(" AND ({condition}) IS NOT TRUE") } else { String::new() };
+        let query = format!(
+            "SELECT * FROM {} WHERE ({}) IN (SELECT {referred} FROM {} WHERE {condition}){stays}",
+            quote(child),
+            quoted_list(&key.columns),
+            found.sql()
+        );
+        Some(assertion(format!("no row of {child} points at a deleted row (delete or update it first)"), query))
+    })
+    .collect()
 }
 
 /// `INSERT ...` and `REPLACE ...`.

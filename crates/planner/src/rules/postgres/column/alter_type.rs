@@ -414,6 +414,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     };
     let mut built = shadow::build(rule, &come)?;
     built.add.require([dependents::column_is_free(found, &there.name)]);
+    built.add.require(dependents::partitions_are_plain(found, &there.name));
     built.add.require(dependents::default_fits(found, there, to).filter(|_| is_kept));
     if is_citext(to) && !is_citext(&there.data_type) {
         tell_before_fewer_are_unique(found, there, to, &mut built);
@@ -433,6 +434,8 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
     let moved = (!is_stable).then_some([there.default.as_deref(), after_default.as_deref()]);
     let mut swap = swap(found, there, [&coming, &going], moved, [before_swap.replace(), after_swap.replace()]);
+    // A job may have created partitions in the meantime.
+    swap.require(dependents::partitions_are_plain(found, &there.name));
     shadow::hand_over(found, [&carried, &kept], &mut swap);
     if let Some(reload) = dependents::reload_functions(rule, found) {
         swap.append(reload.clone(), reload);

@@ -56,6 +56,7 @@ pub(crate) fn plan(
         dependents::column_is_free(found, &there.name),
         dependents::no_trigger_uses(found, &there.name),
     ]);
+    built.add.require(dependents::partitions_are_plain(found, &there.name));
     built.add.require(dependents::default_fits(found, there, &after.data_type));
     let compare = shadow::proof(found, &shown, [&to, &there.name], &sync::differs(&q(&to), &proven));
     let mut steps = built.introduce(compare, &shown);

@@ -5,15 +5,15 @@ use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
 use crate::draft::{Draft, Drafts, Sql, step};
 use crate::rules::EVERYTHING;
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, reparse};
+use crate::rules::postgres::{column, references, reparse, sync};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
@@ -40,12 +40,32 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let table = in_catalog(rule, &name, create, &parents)?;
     let step = created(&name, create, &parents, reparse::toast_settings(&rule.statement.sql))?;
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
-        (Some(_), [parent]) => partition::with_default(rule, parent, step),
+        (Some(_), [parent]) => partition::with_default(rule, parent, keeping_rows(rule, &name, parent, step)),
         _ => step,
     });
     drafts.touches.extend(parents.iter().map(|parent| parent.name.key()));
     rule.catalog.create_table(&name.key(), table);
     Ok(if create.partition_of.is_none() && create.inherits.is_none() { drafts.of_columns(&[]) } else { drafts })
+}
+
+/// Clients of every release write to a new partition through its parent, so a revert drops it only while it is empty.
+fn keeping_rows(rule: &Rule<'_>, name: &Name, parent: &Found, mut step: Draft) -> Draft {
+    let inserts = |sql: &str| references::mentions(sql, "insert") && references::mentions(sql, &name.name);
+    // Rows that the file itself inserts have no revert of their own.
+    if parent.is_new || rule.later.iter().any(|statement| inserts(&statement.sql)) {
+        return step;
+    }
+    let message =
+        literal(&format!("partition {name} has rows, which a rollback would delete; move or delete them first"));
+    let guard = sync::do_block(&format!(
+        "BEGIN LOCK TABLE ONLY {}, {1}; IF EXISTS (SELECT FROM {1}) THEN RAISE EXCEPTION USING MESSAGE = {message}; END IF; END",
+        parent.sql(),
+        name.sql()
+    ));
+    if let Some(Action::Statements { statements, .. }) = &mut step.step.revert {
+        statements.insert(0, guard);
+    }
+    step
 }
 
 /// Tables that the new one takes its columns from and belongs to.

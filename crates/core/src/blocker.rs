@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Who or what a gate waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Holdout {
+pub struct Blocker {
     /// Who.
     pub subject: Subject,
     /// Its name, as an operator types it.
@@ -18,7 +18,7 @@ pub struct Holdout {
     pub since: Timestamp,
 }
 
-/// The kind of a holdout.
+/// The kind of a blocker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", content = "id", rename_all = "snake_case")]
 pub enum Subject {
@@ -56,5 +56,5 @@ pub struct Gate {
     /// From when on it is to be shown as BLOCKED.
     pub blocked_at: Timestamp,
     /// Whom it waits for; never empty while it waits.
-    pub holdouts: Vec<Holdout>,
+    pub blockers: Vec<Blocker>,
 }

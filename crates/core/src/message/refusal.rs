@@ -1,15 +1,16 @@
 //! Why a command was refused at apply. A refusal changes nothing but the record of its request id.
 
+use super::{Action, Flaw, JoinProblem, Objection, Situation, Staleness, TextFlaw};
 use crate::command::Role;
 use crate::engine::Engine;
 use crate::ids::{LogIndex, RequestId, SessionId, Timestamp, Version};
+use crate::objects::listed;
 use crate::session::Incompatibility;
 use serde::{Deserialize, Serialize};
 
 /// Why a command was refused: what, with which names, and what to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the text of each variant is its documentation; fields are the names in it")]
 pub enum Refusal {
     #[error("the cluster has not been bootstrapped; start its first agent with `bootstrap = true`")]
     NotBootstrapped,
@@ -19,10 +20,12 @@ pub enum Refusal {
     UnknownChange { name: String },
     #[error("there is no node named `{name}`; `lockstep node list` shows those there are")]
     UnknownNode { name: String },
+    #[error("there is no agent named `{name}`; `lockstep node list` shows those there are")]
+    UnknownAgent { name: String },
     #[error("session {session} is not (any more) a live session; open a new one")]
     UnknownSession { session: SessionId },
     #[error("the name `{name}` is taken by another {what}; choose another one")]
-    NameTaken { what: String, name: String },
+    NameTaken { what: Named, name: String },
     #[error(
         "{file} (SHA-256 {sha256}) is not what change `{name}` was made of: that was {known_file} (SHA-256 {known_sha256}), and no \
          database would be told of the edit; put its old text back, and write what is still to be done into a new file"
@@ -31,7 +34,7 @@ pub enum Refusal {
     #[error("`{subject}` is for {found}, but this is a cluster of {expected} databases")]
     WrongEngine { subject: String, found: Engine, expected: Engine },
     #[error("change `{name}` is not valid: {problem}")]
-    InvalidChange { name: String, problem: String },
+    InvalidChange { name: String, problem: Flaw },
     #[error("request id `{request}` was used for another request; a new request needs a new id")]
     RequestReused { request: RequestId },
     #[error("client {client} cannot run: {problem}")]
@@ -41,38 +44,31 @@ pub enum Refusal {
         problem: Incompatibility,
     },
     #[error("client {client} is not valid: {problem}")]
-    InvalidSession { client: String, problem: String },
-    #[error("node `{node}` may not join: {reason}; {remedy}")]
-    JoinRefused {
-        node: String,
-        reason: String,
-        remedy: String,
-        /// Where clients reach the agent of a node that has the schema which the refused one should have.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        compare_with: Option<String>,
-    },
+    InvalidSession { client: String, problem: Flaw },
+    #[error("node `{node}` may not join: {problem}")]
+    JoinRefused { node: String, problem: JoinProblem },
     #[error("{actor} may not {action}: that takes the role {needed}, and it has the role {role}")]
-    Denied { actor: String, action: String, role: Role, needed: Role },
+    Denied { actor: String, action: Action, role: Role, needed: Role },
     #[error("{actor} submitted change `{change}` and cannot approve it: somebody else must")]
     SecondPersonNeeded { actor: String, change: String },
     #[error("there is no token named `{name}`; `lockstep token list` shows all")]
     UnknownToken { name: String },
     #[error("token `{name}` is not valid: {problem}")]
-    InvalidToken { name: String, problem: String },
+    InvalidToken { name: String, problem: Flaw },
     #[error("`{field}` {problem}")]
-    InvalidText { field: String, problem: String },
+    InvalidText { field: String, problem: TextFlaw },
     #[error("the reason to {action} is too long; write at most {bytes_max} bytes")]
-    ReasonTooLong { action: String, bytes_max: usize },
+    ReasonTooLong { action: Action, bytes_max: usize },
     #[error("to {action}, give a reason: it goes into the audit trail")]
-    ReasonMissing { action: String },
-    #[error("to {action} would pass a gate that waits for {}; repeat with force to override", holdouts.join(", "))]
-    NeedsForce { action: String, holdouts: Vec<String> },
-    #[error("change `{change}` cannot be rolled back: {reason}")]
-    RollbackRefused { change: String, reason: String },
-    #[error("cannot {action} `{subject}`: {state}")]
-    WrongState { action: String, subject: String, state: String },
+    ReasonMissing { action: Action },
+    #[error("to {action} would pass a gate that waits for {}; repeat with force to override", listed(blockers))]
+    NeedsForce { action: Action, blockers: Vec<Objection> },
+    #[error("change `{change}` cannot be rolled back: {situation}")]
+    RollbackRefused { change: String, situation: Box<Situation> },
+    #[error("cannot {action}: {situation}")]
+    WrongState { action: Action, situation: Box<Situation> },
     #[error("the report of node `{node}` on version {version} is out of date: {state}")]
-    StaleReport { node: String, version: Version, state: String },
+    StaleReport { node: String, version: Version, state: Staleness },
     #[error("session {session} cannot acknowledge announcement {revision}: the newest one is {newest}")]
     UnknownAnnouncement { session: SessionId, revision: LogIndex, newest: LogIndex },
     #[error("session {session} moved since the lease keeper looked; it does not expire")]
@@ -83,6 +79,23 @@ pub enum Refusal {
     SessionEvicting { session: SessionId, by: String, reason: String },
 }
 
+/// What has a unique name.
+#[derive(Clone, Copy, Debug, derive_more::Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[display(rename_all = "snake_case")]
+pub enum Named {
+    Change,
+    Token,
+}
+
+impl Action {
+    /// The refusal of this action because of how things stand.
+    #[must_use]
+    pub fn refused(&self, situation: impl Into<Situation>) -> Refusal {
+        Refusal::WrongState { action: self.clone(), situation: Box::new(situation.into()) }
+    }
+}
+
 /// How a caller should take a refusal. Each maps to one gRPC code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Class {
@@ -90,7 +103,7 @@ pub enum Class {
     NotFound,
     /// What should be made is there already.
     Conflict,
-    /// The request can never succeed as it stands.
+    /// The request can never succeed.
     Invalid,
     /// The request may succeed once the cluster has moved.
     NotNow,
@@ -105,6 +118,7 @@ impl Refusal {
         match self {
             Self::UnknownChange { .. }
             | Self::UnknownNode { .. }
+            | Self::UnknownAgent { .. }
             | Self::UnknownSession { .. }
             | Self::UnknownToken { .. } => Class::NotFound,
             Self::AlreadyBootstrapped { .. }

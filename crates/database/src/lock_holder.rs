@@ -7,7 +7,7 @@ use std::fmt;
 /// A transaction of somebody else's that stands in the way of a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Blocker {
+pub struct LockHolder {
     /// The process (PostgreSQL) or connection (MariaDB, MySQL); `None` where there is none, or the engine does not tell.
     pub process: Option<u64>,
     /// Whose it is; empty when the agent may not see it.
@@ -26,14 +26,14 @@ pub struct Blocker {
     pub remedy: String,
 }
 
-impl Blocker {
+impl LockHolder {
     /// One whose statement is cut to its beginning.
     pub(crate) fn with_query(self, query: &str) -> Self {
         Self { query: beginning(query), ..self }
     }
 }
 
-impl fmt::Display for Blocker {
+impl fmt::Display for LockHolder {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.process {
             Some(process) => write!(formatter, "process {process}")?,
@@ -65,9 +65,9 @@ mod tests {
 
     #[test]
     fn says_what_it_knows() {
-        let blocker = Blocker { holds: "users".to_owned(), ..Blocker::default() };
+        let blocker = LockHolder { holds: "users".to_owned(), ..LockHolder::default() };
         assert_eq!(blocker.to_string(), "another process may hold users");
-        let known = Blocker {
+        let known = LockHolder {
             process: Some(7),
             user: "app".to_owned(),
             application: "reports".to_owned(),

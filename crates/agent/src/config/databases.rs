@@ -1,0 +1,61 @@
+//! The one section that can be repeated: `[database]` for one database, `[[database]]` for each of several.
+
+use super::sources::Values;
+use super::{Database, Error, Section};
+use lockstep_core::node::NODES_PER_AGENT_MAX;
+use std::collections::BTreeSet;
+use std::ops::{Deref, DerefMut};
+
+/// The databases of an agent: at least one, all of one engine.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Databases(Vec<Database>);
+
+impl Databases {
+    pub(super) const SECTION: Section = Database::SECTION;
+
+    pub(super) fn read(values: &Values) -> Result<Self, Error> {
+        let tables = values.databases()?;
+        if tables.len() > NODES_PER_AGENT_MAX {
+            let problem =
+                format!("an agent looks after {NODES_PER_AGENT_MAX} databases at most; start another one");
+            return Err(Error::Contradiction { problem });
+        }
+        let (mut databases, mut names) = (Vec::<Database>::new(), BTreeSet::new());
+        for (table, number) in tables.iter().zip(1..) {
+            let lacks = |key: &str| Error::Contradiction {
+                problem: format!("`{key}` is not set in `[[database]]` number {number}"),
+            };
+            let database = match Database::read(table) {
+                Err(Error::Missing { key }) if tables.len() > 1 => return Err(lacks(&key)),
+                Ok(Database { name: None, .. }) if tables.len() > 1 => return Err(lacks("database.name")),
+                read => read?,
+            };
+            if !names.insert(database.name.clone()) {
+                return Err(table.invalid("database.name", "unique"));
+            }
+            if databases.first().is_some_and(|first| first.engine != database.engine) {
+                return Err(table.invalid("database.engine", "the same for all databases"));
+            }
+            databases.push(database);
+        }
+        Ok(Self(databases))
+    }
+
+    pub(super) fn write(&self) -> impl Iterator<Item = (&'static str, Option<toml::Value>)> {
+        self.iter().flat_map(Database::write)
+    }
+}
+
+impl Deref for Databases {
+    type Target = [Database];
+
+    fn deref(&self) -> &[Database] {
+        &self.0
+    }
+}
+
+impl DerefMut for Databases {
+    fn deref_mut(&mut self) -> &mut [Database] {
+        &mut self.0
+    }
+}

@@ -1,0 +1,155 @@
+//! The databases of an agent: each becomes a node if it is none yet, and gets a reconciler. One that fails holds up no other.
+
+use super::admission;
+use super::duties::Surroundings;
+use super::incarnation::{self, Incarnation};
+use super::memory::Memory;
+use crate::soft::{NodeReport, Teller};
+use crate::{Config, Error, config};
+use lockstep_core::node::Addresses;
+use lockstep_core::{AgentId, Command, NodeId};
+use lockstep_database::{Database, Owner};
+use lockstep_executor::{Ended, Reconciler, Repeated, Slots};
+use lockstep_storage::{Identity, Store};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+/// Between two attempts to read the cluster's state, and the first pause after a database could not join.
+const PAUSE: Duration = Duration::from_millis(250);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+const REMOVED: &str = "an administrator removed it; it joins again when its agent is restarted";
+
+/// See the module.
+pub(super) struct Databases {
+    pub(super) config: Config,
+    pub(super) identity: Identity,
+    pub(super) addresses: Addresses,
+    pub(super) store: Store,
+    pub(super) around: Arc<Surroundings>,
+    pub(super) teller: Teller,
+    pub(super) slots: Arc<Slots>,
+    pub(super) joining: Semaphore,
+    /// Cancelled: work stops at its next boundary.
+    pub(super) stop: CancellationToken,
+}
+
+impl Databases {
+    /// Runs until it is stopped, or the agent has to end. `first` may already be claimed.
+    pub(super) async fn run(self, first: Arc<dyn Database>) -> Result<(), Error> {
+        // After a restart, the local state may not show yet which nodes this agent has.
+        let caught_up = async {
+            while self.around.consensus.read_barrier().await.is_err() {
+                tokio::time::sleep(PAUSE).await;
+            }
+        };
+        self.stop.run_until_cancelled(caught_up).await;
+        let (this, mut first) = (Arc::new(self), Some(first));
+        let mut tasks: JoinSet<_> = (0..this.config.database.len())
+            .map(|index| Arc::clone(&this).look_after(index, first.take()))
+            .collect();
+        while let Some(ended) = tasks.join_next().await {
+            let panicked = |error: tokio::task::JoinError| {
+                Err(Error::Ended { part: "reconciler", reason: error.to_string() })
+            };
+            if let Err(error) = ended.unwrap_or_else(panicked) {
+                tasks.shutdown().await;
+                return Err(error);
+            }
+        }
+        // The others may still need this agent's vote to let it go.
+        this.stop.cancelled().await;
+        Ok(())
+    }
+
+    async fn look_after(self: Arc<Self>, index: usize, database: Option<Arc<dyn Database>>) -> Result<(), Error> {
+        let (settings, is_first) = (&self.config.database[index], index == 0);
+        let name = self.config.node_name(settings);
+        let Some((node, database)) = self.stop.run_until_cancelled(self.join(settings, database)).await else {
+            return Ok(());
+        };
+        let incarnation = Incarnation::new(&self.config, &self.store, &database);
+        let ended = tokio::select! {
+            ended = self.reconciler(node, name, database).run(self.stop.clone()) => ended,
+            error = incarnation.contradicted(), if is_first => return Err(error),
+        };
+        if ended == Ended::Removed {
+            tracing::info!(node = name, "the node was removed");
+            let removed = NodeReport { join_problem: Some(REMOVED.to_owned()), ..NodeReport::default() };
+            self.teller.of(name).tell(|told| *told = removed);
+            if is_first {
+                // Another agent may count in that database from now on.
+                incarnation::take_over(&self.store).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries until the database is a node of this agent. A failed attempt leaves it unclaimed: it may be another agent's.
+    async fn join(
+        &self,
+        settings: &config::Database,
+        mut database: Option<Arc<dyn Database>>,
+    ) -> (NodeId, Arc<dyn Database>) {
+        let (name, mut pause, mut failures) = (self.config.node_name(settings), PAUSE, Repeated::default());
+        loop {
+            let joined = self.try_join(settings, database.take()).await;
+            self.teller.of(name).tell(|told| told.join_problem = joined.as_ref().err().map(ToString::to_string));
+            match joined {
+                Ok(joined) => return joined,
+                Err(error) if failures.is_due(Instant::now()) => {
+                    tracing::warn!(node = name, %error, "the database cannot join; trying again")
+                }
+                Err(_) => {}
+            }
+            tokio::time::sleep(pause).await;
+            pause = PAUSE_MAX.min(pause * 2);
+        }
+    }
+
+    async fn try_join(
+        &self,
+        settings: &config::Database,
+        database: Option<Arc<dyn Database>>,
+    ) -> Result<(NodeId, Arc<dyn Database>), Error> {
+        let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
+        let (name, database) = (self.config.node_name(settings), database.map_or_else(|| settings.connect(), Ok)?);
+        let known =
+            consensus.with_state(|state| state.nodes_of(agent).find(|node| node.name == name).map(|node| node.id));
+        if let Some(node) = known {
+            return Ok((node, database));
+        }
+        let _permit = self.joining.acquire().await;
+        let (candidate, _) =
+            admission::candidate(&self.config, settings, &*database, &self.addresses, &self.identity.cluster_id)
+                .await?;
+        let refused = lockstep_consensus::Error::from;
+        consensus.with_state(|state| state.check_new_node(agent, &candidate)).map_err(refused)?;
+        let committed = self.around.propose(Command::AddNode { agent, candidate }).await?;
+        committed.result.map_err(refused)?;
+        Ok((NodeId(committed.index.0), database))
+    }
+
+    fn reconciler(&self, node: NodeId, name: &str, database: Arc<dyn Database>) -> Reconciler {
+        Reconciler {
+            node,
+            owner: Owner {
+                cluster_id: self.identity.cluster_id.clone(),
+                node_id: Some(node),
+                node_name: name.to_owned(),
+            },
+            database,
+            source: self.around.clone(),
+            reporter: self.around.clone(),
+            neighbours: self.around.clone(),
+            sink: Arc::new(self.teller.of(name)),
+            memory: Arc::new(Memory::of(&self.config.data_dir, name)),
+            slots: Arc::clone(&self.slots),
+            settings: self.config.executor_settings(),
+        }
+    }
+}

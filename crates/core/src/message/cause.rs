@@ -1,0 +1,120 @@
+//! Why a step waits for somebody.
+
+use super::{Reason, duration, only_if};
+use crate::drift::Drift;
+use crate::ids::Version;
+use crate::objects::listed;
+use crate::session::Incompatibility;
+use crate::turn::{Contention, EXECUTING_MAX};
+use derive_more::Display;
+use serde::{Deserialize, Serialize};
+
+/// Follows the name of a blocker.
+#[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Cause {
+    #[display(
+        "step {step} needs an operator's approval: {need}{}",
+        only_if(is_unseen, "; no application has a session, so nobody can say whether one still uses it")
+    )]
+    Approval { step: String, need: ApprovalNeed, is_unseen: bool },
+    #[display("the old form is kept for {} after clients left it", duration(retention_ms))]
+    Retention { retention_ms: u64 },
+    #[display("paused by {by} ({hold}): {reason}")]
+    Paused { hold: String, by: String, reason: Reason },
+    #[display("{}: step {step} is {}", behind(*contention), stage.replace('_', " "))]
+    Behind { contention: Option<Contention>, step: String, stage: String },
+    #[display("it has no active node")]
+    NoActiveNode,
+
+    #[display("{drift}")]
+    Drifted { drift: Drift },
+    #[display("quarantined: {reason}")]
+    Quarantined { reason: String },
+    #[display("took the place of a node, and catches up")]
+    Replacing,
+    #[display("has not said whether it is ready")]
+    NotReported,
+    #[display("{}", obstacles.join("; "))]
+    NotReady { obstacles: Vec<String> },
+    #[display("is not ready, and does not say why")]
+    NotReadyWithoutReason,
+    #[display("is the canary: the step soaks for {}", duration(soak_ms))]
+    Canary { soak_ms: u64 },
+    #[display("is compared with the canary: the step soaks for {}", duration(soak_ms))]
+    ControlGroup { soak_ms: u64 },
+    #[display("has not executed yet")]
+    NotExecuted,
+    #[display("cannot execute, goes on trying: {failure}")]
+    CannotExecute { failure: Reason },
+    #[display("the version has not reached this replica by replication yet")]
+    NotReplicated,
+    #[display("has not reverted yet")]
+    NotReverted,
+    #[display("took the place of a node, and has not reverted yet")]
+    ReplacementNotReverted,
+    #[display("cannot revert, goes on trying: {failure}")]
+    CannotRevert { failure: Reason },
+    #[display("the revert has not reached this replica by replication yet")]
+    RevertNotReplicated,
+    #[display("has not written its ledger yet")]
+    NotRecorded,
+    #[display("cannot write its ledger, goes on trying: {failure}")]
+    CannotRecord { failure: Reason },
+
+    #[display("cannot go on: {problem}")]
+    Incompatible { problem: Incompatibility },
+    #[display("cannot go on: it cannot be told of another version")]
+    CannotBeNotified,
+    #[display("has not acknowledged version {version}")]
+    NotAcknowledged { version: Version },
+    #[display("has not stepped back from version {version}")]
+    NotSteppedBack { version: Version },
+    #[display("being evicted by {by}{}", only_if(expires, "; gone when its lease has run out"))]
+    Evicting { by: String, expires: bool },
+    #[display("{cause}; has not been heard of, and carries on without a lease")]
+    Silent { cause: Box<Cause> },
+}
+
+fn behind(contention: Option<Contention>) -> String {
+    match contention {
+        None => "is before it".to_owned(),
+        Some(Contention::Table) => "is working on the same table".to_owned(),
+        Some(Contention::HeavyWork) => "is doing heavy work, too".to_owned(),
+        Some(Contention::Capacity) => format!("is one of the {EXECUTING_MAX} changes that may run at once"),
+    }
+}
+
+/// Why a step needs an approval.
+#[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum ApprovalNeed {
+    #[display("{reason}")]
+    Stated { reason: String },
+    #[display("it cannot be reverted")]
+    Irreversible,
+    #[display("it takes the old form away")]
+    Contract,
+    #[display("a second person must agree")]
+    SecondPerson,
+    #[display("its plan asks for that")]
+    Planned,
+}
+
+/// What only a forced command may override. The audit log keeps it.
+#[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Objection {
+    #[display("{name} ({cause})")]
+    Blocker { name: String, cause: Cause },
+    #[display("{client}")]
+    Client { client: String },
+    #[display("{node} (its replica)")]
+    Replica { node: String },
+    #[display("the old form is kept for {} after clients left it", duration(retention_ms))]
+    Retention { retention_ms: u64 },
+    #[display("later changes are built on top of it: {}", listed(changes))]
+    Dependents { changes: Vec<String> },
+    #[display("step {step} has no revert")]
+    NoRevert { step: String },
+}

@@ -1,0 +1,104 @@
+//! What is wrong with something that was submitted.
+
+use super::only_if;
+use crate::change::{NAME_BYTES_MAX, STEPS_MAX};
+use crate::limits::Kind;
+use crate::role::Role;
+use crate::session::{
+    self, BYTES_PER_OWNER_MAX, SESSIONS_PER_OWNER_MAX, TTL_MAX_MS, TTL_MIN_MS, UNDERSTANDS_BYTES_MAX,
+    UNDERSTANDS_MAX,
+};
+use crate::source::FILE_BYTES_MAX;
+use crate::step::Phase;
+use crate::token::TOKENS_MAX;
+use derive_more::Display;
+use serde::{Deserialize, Serialize};
+
+/// Of a change, a step, a session or a token.
+#[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Flaw {
+    #[display("a name has 1 to {NAME_BYTES_MAX} letters, digits, `_`, `-` or `.`")]
+    ChangeName,
+    #[display("a change has 1 to {STEPS_MAX} steps, this one has {steps}")]
+    StepCount { steps: usize },
+    #[display("the name of its file has 1 to {FILE_BYTES_MAX} bytes")]
+    FileName,
+    #[display("the hash of its file is no SHA-256 in lower-case hex")]
+    FileHash,
+    #[display("`{reading}` cannot throttle: work does not wait for it; make it a threshold")]
+    CannotThrottle { reading: Kind },
+    #[display("its canary {node} is not a primary node; `lockstep node list` shows all")]
+    CanaryNotPrimary { node: String },
+    #[display("`{field}` {flaw}")]
+    Text { field: String, flaw: TextFlaw },
+    #[display("step {number} (`{step}`): {flaw}")]
+    Step { number: usize, step: String, flaw: Box<Flaw> },
+
+    #[display("it has no name")]
+    NoName,
+    #[display("its name is taken")]
+    NameTaken,
+    #[display("phase {phase} carries no statements")]
+    SwitchWithStatements { phase: Phase },
+    #[display("statement {number} is empty")]
+    EmptyStatement { number: usize },
+    #[display("it has no statements")]
+    NoStatements,
+    #[display("it asserts nothing")]
+    NoAssertions,
+    #[display("a backfill needs the columns of a unique key")]
+    NoKey,
+    #[display("a batch has at least one row")]
+    EmptyBatch,
+    #[display("a backfill needs a table and what to set")]
+    EmptyBackfill,
+
+    #[display("app and instance must have a name")]
+    UnnamedClient,
+    #[display("the names of app and instance may have {} bytes each", session::NAME_BYTES_MAX)]
+    LongClientName,
+    #[display(
+        "it names {changes} changes; {UNDERSTANDS_MAX} of {UNDERSTANDS_BYTES_MAX} bytes together are allowed: set \
+         `knows_up_to`, and leave out the changes up to there"
+    )]
+    TooManyChanges { changes: usize },
+    #[display("a lease of {ttl_ms} ms is not within {TTL_MIN_MS} ms and {TTL_MAX_MS} ms")]
+    Lease { ttl_ms: u64 },
+    #[display("{owner} has {SESSIONS_PER_OWNER_MAX} sessions already; close some, or use another token")]
+    TooManySessions { owner: String },
+    #[display(
+        "the {sessions} sessions of {owner} take {} MiB, which is all that they may; close some, use another token, or set \
+         `knows_up_to` and leave out the changes up to there",
+        BYTES_PER_OWNER_MAX / (1024 * 1024)
+    )]
+    SessionsTooLarge { owner: String, sessions: u64 },
+
+    #[display("a name has 1 to {NAME_BYTES_MAX} letters, digits, `_`, `-`, `.` or `@`")]
+    TokenName,
+    #[display("no token has the role {role}")]
+    TokenRole { role: Role },
+    #[display("its secret must be new and random, or its certificate unknown")]
+    TokenSecret,
+    #[display("there are {TOKENS_MAX} tokens already; lockstep token revoke removes one")]
+    TooManyTokens,
+    #[display("{valid} are valid already; wait until some have expired")]
+    TooManyJoinTokens { valid: usize },
+}
+
+/// Follows the name of a field.
+#[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum TextFlaw {
+    #[display(
+        "has the control character U+{code:04X}{}",
+        only_if(is_sql, "; in SQL, write it as an expression, e.g. chr(27)")
+    )]
+    ControlCharacter { code: u32, is_sql: bool },
+    #[display("has more than {depth_max} comments within each other")]
+    NestedComments { depth_max: usize },
+    #[display("begins with `-`, as the options of commands do")]
+    LeadingDash,
+    #[display("has {bytes} bytes; at most {bytes_max} are allowed")]
+    TooLong { bytes: usize, bytes_max: usize },
+}

@@ -1,0 +1,82 @@
+//! What an operator can do about a blocker. Never stored.
+
+use crate::change::Hold;
+use crate::ids::SessionId;
+use derive_more::Display;
+
+/// Ends with a command that can be pasted, where there is one.
+#[derive(Clone, Debug, Display, PartialEq, Eq)]
+pub enum Remedy<'a> {
+    #[display("lockstep change approve {change}")]
+    Approve { change: &'a str },
+    #[display("wait, or: lockstep change approve {change} --now --reason ...")]
+    EndRetention { change: &'a str },
+    #[display("wait, or: lockstep change approve {change} --step '{}' --now --reason ...", step.replace('\'', r"'\''"))]
+    EndSoak { change: &'a str, step: &'a str },
+    #[display("lockstep change resume {change}{}", hold_option(hold))]
+    Resume { change: &'a str, hold: &'a str },
+    #[display("lockstep change show {change}")]
+    ShowChange { change: &'a str },
+    #[display("wait, or let this one pass: lockstep change pause {change} --reason ...")]
+    LetPass { change: &'a str },
+    #[display(
+        "fix what it names; if it cannot be fixed: lockstep change accept {change} --reason ... (ends the step and leaves every \
+         database as it is)"
+    )]
+    FixOrAccept { change: &'a str },
+
+    #[display("start an agent, or see `lockstep node list` for what keeps those there are from being active")]
+    StartAgent,
+    #[display("lockstep node show {node}")]
+    ShowNode { node: &'a str },
+    #[display("see that the replication of its server runs; lockstep node show {node}")]
+    CheckReplication { node: &'a str },
+    #[display("{}", remedies.join("; "))]
+    Reported { remedies: Vec<String> },
+    #[display(
+        "undo the change that was made by hand (lockstep node repair {node} shows it), and repeat it once change {change} has \
+         ended"
+    )]
+    RepairAndRepeat { node: &'a str, change: &'a str },
+    #[display(
+        "undo the change that was made by hand (lockstep node repair {node} shows it); or make it on every node, then: \
+         {first}lockstep node accept {node} --reason ..."
+    )]
+    RepairOrAdopt { node: &'a str, first: BeforeAdopting<'a> },
+
+    #[display(
+        "deploy a release that does not need {change}, or an administrator can: lockstep session evict {session} --reason ..."
+    )]
+    DeployWithout { change: &'a str, session: SessionId },
+    #[display(
+        "deploy a release whose session names {change} in `understands`, or an administrator can: lockstep session evict \
+         {session} --reason ..."
+    )]
+    DeployWith { change: &'a str, session: SessionId },
+    #[display(
+        "see the log of {client}; if it will not move, an administrator can: lockstep session evict {session} --reason ..."
+    )]
+    CheckClient { client: String, session: SessionId },
+    #[display(
+        "restore the connection of {client}, or start it again under the same name; if it is gone for good, an administrator \
+         can: lockstep session evict {session} --force --reason ..."
+    )]
+    Reconnect { client: String, session: SessionId },
+}
+
+fn hold_option(hold: &str) -> String {
+    if hold == Hold::NAME_DEFAULT { String::new() } else { format!(" --hold {hold}") }
+}
+
+/// An object can only be adopted while no step is changing it.
+#[derive(Clone, Debug, Display, PartialEq, Eq)]
+pub enum BeforeAdopting<'a> {
+    #[display("")]
+    Nothing,
+    #[display("lockstep change accept {change} --reason ..., then: ")]
+    Accept { change: &'a str },
+    #[display("wait until the step is reverted, then: ")]
+    AwaitRevert,
+    #[display("lockstep change cancel {change} --reason ..., wait until it is reverted, then: ")]
+    Cancel { change: &'a str },
+}

@@ -1,0 +1,97 @@
+//! Agents that look after several databases.
+
+use lockstep_client::view::ClusterStatus;
+use lockstep_core::Engine;
+use lockstep_core::change::Status;
+use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases};
+
+fn has_active(status: &ClusterStatus, nodes: usize) -> bool {
+    status.members.len() == nodes && status.members.iter().all(|member| member.node.is_active())
+}
+
+/// Creates the databases, and restarts the agent with them.
+async fn add(cluster: &mut Cluster, agent: &str, tenants: &[&str]) {
+    for tenant in tenants {
+        cluster.shards.create(tenant, 200).await;
+    }
+    cluster.restart_with_tenants(agent, tenants);
+}
+
+pub(crate) async fn one_agent_changes_several_databases(engine: Engine) {
+    let mut cluster = Cluster::start_with(engine, 1, 200, toml::Table::new()).await;
+    cluster.submit(add_column("0000_phone", engine, "phone")).await;
+    cluster.wait_for("0000_phone", Status::Settled).await;
+
+    cluster.shards.create("odd", 200).await;
+    let odd = cluster.shards.connect("odd").await;
+    odd.batch("CREATE TABLE stray (id bigint PRIMARY KEY)").await.expect("it is new");
+    cluster.shards.create("even", 200).await;
+    cluster.restart_with_tenants(&node(1), &["odd", "even"]);
+    let is_named = |status: &ClusterStatus| {
+        status.warnings.iter().any(|warning| warning.kind == "not_joined" && warning.message.contains("stray"))
+    };
+    cluster
+        .wait_status("one cannot join, and the next does", |status| has_active(status, 2) && is_named(status))
+        .await;
+    odd.batch("DROP TABLE stray").await.expect("it exists");
+    cluster.wait_status("it joins once it is repaired", |status| has_active(status, 3) && !is_named(status)).await;
+
+    cluster.submit(all_phases(engine, 20)).await;
+    cluster.wait_status("the change has begun", |status| status.settled.version.0 > 1).await;
+    cluster.kill(&node(1));
+    cluster.start_agent(&node(1), &[]);
+    cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
+    cluster.client().await.approve(ALL_PHASES).await.expect("an operator may approve");
+    cluster.wait_for(ALL_PHASES, Status::Settled).await;
+    for name in [&node(1), "odd", "even"] {
+        let database = cluster.shards.connect(name).await;
+        let deleted = database.execute("DELETE FROM users WHERE email IS NOT NULL AND phone IS NULL", &[]).await;
+        assert_eq!(deleted.expect("both columns exist"), 200, "{name}");
+    }
+    cluster.finish().await;
+}
+
+pub(crate) async fn a_database_moves_to_another_agent(engine: Engine) {
+    let mut cluster = Cluster::start(engine, 3).await;
+    add(&mut cluster, &node(2), &["stays", "moves"]).await;
+    cluster.wait_status("both have joined", |status| has_active(status, 5)).await;
+
+    cluster.restart_with_tenants(&node(2), &["stays"]);
+    cluster.submit(add_column("0001_phone", engine, "phone")).await;
+    let is_missed = |status: &ClusterStatus| {
+        let mut blockers = status.gates.iter().flat_map(|gate| &gate.gate.blockers);
+        blockers.any(|blocker| blocker.name == "moves" && blocker.reason.contains("configuration"))
+    };
+    cluster.wait_status("a database that is no longer configured blocks the change", is_missed).await;
+    cluster.client().await.remove_node("moves", "it moves", true).await.expect("an administrator may");
+    cluster.wait_for("0001_phone", Status::Settled).await;
+
+    cluster.restart_with_tenants(&node(3), &["moves"]);
+    cluster.wait_status("it has caught up", |status| has_active(status, 5)).await;
+    cluster.finish().await;
+}
+
+pub(crate) async fn an_agent_is_replaced_and_removed_with_all_its_databases(engine: Engine) {
+    let mut cluster = Cluster::start(engine, 3).await;
+    add(&mut cluster, &node(2), &["one", "two"]).await;
+    let before = cluster.wait_status("both have joined", |status| has_active(status, 5)).await;
+    let newest = before.members.iter().map(|member| member.agent.id).max();
+
+    cluster.wipe(&node(2)).await;
+    let is_replaced = |status: &ClusterStatus| {
+        status.members.iter().filter(|member| Some(member.agent.id) > newest).count() == 3
+    };
+    cluster
+        .wait_status("the new agent has all three", |status| has_active(status, 5) && is_replaced(status))
+        .await;
+    cluster.submit(add_column("0001_phone", engine, "phone")).await;
+    cluster.wait_for("0001_phone", Status::Settled).await;
+
+    cluster.kill(&node(2));
+    let (exit, said) =
+        cluster.program(&["node", "remove", &node(2), "--agent", "--force", "--reason", "lost"]).await;
+    assert_eq!(exit, Some(0), "{said}");
+    cluster.wait_status("all three are gone", |status| has_active(status, 2)).await;
+    cluster.finish().await;
+}
