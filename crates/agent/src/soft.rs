@@ -10,8 +10,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// Hundreds of nodes report all the time, and all their reports are serialised together.
+/// Between two reports, for every 50 nodes: those of all nodes are serialised together.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
+/// Nothing signals a new clock warning.
+const CLOCK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// What one agent tells. Every field may be missing: the sender may run another release.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -93,12 +95,13 @@ impl Teller {
     /// Runs for as long as the agent.
     pub(crate) async fn publish(self, consensus: Consensus) {
         let mut reports = self.0.subscribe();
-        reports.mark_changed();
-        while reports.changed().await.is_ok() {
+        let pause = PUBLISH_INTERVAL * (1 + reports.borrow().nodes.len() as u32 / 50);
+        loop {
             let report =
                 AgentReport { clock_warning: consensus.clock_warning(), ..reports.borrow_and_update().clone() };
             consensus.publish_soft(serde_json::to_value(report).expect("texts and numbers always serialise"));
-            tokio::time::sleep(PUBLISH_INTERVAL).await;
+            tokio::time::sleep(pause).await;
+            let _ = tokio::time::timeout(CLOCK_INTERVAL, reports.changed()).await;
         }
     }
 }
@@ -111,7 +114,13 @@ pub(crate) struct NodeTeller {
 
 impl NodeTeller {
     pub(crate) fn tell(&self, change: impl FnOnce(&mut NodeReport)) {
-        self.teller.0.send_if_modified(|report| report.nodes.get_mut(&self.node).map(change).is_some());
+        self.teller.0.send_if_modified(|report| {
+            report.nodes.get_mut(&self.node).is_some_and(|told| {
+                let before = told.clone();
+                change(told);
+                *told != before
+            })
+        });
     }
 }
 

@@ -7,6 +7,7 @@
 //! Deliberately absent: fingerprints of the database (the loop looks at them before it acts), time, retries.
 
 mod active;
+pub(crate) mod detour;
 mod job;
 mod late;
 pub(crate) mod mismatch;

@@ -37,6 +37,8 @@ pub struct Settings {
     pub report_repeat_interval: Duration,
     /// How often the database's health is read while there is work.
     pub health_interval: Duration,
+    /// While a step is in flight and this node does not work, only one in so many of those readings is taken.
+    pub health_pace_waiting: u32,
     /// How often it is read while there is none.
     pub health_interval_idle: Duration,
     /// Over which readings work waits, or is undone, unless the change says otherwise.
@@ -78,6 +80,7 @@ impl Default for Settings {
             wording_interval: seconds(30),
             report_repeat_interval: seconds(5),
             health_interval: Duration::from_millis(500),
+            health_pace_waiting: 1,
             health_interval_idle: seconds(5),
             load: limits::Limits::usual(),
             breach_sustained: seconds(1),

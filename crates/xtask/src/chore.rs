@@ -40,7 +40,7 @@ pub(crate) fn test(rest: &[String]) -> Result<()> {
     cargo(&["build", "--workspace", "--all-targets"], &TEST_FEATURES)?;
     let rest: Vec<&str> = rest.iter().map(String::as_str).collect();
     let features_and_rest = [&TEST_FEATURES[..], &rest].concat();
-    cargo(&["test", "--workspace"], &features_and_rest)
+    cargo(&["test", "--workspace", "--no-fail-fast"], &features_and_rest)
 }
 
 pub(crate) fn model() -> Result<()> {

@@ -64,7 +64,8 @@ pub(crate) async fn a_database_moves_to_another_agent(engine: Engine) {
         blockers.any(|blocker| blocker.name == "moves" && blocker.reason.contains("configuration"))
     };
     cluster.wait_status("a database that is no longer configured blocks the change", is_missed).await;
-    cluster.client().await.remove_node("moves", "it moves", true).await.expect("an administrator may");
+    let (exit, said) = cluster.program(&["node", "remove", "moves", "--force", "--reason", "it moves"]).await;
+    assert!(exit == Some(0) && said.contains("agent shard-2 stays a member"), "{said}");
     cluster.wait_for("0001_phone", Status::Settled).await;
 
     cluster.restart_with_tenants(&node(3), &["moves"]);

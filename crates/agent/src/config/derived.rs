@@ -40,6 +40,8 @@ impl Config {
             breach_sustained: self.thresholds.sustained,
             probe: sql.map(|sql| Probing { probe: Probe { sql, time_limit }, interval }),
             data_dir: Some(self.data_dir.clone()),
+            // Hundreds of databases that wait for their turn would leave no time for those that work.
+            health_pace_waiting: (self.database.len() / 10).clamp(1, 10) as u32,
             ..lockstep_executor::Settings::default()
         }
     }

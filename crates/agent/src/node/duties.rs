@@ -33,7 +33,7 @@ impl Surroundings {
 
     /// Passes on that the state has moved, less often the more reconcilers there are: each report of each node would wake them all.
     pub(super) async fn wake_reconcilers(self: Arc<Self>, reconcilers: usize) {
-        let pause = Duration::from_millis(reconcilers as u64 / 4);
+        let pause = Duration::from_millis(reconcilers as u64 - 1);
         let mut applied = self.consensus.applied();
         applied.mark_changed();
         while applied.changed().await.is_ok() {

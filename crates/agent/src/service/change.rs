@@ -1,7 +1,7 @@
 //! ChangeService.
 
 use super::caller::Caller;
-use super::watch::{Look, Streamed, Watch};
+use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, pages, unexpected};
 use crate::config::Secret;
 use crate::view;
@@ -243,6 +243,8 @@ fn look_at(context: &Context, name: &str) -> Result<Option<Look<lockstep_proto::
     let mut view = found.ok_or_else(|| unknown_change(name))?;
     let revision = std::mem::take(&mut view.revision);
     view.progress.iter_mut().for_each(|progress| progress.age_ms = 0);
-    let parts = view.gate.as_ref().map_or(0, |gate| gate.gate.blockers.len()) + view.session_titles.len();
+    let parts = view.gate.as_ref().map_or(0, |gate| gate.gate.blockers.len())
+        + view.session_titles.len()
+        + PARTS_OF_A_NODE * view.node_names.len();
     Ok(Some(Look { revision, is_final: view.status.is_final(), parts, view }))
 }

@@ -1,7 +1,7 @@
 //! ClusterService.
 
 use super::caller::Caller;
-use super::watch::{Look, Streamed, Watch};
+use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, catalog, check_secret, pages};
 use crate::view;
 use lockstep_consensus::JoinToken;
@@ -182,6 +182,8 @@ fn look_at(context: &Context) -> Result<Option<Look<ClusterStatus>>, Status> {
             progress.age_ms = 0;
         }
     }
-    let parts = PARTS_OF_A_STATUS + view.gates.iter().map(|gate| gate.gate.blockers.len()).sum::<usize>();
+    let parts = PARTS_OF_A_STATUS
+        + PARTS_OF_A_NODE * view.members.len()
+        + view.gates.iter().map(|gate| gate.gate.blockers.len()).sum::<usize>();
     Ok(Some(Look { revision, is_final: false, parts, view }))
 }

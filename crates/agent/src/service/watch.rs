@@ -17,6 +17,9 @@ use tonic::Status;
 /// What tonic streams to a client.
 pub(super) type Streamed<Message> = Pin<Box<dyn Stream<Item = Result<Message, Status>> + Send>>;
 
+/// What each node adds to [`Look::parts`].
+pub(super) const PARTS_OF_A_NODE: usize = 4;
+
 /// What one look gives.
 pub(super) struct Look<View> {
     pub(super) view: View,
@@ -99,8 +102,9 @@ where
             sleep_until(self.not_before).await;
             self.applied.mark_unchanged();
             self.soft.mark_unchanged();
-            if let Some(look) = (self.take)(&self.context)?.filter(|look| self.is_news(look)) {
-                self.not_before = Instant::now() + pause(look.parts);
+            let look = (self.take)(&self.context)?;
+            self.not_before = Instant::now() + pause(look.as_ref().map_or(0, |look| look.parts));
+            if let Some(look) = look.filter(|look| self.is_news(look)) {
                 self.last = Some(look.view.clone());
                 return Ok(look);
             }

@@ -7,6 +7,7 @@ use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::{AgentId, State};
+use lockstep_executor::Activity;
 use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
 
 /// The status; `None` before there is a cluster.
@@ -32,7 +33,8 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
         gates: gates(state, around),
     };
     let of_state = quarantined(state).chain(drifted(state)).chain(reverted(state)).chain(left_behind(state));
-    status.warnings = warnings(around, &status.agents().collect::<Vec<_>>()).into_iter().chain(of_state).collect();
+    let of_agents = warnings(state, around, &status.agents().collect::<Vec<_>>());
+    status.warnings = of_agents.into_iter().chain(stuck(state, around)).chain(of_state).collect();
     Some(status)
 }
 
@@ -55,7 +57,8 @@ pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
 }
 
 /// The kinds of warnings.
-pub(crate) const WARNINGS: [&str; 10] = [
+pub(crate) const WARNINGS: [&str; 11] = [
+    "catching_up",
     "not_joined",
     "consensus",
     "clock",
@@ -69,7 +72,7 @@ pub(crate) const WARNINGS: [&str; 10] = [
 ];
 
 /// `members`: one for each agent.
-fn warnings(around: &Surroundings, members: &[&Member]) -> Vec<Warning> {
+fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Warning> {
     let stopped = around.status.as_ref().and_then(|status| status.stopped.as_ref());
     let mut warnings: Vec<Warning> = stopped
         .map(|reason| warning("consensus", reason, "fix the cause and restart this agent"))
@@ -83,7 +86,13 @@ fn warnings(around: &Surroundings, members: &[&Member]) -> Vec<Warning> {
         warnings.extend(text.map(|text| clock(&format!("agent {}", member.agent.name), text)));
         for (name, node) in told.into_iter().flat_map(|told| &told.nodes) {
             let Some(problem) = &node.join_problem else { continue };
-            let message = format!("database {name} is not a node and gets no changes: {problem}");
+            let message = match state.node_named(name).filter(|node| node.agent_id != member.agent.id) {
+                Some(_) => format!(
+                    "agent {} lists database {name}, but another agent has the node of that name",
+                    member.agent.name
+                ),
+                None => format!("database {name} is not a node and gets no changes: {problem}"),
+            };
             let remedy = format!("fix that, or take it out of the configuration of agent {}", member.agent.name);
             warnings.push(warning("not_joined", &message, &remedy));
         }
@@ -145,6 +154,19 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
             "lockstep change rollback {name} --reason ... removes them; lockstep change retry {name} goes on"
         );
         warning("left_behind", &message, &remedy)
+    })
+}
+
+/// Nodes that fail to catch up. No gate waits for a new node, so no blocker would name it.
+fn stuck<'a>(state: &'a State, around: &'a Surroundings) -> impl Iterator<Item = Warning> + 'a {
+    state.nodes().values().filter(|node| !node.is_active()).filter_map(|node| {
+        let work = around.told_of(node)?.work.iter().find(|work| work.activity == Activity::CatchingUp)?;
+        let message = format!("{} cannot run version {}: {}", node.name, work.version?, work.last_error.as_ref()?);
+        Some(warning(
+            "catching_up",
+            &message,
+            "fix that in its database, and send it no requests until it is active",
+        ))
     })
 }
 

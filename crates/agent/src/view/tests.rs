@@ -242,3 +242,14 @@ fn an_agent_that_accepts_plain_text_from_everywhere_is_a_warning() {
         ["plaintext"]
     );
 }
+
+#[test]
+fn a_node_that_fails_to_catch_up_is_a_warning() {
+    let mut state = executing();
+    apply(&mut state, Command::ReportLedgerMismatch { node: NODE, reason: "restored".to_owned() });
+    let mut told = working(Progress { last_error: Some("two rows are equal".to_owned()), ..Progress::default() });
+    told.work[1].activity = Activity::CatchingUp;
+    let status = super::cluster::status(&state, &around(0, told)).unwrap();
+    let stuck = status.warnings.iter().find(|warning| warning.kind == "catching_up").unwrap();
+    assert_eq!(stuck.message, "shard-1 cannot run version 1: two rows are equal");
+}

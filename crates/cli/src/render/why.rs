@@ -29,7 +29,8 @@ pub(crate) fn why(status: &Status, look: Look) -> String {
             };
             parts.push(gates.iter().map(section).collect::<Vec<_>>().join("\n\n"));
             // Nodes are named above if a change waits for them.
-            attention.retain(|warning| ["reverted", "left_behind"].contains(&warning.kind.as_str()));
+            attention
+                .retain(|warning| ["catching_up", "reverted", "left_behind"].contains(&warning.kind.as_str()));
         }
     }
     parts.extend(attention.iter().map(|warning| format!("\n{}", warning_line(warning, look))));

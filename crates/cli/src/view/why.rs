@@ -40,7 +40,7 @@ pub(crate) struct Silent {
 }
 
 fn needs_attention(warning: &Warning) -> bool {
-    ["quarantined", "drift", "reverted", "left_behind"].contains(&warning.kind.as_str())
+    ["catching_up", "quarantined", "drift", "reverted", "left_behind"].contains(&warning.kind.as_str())
 }
 
 impl Why {

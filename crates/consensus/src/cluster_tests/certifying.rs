@@ -70,7 +70,7 @@ async fn nobody_gets_a_certificate_by_repeating_the_request_of_another_node() {
     let answer =
         cluster.agents[1].calls(&leader.address).join_cluster(request).await.expect("answered").into_inner();
     let answer = String::from_utf8_lossy(&answer.payload).into_owned();
-    assert!(answer.contains("has that name") && !answer.contains("CERTIFICATE"), "{answer}");
+    assert!(answer.contains("name_taken") && !answer.contains("CERTIFICATE"), "{answer}");
 }
 
 /// Switched off for longer than any certificate is valid.

@@ -1,8 +1,10 @@
 //! What a node owes that catches up, or is quarantined: one version after the other.
 
-use super::{Duty, Place, job, stop};
+use super::{Duty, Place, detour, job, stop};
 use lockstep_core::Fence;
 use lockstep_core::in_flight::Stage;
+use lockstep_core::step::Action;
+use lockstep_database::Job;
 
 impl Place<'_> {
     pub(super) fn late(&self) -> Duty {
@@ -29,6 +31,10 @@ impl Place<'_> {
     fn next(&self) -> Option<Duty> {
         let missing = self.missing().filter_map(|entry| Some((self.state.confirmation(entry)?, entry)));
         let (confirm, entry) = missing.min_by_key(|(confirm, _)| *confirm)?;
-        Some(Duty::CatchUp(job::forward(self.state, entry, confirm)))
+        let job = job::forward(self.state, entry, confirm);
+        Some(Duty::CatchUp(match detour::skipped(self.state, self.ledger, entry) {
+            Some(fence) => Job { action: Action::Nothing, targets: Vec::new(), fence, ..job },
+            None => job,
+        }))
     }
 }

@@ -30,11 +30,18 @@ impl Monitor {
             applied.borrow_and_update();
             let version = self.newest();
             self.look_at_health(kept).await;
-            let is_busy = version.is_some() || !self.shared.doing.borrow().is_empty();
-            let interval = if is_busy {
-                self.parts.settings.health_interval
-            } else {
-                self.parts.settings.health_interval_idle
+            let settings = &self.parts.settings;
+            let pause = async {
+                let is_working = || !self.shared.doing.borrow().is_empty();
+                if version.is_none() && !is_working() {
+                    return tokio::time::sleep(settings.health_interval_idle).await;
+                }
+                for _ in 0..settings.health_pace_waiting {
+                    tokio::time::sleep(settings.health_interval).await;
+                    if is_working() {
+                        break;
+                    }
+                }
             };
             // Work that begins is not kept waiting for a reading of idle times.
             let another_step = async {
@@ -44,7 +51,11 @@ impl Monitor {
                     }
                 }
             };
-            let _ = tokio::time::timeout(interval, another_step).await;
+            tokio::select! {
+                biased;
+                () = another_step => {}
+                () = pause => {}
+            }
         }
     }
 

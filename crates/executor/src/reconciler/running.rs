@@ -4,7 +4,7 @@ use super::attempts::{self, Attempts};
 use super::preflight::out_of_reach;
 use super::report::Told;
 use super::{Reconciler, Shared};
-use crate::duty::{Duty, Lane, duty};
+use crate::duty::{Duty, Lane, detour, duty};
 use crate::ledger_view::LedgerView;
 use crate::monitor::Stops;
 use crate::progress::{Activity, Progress};
@@ -260,7 +260,7 @@ impl Running {
             };
             let oldest =
                 claimed.map(|row| base(row.version, &row.hash)).into_iter().fold(base(head, &head_hash), Ord::min);
-            oldest.unwrap_or(Version::BASELINE)
+            detour::floor(state, oldest.unwrap_or(Version::BASELINE))
         });
         self.ledger = Some(self.ledger_above(floor).await?);
         Ok(())
@@ -312,6 +312,10 @@ impl Running {
     }
 
     pub(super) async fn lost_the_database(&mut self, error: &Error) -> Next {
+        if matches!(error, Error::NoLedger { .. }) {
+            // A backup from before the first claim was restored.
+            *self.shared.is_claimed.lock().await = false;
+        }
         let text = error.to_string();
         if self.progress.activity != Activity::Unreachable {
             tracing::warn!(node = %self.parts.owner.node_name, %error, "cannot use the database");

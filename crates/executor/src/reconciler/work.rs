@@ -2,7 +2,7 @@
 
 use super::attempts::Attempts;
 use super::running::{Next, Running};
-use crate::duty::Duty;
+use crate::duty::{Duty, detour};
 use crate::failpoint::{self, Failpoint};
 use crate::progress::Activity;
 use lockstep_core::in_flight::{Failure, Measurement, Stage};
@@ -111,7 +111,8 @@ impl Running {
     /// Right before executing: is the schema as it must be, and nothing in the way? Work that was begun is only finished.
     async fn last_look(&mut self, duty: &Duty, job: &Job) -> Result<Option<Next>, Problem> {
         let is_begun = self.ledger.as_ref().is_some_and(|ledger| ledger.has_begun(job.version));
-        if job.kind != Kind::Forward || is_begun {
+        let skipped = self.look(|state| detour::skipped(state, self.ledger.as_ref()?, state.entry(job.version)?));
+        if job.kind != Kind::Forward || is_begun || skipped.is_some() {
             return Ok(None);
         }
         let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };

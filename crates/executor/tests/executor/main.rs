@@ -5,6 +5,7 @@ mod cluster;
 mod commands;
 mod crashes;
 mod database;
+mod detours;
 mod duty;
 mod faults;
 mod fixing;

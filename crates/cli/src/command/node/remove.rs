@@ -24,10 +24,19 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { name, agent, reason, force } = arguments;
     let client = context.client().await?;
+    let members = client.status().await?.members;
+    let owner = members.iter().find(|member| member.node.name == *name).map(|member| &member.agent);
+    let has_others = |id| members.iter().any(|member| member.agent.id == id && member.node.name != *name);
+    let next = match owner.filter(|owner| !agent && has_others(owner.id)) {
+        Some(owner) => format!(
+            "agent {0} stays a member: take the database out of its configuration; to remove the agent: lockstep node remove {0} --agent --reason ...",
+            owner.name
+        ),
+        None => "stop the agent, and delete its data directory".to_owned(),
+    };
     let revision = match agent {
         true => client.remove_agent(name, reason, *force).await?,
         false => client.remove_node(name, reason, *force).await?,
     };
-    let next = "take it out of its agent's configuration; stop an agent that has no node left, and delete its data directory";
-    took_effect(context, "removed", name, revision, next)
+    took_effect(context, "removed", name, revision, &next)
 }

@@ -95,11 +95,13 @@ impl Fake {
 
     /// Goes as far as one transaction does. Returns true when the job is done.
     fn advance(&self, disk: &mut Disk, job: &Job) -> Result<bool, Error> {
-        let Action::Statements { statements, transactional } = &job.action else {
-            unreachable!("all steps have statements")
-        };
         let found = Found { base: disk.rows.get(&job.base).cloned(), row: disk.rows.get(&job.version).cloned() };
-        match decide(self.place(), job, found)? {
+        let decision = decide(self.place(), job, found)?;
+        let Action::Statements { statements, transactional } = &job.action else {
+            disk.write(job, State::Executed);
+            return Ok(true);
+        };
+        match decision {
             Decision::AlreadyDone => return Ok(true),
             Decision::RecordOnly => {}
             Decision::Run if !transactional => {
