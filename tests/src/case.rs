@@ -10,12 +10,13 @@
 //!
 //! Lines before the first part say what else is expected: `-- refused: TEXT` of the planner, `-- blocked: TEXT` of the first step on every node,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
-//! the schema, and the rows where clients wrote none.
+//! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
 
 use crate::golden::{Golden, Ground, Stand, all_hold};
 use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
+use lockstep_core::drift::Ignored;
 use lockstep_database::Limits;
 use lockstep_planner::{Catalog, Target};
 use std::path::Path;
@@ -69,7 +70,8 @@ impl Case {
         let stand = ground.stand(&format!("{}_case", golden.name())).await?;
         run(&stand, &golden.before).await.context("the part before the change")?;
         let before = stand.look().await?;
-        let mut catalog = Catalog::of(before.0.clone(), golden.sizes.clone());
+        let ignored = Ignored { patterns: self.expected("ignored").map(str::to_owned).collect() };
+        let mut catalog = Catalog::of(ignored.strip(before.0.clone()), golden.sizes.clone());
         catalog.silences_triggers = stand.database.sizes().await?.silences_triggers;
         let plan = golden.plan(ground.target, &mut catalog);
         if let Some(refused) = self.expected("refused").next() {

@@ -247,7 +247,7 @@ pub enum Command {
         /// The objects of the step that are not what they were before it.
         changed: Delta,
     },
-    /// A node could not revert; it goes on trying.
+    /// A node could not revert; it keeps trying.
     ReportRevertFailed {
         /// Which.
         node: NodeId,

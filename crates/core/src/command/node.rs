@@ -95,7 +95,7 @@ pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
     context.events.push(Event::NodeRemoved { node: id });
 }
 
-/// An agent takes the place of another. Gates stay closed until it has compared each of the databases.
+/// An agent replaces another. Gates stay closed until it has compared each of the databases.
 pub(super) fn hand_over(state: &mut State, context: &Context<'_>, from: AgentId, to: AgentId) {
     state.agents.remove(&from);
     for node in state.nodes_of(from).cloned().collect::<Vec<_>>() {

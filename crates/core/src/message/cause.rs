@@ -45,7 +45,7 @@ pub enum Cause {
     ControlGroup { soak_ms: u64 },
     #[display("has not executed yet")]
     NotExecuted,
-    #[display("cannot execute, goes on trying: {failure}")]
+    #[display("cannot execute, keeps trying: {failure}")]
     CannotExecute { failure: Reason },
     #[display("the version has not reached this replica by replication yet")]
     NotReplicated,
@@ -53,13 +53,13 @@ pub enum Cause {
     NotReverted,
     #[display("took the place of a node, and has not reverted yet")]
     ReplacementNotReverted,
-    #[display("cannot revert, goes on trying: {failure}")]
+    #[display("cannot revert, keeps trying: {failure}")]
     CannotRevert { failure: Reason },
     #[display("the revert has not reached this replica by replication yet")]
     RevertNotReplicated,
     #[display("has not written its ledger yet")]
     NotRecorded,
-    #[display("cannot write its ledger, goes on trying: {failure}")]
+    #[display("cannot write its ledger, keeps trying: {failure}")]
     CannotRecord { failure: Reason },
 
     #[display("cannot go on: {problem}")]

@@ -56,9 +56,10 @@ async fn a_constraint_that_was_rolled_back_keeps_no_database_out() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_rollback_that_left_something_behind_is_run() {
+async fn what_another_change_needed_in_between_is_run() {
     let mut cluster = Cluster::running(1).await;
-    apply(&cluster, "users", "column", [COLUMN[0], "SELECT 1"]).await;
+    apply(&cluster, "users", "column", COLUMN).await;
+    apply(&cluster, "users", "uses", ["UPDATE users SET extra = name", "SELECT 1"]).await;
     roll_back(&cluster, "column").await;
     assert_eq!(names_kept(&mut cluster, ["Ann", "Bob"]).await, 2);
 }
