@@ -125,7 +125,7 @@ async fn refusal_is_final() {
     agent.refuse("submit_change", status::from_refusal(&refusal));
     let error = Client::connect(options(&[&agent])).await.unwrap().submit(spec()).await.unwrap_err();
     assert_eq!((error.kind(), error.outcome(), error.retryable()), (Kind::Invalid, Outcome::Failed, false));
-    assert!(error.to_string().contains("it has no steps"));
+    assert!(error.to_string().contains(&refusal.to_string()));
     assert_eq!(agent.methods().len(), 1);
 }
 

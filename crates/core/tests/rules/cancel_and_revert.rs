@@ -186,7 +186,7 @@ fn reverted_means_the_schema_from_before() {
         reverted shard-1 v1 schema s0b | ok
         why                            | users/expand reverting: shard-1: cannot revert, keeps trying: the revert did not restore users; shard-2: has not reverted yet
         stuck shard-2 v1               | ok
-        why                            | users/expand reverting: shard-1: cannot revert, keeps trying: the revert did not restore users; shard-2: cannot revert, goes on trying: disk full
+        why                            | users/expand reverting: shard-1: cannot revert, keeps trying: the revert did not restore users; shard-2: cannot revert, keeps trying: disk full
         reverted shard-2 v1            | ok
         stuck shard-2 v1               | no: the report of node `shard-2` on version 1 is out of date: the node has reverted the step since
         # A second look finds another schema: it has not reverted after all.
