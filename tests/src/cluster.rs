@@ -430,10 +430,18 @@ impl Cluster {
 
     /// Waits until the step in flight of a change is in this stage of the step with this name.
     pub async fn wait_stage(&self, change: &str, step: &str, stage: &str) -> view::Change {
-        self.wait_change(change, &format!("{step} is {stage}"), |view| {
-            view.in_flight.as_ref().is_some_and(|flight| {
-                view.change.steps[flight.step].step.name == step && flight.stage.name() == stage
-            })
+        let client = self.client().await;
+        wait::until_briefly(&format!("{change}: {step} is {stage}"), async || {
+            let view = client.change(change).await.map_err(|error| error.to_string())?;
+            let found = view
+                .in_flight
+                .as_ref()
+                .map(|flight| (&*view.change.steps[flight.step].step.name, flight.stage.name()));
+            if found == Some((step, stage)) {
+                Ok(view)
+            } else {
+                Err(format!("{:?}: {:?}", view.status, view.gate))
+            }
         })
         .await
     }

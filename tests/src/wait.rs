@@ -19,7 +19,19 @@ const INTERVAL_MAX: Duration = Duration::from_millis(200);
 /// # Panics
 ///
 /// When [`PATIENCE`] is over, with `what` and the newest answer.
-pub async fn until<T, E, F, Fut>(what: &str, mut look: F) -> T
+pub async fn until<T, E: Display, Fut: Future<Output = Result<T, E>>>(what: &str, look: impl FnMut() -> Fut) -> T {
+    poll(what, INTERVAL_MAX, look).await
+}
+
+/// As [`until`], for a condition that passes: it does not slow down on a busy machine.
+pub(crate) async fn until_briefly<T, Fut: Future<Output = Result<T, String>>>(
+    what: &str,
+    look: impl FnMut() -> Fut,
+) -> T {
+    poll(what, INTERVAL, look).await
+}
+
+async fn poll<T, E, F, Fut>(what: &str, interval_max: Duration, mut look: F) -> T
 where
     E: Display,
     F: FnMut() -> Fut,
@@ -31,7 +43,7 @@ where
         match look().await {
             Ok(value) => return value,
             Err(seen) if Instant::now() > deadline => panic!("waited in vain for: {what}\nlast seen: {seen}"),
-            Err(_) => tokio::time::sleep((began.elapsed() * 8).clamp(INTERVAL, INTERVAL_MAX)).await,
+            Err(_) => tokio::time::sleep((began.elapsed() * 8).clamp(INTERVAL, interval_max)).await,
         }
     }
 }

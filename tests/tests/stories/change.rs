@@ -33,7 +33,7 @@ pub(crate) async fn three_nodes_cancel_in_backfill_restores(engine: Engine) {
     let mut cluster = Cluster::start_with(engine, 3, 20_000, Default::default()).await;
     let before = cluster.wait_status("a schema", |_| true).await.members[0].node.fingerprint.clone();
     let traffic = cluster.traffic("new", Release::New);
-    cluster.submit(all_phases(engine, 20)).await;
+    cluster.submit(all_phases(engine, 2)).await;
     cluster.wait_stage(ALL_PHASES, "fill email", "executing").await;
     let client = cluster.client().await;
     client.cancel(ALL_PHASES, "changed our mind").await.expect("an operator may cancel");

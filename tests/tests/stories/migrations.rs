@@ -1,6 +1,6 @@
 //! A folder of plain SQL, handed in with the command that people use.
 
-use lockstep_client::session::SessionOptions;
+use lockstep_client::session::{Acknowledge, SessionOptions};
 use lockstep_client::{Kind, Session, view};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
@@ -73,7 +73,14 @@ pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     let cluster = Cluster::start(engine, 2).await;
     let before = cluster.wait_status("a schema", |_| true).await.members[0].node.fingerprint.clone();
     let client = cluster.client().await;
-    let release = SessionOptions::new("shop", "old", Compatibility::default());
+    let mut release = SessionOptions::new("shop", "old", Compatibility::default());
+    // It keeps the change at its second step.
+    release.acknowledge = Acknowledge::callback(|announced| async move {
+        if announced.version.0 > 1 {
+            std::future::pending::<()>().await;
+        }
+        Ok(())
+    });
     let release = Session::open(&client, release).await.expect("there is room for a client");
     let folder = tempfile::tempdir().expect("there is room for temporary files");
     let file = folder.path().join(format!("{CHANGE}.sql"));
@@ -88,6 +95,7 @@ pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     cluster.wait_change(CHANGE, "it waits for the old release alone", is_waited_for).await;
 
     client.cancel(CHANGE, "changed our mind").await.expect("an operator may cancel");
+    release.close().await.expect("an orderly end");
     let ended = cluster.wait_change(CHANGE, "it ends", |view| view.status.is_final()).await;
     assert!(!ended.change.is_in_effect(), "{ended:#?}");
     let after = cluster.wait_status("nothing is left to do", |status| status.gates.is_empty()).await;
@@ -96,7 +104,6 @@ pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     // What others did meanwhile is no reason not to try again, unless the whole table is copied: the plan does not know the new column.
     cluster.submit(add_column("0002_phone", engine, "phone")).await;
     cluster.wait_for("0002_phone", Status::Settled).await;
-    release.close().await.expect("an orderly end");
     client.retry(CHANGE).await.expect("nothing of it is in effect");
     if engine == Engine::Sqlite {
         let ended = cluster.wait_for(CHANGE, Status::Reverted).await;
