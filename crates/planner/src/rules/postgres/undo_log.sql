@@ -35,6 +35,7 @@ UNION ALL SELECT format('to come %s.%s.%s', defaclrole, defaclnamespace, defaclo
 FROM pg_default_acl LEFT JOIN place ON place.oid = defaclnamespace;
 
 -- Runs the statement, and notes what undoes what it changed. Rights of columns go with those of their table, and come back with them.
+-- Other databases of the server come and go meanwhile: only those count that the statement names.
 CREATE OR REPLACE FUNCTION lockstep.change_rights(statement text) RETURNS void LANGUAGE plpgsql AS $lockstep$
 DECLARE
     before jsonb := (SELECT coalesce(jsonb_agg(to_jsonb(known)), '[]') FROM lockstep.rights AS known WHERE rights IS NOT NULL);
@@ -51,6 +52,8 @@ BEGIN
             coalesce(now.relation, was.relation) AS relation, was.rights AS earlier, now.rights AS later,
             acldefault(coalesce(now.sort, was.sort)::"char", coalesce(now.owner, was.owner))::text AS usual
         FROM was FULL JOIN now USING (place) WHERE was.rights IS DISTINCT FROM now.rights
+            AND (place NOT LIKE 'database %' OR statement ~* '\mdatabase\M'
+                AND strpos(lower(statement), lower(replace(coalesce(now.object, was.object), ' ON DATABASE ', ''))) > 0)
     ), side AS (
         SELECT touched.*, true AS is_later, one.* FROM touched, aclexplode(nullif(coalesce(later, usual), '{}')::aclitem[]) AS one
         UNION ALL SELECT touched.*, false, one.* FROM touched, aclexplode(nullif(coalesce(earlier, usual), '{}')::aclitem[]) AS one
