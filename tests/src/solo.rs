@@ -7,11 +7,12 @@ use lockstep_core::change::{Spec, Status, StepRecord};
 use lockstep_core::command::{Actor, FORMAT, Role as ActorRole};
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::node::{Addresses, Candidate, Role};
+use lockstep_core::progress::Progress;
 use lockstep_core::step::Phase;
 use lockstep_core::{Command, LogIndex, NodeId, Refusal, Reply, Stamped, State, Step, Timestamp};
 use lockstep_database::{Database, Health, Owner};
 use lockstep_executor::{
-    Ended, Neighbours, Progress, ProgressSink, Reconciler, Replica, ReportError, Reporter, Settings, StateSource,
+    Ended, Neighbours, ProgressSink, Reconciler, Replica, ReportError, Reporter, Settings, StateSource,
 };
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

@@ -84,7 +84,19 @@ async fn others_change_a_table_while_its_old_column_is_kept_on_mariadb_or_mysql(
     stories::migrations::others_change_a_table_while_its_old_column_is_kept(engine).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hidden_copy_stays_in_sync_and_gives_way_on_postgres() {
+    stories::housekeeping::a_hidden_copy_stays_in_sync_and_gives_way(lockstep_core::Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hidden_copy_stays_in_sync_and_gives_way_on_mariadb_or_mysql() {
+    stories::housekeeping::a_hidden_copy_stays_in_sync_and_gives_way(lockstep_database::local_mysql::chosen())
+        .await;
+}
+
 stories! {
+    dropped_columns_come_back_with_their_values in housekeeping,
     three_nodes_two_releases_all_phases_settle in change,
     three_nodes_cancel_in_backfill_restores in change,
     three_nodes_settled_change_rolls_back in change,

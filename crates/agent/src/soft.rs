@@ -3,11 +3,12 @@
 use crate::Config;
 use lockstep_consensus::Consensus;
 use lockstep_core::AgentId;
+use lockstep_core::progress::Progress;
 use lockstep_database::Health;
-use lockstep_executor::Progress;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// Between two reports, for every 50 nodes: those of all nodes are serialised together.
@@ -61,16 +62,31 @@ pub(crate) fn heard(consensus: &Consensus) -> BTreeMap<AgentId, Heard> {
     known
         .map(|(agent, (at, value))| {
             // What another release tells and this one cannot read counts as a sign of life all the same.
-            let told = AgentReport::deserialize(&*value).unwrap_or_default();
+            let told = serde_json::from_slice(&value).unwrap_or_default();
             (agent, Heard { age: at.elapsed(), told })
         })
         .collect()
 }
 
-/// The newest that an agent told of one node, and its age.
-pub(crate) fn heard_of(consensus: &Consensus, agent: AgentId, node: &str) -> Option<(Duration, NodeReport)> {
-    let (at, value) = consensus.soft_state().remove(&agent)?;
-    Some((at.elapsed(), NodeReport::deserialize(&value["nodes"][node]).ok()?))
+/// Decoded reports, for callers that ask about one node at a time.
+#[derive(Default)]
+pub(crate) struct Reports(Mutex<BTreeMap<AgentId, (Instant, AgentReport)>>);
+
+impl Reports {
+    /// The newest that an agent told of one node, and its age.
+    pub(crate) fn of_node(
+        &self,
+        consensus: &Consensus,
+        agent: AgentId,
+        node: &str,
+    ) -> Option<(Duration, NodeReport)> {
+        let (at, bytes) = consensus.soft_state().remove(&agent)?;
+        let mut decoded = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if decoded.get(&agent).is_none_or(|(known, _)| *known != at) {
+            decoded.insert(agent, (at, serde_json::from_slice(&bytes).ok()?));
+        }
+        Some((at.elapsed(), decoded[&agent].1.nodes.get(node)?.clone()))
+    }
 }
 
 /// Gathers what this agent tells.
@@ -99,7 +115,7 @@ impl Teller {
         loop {
             let report =
                 AgentReport { clock_warning: consensus.clock_warning(), ..reports.borrow_and_update().clone() };
-            consensus.publish_soft(serde_json::to_value(report).expect("texts and numbers always serialise"));
+            consensus.publish_soft(serde_json::to_vec(&report).expect("texts and numbers always serialise"));
             tokio::time::sleep(pause).await;
             let _ = tokio::time::timeout(CLOCK_INTERVAL, reports.changed()).await;
         }

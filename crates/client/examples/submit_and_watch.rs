@@ -57,6 +57,7 @@ fn spec(engine: Engine) -> Spec {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy: false,
         prediction: None,
         approval_reason: String::new(),

@@ -399,8 +399,8 @@ impl Consensus {
 
     /// Sets what this agent tells the others without agreement, e.g. progress and health. Sent when changed, and no more often
     /// than configured.
-    pub fn publish_soft(&self, value: serde_json::Value) {
-        self.inner.soft.publish(value);
+    pub fn publish_soft(&self, value: Vec<u8>) {
+        self.inner.soft.publish(value.into());
     }
 
     /// The newest that each member told, with the moment of arrival here.

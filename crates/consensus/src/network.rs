@@ -26,7 +26,7 @@ use openraft::raft::{
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::future::{Future, ready};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -54,6 +54,8 @@ pub(crate) struct Connection {
     target: u64,
     /// As the Raft membership has it; the state may know better.
     member: Member,
+    /// For the newest vote: signing costs more than the rest of a call.
+    voter_proof: Mutex<Option<(Vote, Bytes)>>,
 }
 
 /// The head of a snapshot on the wire.
@@ -68,7 +70,7 @@ impl RaftNetworkFactory<TypeConfig> for Network {
     type Network = Connection;
 
     async fn new_client(&mut self, target: u64, member: &Member) -> Connection {
-        Connection { network: self.clone(), target, member: member.clone() }
+        Connection { network: self.clone(), target, member: member.clone(), voter_proof: Mutex::default() }
     }
 }
 
@@ -207,7 +209,10 @@ impl Connection {
     pub(crate) fn header_with(&self, vote: &Vote) -> v1::PeerHeader {
         let Network { peers, authority, .. } = &self.network;
         let cluster_id = peers.identity().map_or("", |identity| &identity.cluster_id);
-        let voter_proof = vouching::prove_voter(authority, cluster_id, vote).into();
+        let mut kept = self.voter_proof.lock().unwrap_or_else(PoisonError::into_inner);
+        kept.take_if(|(proved, proof)| proved != vote || proof.is_empty());
+        let prove = || (*vote, vouching::prove_voter(authority, cluster_id, vote).into());
+        let voter_proof = kept.get_or_insert_with(prove).1.clone();
         v1::PeerHeader { voter_proof, ..peers.header(self.target) }
     }
 

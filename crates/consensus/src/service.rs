@@ -272,7 +272,7 @@ impl PeerService for Service {
         let (caller, request) = (caller(&request), request.into_inner());
         self.admit(&caller, request.header.as_ref())?;
         let order = Order { life: request.life, sequence: request.sequence };
-        self.inner.soft.received(node_of(&caller)?, order, decode(&request.payload)?);
+        self.inner.soft.received(node_of(&caller)?, order, request.payload);
         Ok(Response::new(v1::PushSoftStateResponse {}))
     }
 

@@ -1,6 +1,7 @@
 //! Soft state: what agents tell each other without agreeing on it. Lost with the process, and that is all right.
 
 use crate::consensus::Inner;
+use bytes::Bytes;
 use lockstep_core::AgentId;
 use lockstep_proto::v1;
 use std::collections::BTreeMap;
@@ -14,12 +15,12 @@ const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
 /// Deadline of one push.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The newest that is known of each node, with the moment of its arrival here.
-pub type SoftState = BTreeMap<AgentId, (Instant, Arc<serde_json::Value>)>;
+/// The newest that is known of each node, with the moment of its arrival here. It is decoded only where somebody looks at it.
+pub type SoftState = BTreeMap<AgentId, (Instant, Bytes)>;
 
 /// What this agent tells, and what it was told.
 pub(crate) struct Soft {
-    own: watch::Sender<serde_json::Value>,
+    own: watch::Sender<Bytes>,
     known: Mutex<BTreeMap<AgentId, Received>>,
     arrived: watch::Sender<u64>,
 }
@@ -27,7 +28,7 @@ pub(crate) struct Soft {
 struct Received {
     order: Order,
     at: Instant,
-    value: Arc<serde_json::Value>,
+    value: Bytes,
 }
 
 /// Which of two messages of one agent is newer.
@@ -41,17 +42,13 @@ pub(crate) struct Order {
 
 impl Default for Soft {
     fn default() -> Self {
-        Self {
-            own: watch::Sender::new(serde_json::Value::Null),
-            known: Mutex::default(),
-            arrived: watch::Sender::new(0),
-        }
+        Self { own: watch::Sender::default(), known: Mutex::default(), arrived: watch::Sender::new(0) }
     }
 }
 
 impl Soft {
     /// Sets what this agent tells.
-    pub(crate) fn publish(&self, value: serde_json::Value) {
+    pub(crate) fn publish(&self, value: Bytes) {
         self.own.send_if_modified(|own| {
             let changed = *own != value;
             *own = value;
@@ -60,13 +57,13 @@ impl Soft {
     }
 
     /// Takes what another agent tells, unless something newer of it came first.
-    pub(crate) fn received(&self, sender: AgentId, order: Order, value: serde_json::Value) {
+    pub(crate) fn received(&self, sender: AgentId, order: Order, value: Bytes) {
         let mut known = self.known();
         let is_late = |newest: Order| newest.life == order.life && newest.sequence >= order.sequence;
         if known.get(&sender).is_some_and(|received| is_late(received.order)) {
             return;
         }
-        known.insert(sender, Received { order, at: Instant::now(), value: value.into() });
+        known.insert(sender, Received { order, at: Instant::now(), value });
         drop(known);
         self.arrived.send_modify(|count| *count += 1);
     }
@@ -102,7 +99,7 @@ pub(crate) async fn run_pushes(inner: Arc<Inner>) {
         order.sequence += 1;
         if let Ok(running) = inner.running() {
             let me = AgentId(running.identity.node_id);
-            if !value.is_null() {
+            if !value.is_empty() {
                 inner.soft.received(me, order, value.clone());
             }
             push_to_all(&inner, me, order, &value).await;
@@ -114,12 +111,11 @@ pub(crate) async fn run_pushes(inner: Arc<Inner>) {
     }
 }
 
-async fn push_to_all(inner: &Inner, me: AgentId, order: Order, value: &serde_json::Value) {
+async fn push_to_all(inner: &Inner, me: AgentId, order: Order, payload: &Bytes) {
     let others: Vec<(AgentId, String)> = inner.replica.with_state(|state| {
         let others = state.agents().values().filter(|node| node.id != me);
         others.map(|node| (node.id, inner.peers.address_of(node.id.0, node.addresses.peer.clone()))).collect()
     });
-    let payload = bytes::Bytes::from(value.to_string());
     let pushes = others.into_iter().map(|(node, address)| {
         let header = Some(inner.peers.header(node.0));
         let Order { life, sequence } = order;
@@ -137,7 +133,6 @@ async fn push_to_all(inner: &Inner, me: AgentId, order: Order, value: &serde_jso
 #[cfg(test)]
 mod tests {
     use super::*;
-    use serde_json::json;
 
     const FIRST: Order = Order { life: 7, sequence: 1 };
     const SECOND: Order = Order { life: 7, sequence: 2 };
@@ -145,24 +140,24 @@ mod tests {
     #[test]
     fn what_arrives_late_does_not_undo_what_is_newer() {
         let soft = Soft::default();
-        soft.received(AgentId(1), SECOND, json!("newer"));
-        soft.received(AgentId(1), FIRST, json!("late"));
-        assert_eq!(*soft.known_of(|_| true)[&AgentId(1)].1, json!("newer"));
+        soft.received(AgentId(1), SECOND, Bytes::from("newer"));
+        soft.received(AgentId(1), FIRST, Bytes::from("late"));
+        assert_eq!(soft.known_of(|_| true)[&AgentId(1)].1, Bytes::from("newer"));
     }
 
     #[test]
     fn an_agent_is_heard_again_after_a_restart() {
         let soft = Soft::default();
-        soft.received(AgentId(1), SECOND, json!("before"));
-        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, json!("after"));
-        assert_eq!(*soft.known_of(|_| true)[&AgentId(1)].1, json!("after"));
+        soft.received(AgentId(1), SECOND, Bytes::from("before"));
+        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, Bytes::from("after"));
+        assert_eq!(soft.known_of(|_| true)[&AgentId(1)].1, Bytes::from("after"));
     }
 
     #[test]
     fn nodes_that_are_gone_are_forgotten() {
         let soft = Soft::default();
-        soft.received(AgentId(1), FIRST, json!(1));
-        soft.received(AgentId(2), FIRST, json!(2));
+        soft.received(AgentId(1), FIRST, Bytes::from("1"));
+        soft.received(AgentId(2), FIRST, Bytes::from("2"));
         assert!(soft.known_of(|node| node == AgentId(2)).keys().eq([&AgentId(2)]));
     }
 }

@@ -118,6 +118,7 @@ fn change(number: usize) -> Spec {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy: false,
         prediction: None,
     };

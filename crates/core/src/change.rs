@@ -230,6 +230,8 @@ pub enum Status {
     AwaitingApproval,
     /// Some steps are done and some are not.
     Running,
+    /// Complete for applications; a hidden column or table is dropped later.
+    Housekeeping,
     /// The step in flight is being undone.
     Reverting,
     /// All steps settled.
@@ -258,6 +260,7 @@ impl Status {
             Self::Queued => "queued",
             Self::AwaitingApproval => "awaiting_approval",
             Self::Running => "running",
+            Self::Housekeeping => "housekeeping",
             Self::Reverting => "reverting",
             Self::Settled => "settled",
             Self::Reverted => "reverted",
@@ -313,6 +316,9 @@ impl Change {
         }
         if any(|s| matches!(s, StepStatus::AwaitingApproval { .. })) {
             return Status::AwaitingApproval;
+        }
+        if self.awaits_housekeeping() {
+            return Status::Housekeeping;
         }
         if is_queued {
             let untouched = self.steps.iter().all(|s| s.status == StepStatus::Queued);

@@ -26,6 +26,7 @@ pub mod message;
 pub mod node;
 pub mod objects;
 mod position;
+pub mod progress;
 pub mod rehearsal;
 pub mod request;
 mod role;

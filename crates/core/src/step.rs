@@ -81,6 +81,10 @@ pub struct Step {
     /// True: what it takes away, such as a default, comes back at once in a rollback. It waits for clients, and not for a time.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub restores_at_once: bool,
+    /// True: it only cleans up what an earlier step has hidden from applications. Such steps come last, in phase Contract, and wait for
+    /// the change's retention, counted from the last other step.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_housekeeping: bool,
     /// True: it reads or writes a large table, as a backfill or an index build does. Few such steps run at once.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_heavy: bool,

@@ -168,7 +168,10 @@ impl State {
         let kept = kept.map(|(since, _)| Wait {
             subject: Subject::Time(id),
             name: change.name.clone(),
-            cause: Cause::Retention { retention_ms: change.retention_ms },
+            cause: match change.steps[step].step.is_housekeeping {
+                true => Cause::Housekeeping { retention_ms: change.retention_ms },
+                false => Cause::Retention { retention_ms: change.retention_ms },
+            },
             remedy: Remedy::EndRetention { change: &change.name },
             since,
         });
@@ -233,12 +236,14 @@ impl State {
 
     /// What stops every move forward of a change: nobody to move, and nodes that are not what they should be.
     fn unfit<'a>(&'a self, change: &'a Change) -> impl Iterator<Item = Wait<'a>> {
-        let drifted = self.nodes.values().filter(|node| node.counts()).filter_map(|node| {
-            let drift = node.drift.as_ref().filter(|_| self.is_blocked_by_drift(change.id, node))?;
-            let cause = Cause::Drifted { drift: drift.within(&self.guarded(change.id)) };
-            Some(of_node(node, cause, self.repair(node), drift.since))
-        });
-        self.nobody().into_iter().chain(self.quarantined()).chain(drifted).chain(self.replacing())
+        let unusual = self.nodes.values().filter(|node| node.drift.is_some() || !node.is_active());
+        self.nobody().into_iter().chain(unusual.filter(|node| node.counts()).flat_map(|node| {
+            let drift = node.drift.as_ref().filter(|_| self.is_blocked_by_drift(change.id, node));
+            inactive(node).into_iter().chain(drift.map(|drift| {
+                let cause = Cause::Drifted { drift: drift.within(&self.guarded(change.id)) };
+                of_node(node, cause, self.repair(node), drift.since)
+            }))
+        }))
     }
 
     /// The active nodes that [`State::unfit`] does not name.
@@ -270,24 +275,6 @@ impl State {
             cause: Cause::NoActiveNode,
             remedy: Remedy::StartAgent,
             since: self.clock,
-        })
-    }
-
-    fn replacing(&self) -> impl Iterator<Item = Wait<'_>> {
-        self.nodes.values().filter_map(|node| match &node.status {
-            Status::CatchingUp { since, holds_gates: true } => {
-                Some(of_node(node, Cause::Replacing, see_node(node), *since))
-            }
-            _ => None,
-        })
-    }
-
-    fn quarantined(&self) -> impl Iterator<Item = Wait<'_>> {
-        self.nodes.values().filter_map(|node| match &node.status {
-            Status::Quarantined { reason, since, .. } => {
-                Some(of_node(node, Cause::Quarantined { reason: reason.clone() }, see_node(node), *since))
-            }
-            _ => None,
         })
     }
 
@@ -368,6 +355,15 @@ impl State {
 }
 
 type Failures = BTreeMap<NodeId, Failure>;
+
+fn inactive(node: &Node) -> Option<Wait<'_>> {
+    let (cause, since) = match &node.status {
+        Status::CatchingUp { since, holds_gates: true } => (Cause::Replacing, since),
+        Status::Quarantined { reason, since, .. } => (Cause::Quarantined { reason: reason.clone() }, since),
+        _ => return None,
+    };
+    Some(of_node(node, cause, see_node(node), *since))
+}
 
 fn unready_node<'a>(node: &'a Node, obstacles: &[Obstacle], since: Timestamp) -> Wait<'a> {
     let all = |part: fn(&Obstacle) -> &String| {

@@ -7,12 +7,13 @@ mod shared;
 
 use crate::batch_size::BatchSize;
 use crate::error::Error;
-use crate::job::{Job, Progress};
+use crate::job::Job;
 use crate::ledger::{Reached, State};
 use crate::retry::Attempts;
 use crate::span::Span;
 use futures_util::future;
 use lockstep_core::in_flight::Measurement;
+use lockstep_core::progress::Progress;
 use shared::Taken;
 pub(crate) use shared::{Shared, Turn};
 use std::time::Instant;
@@ -119,11 +120,11 @@ pub(crate) async fn run<'a>(
     batch_rows_max: u32,
 ) -> Result<(Reached, Vec<Measurement>), Error> {
     let spans = spans_of(table, &reached).await?;
-    let rows_total_estimate = table.estimate().await?;
+    let rows_total = table.estimate().await?;
     table.around().progress.send_modify(|progress| {
         progress.rows_done = reached.rows_done;
         progress.batches = reached.batches;
-        progress.rows_total_estimate = rows_total_estimate;
+        progress.rows_total = rows_total;
     });
     let shared = Shared::new(spans, reached, batch_rows_max);
     let (mut helped, mut rounds) = (Vec::new(), Rounds::default());

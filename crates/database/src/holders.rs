@@ -5,8 +5,8 @@
 
 use crate::error::Error;
 use crate::job::Patience;
-use crate::lock_holder::LockHolder;
 use crate::retry::Attempts;
+use lockstep_core::progress::LockHolder;
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
 

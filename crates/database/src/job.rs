@@ -1,7 +1,6 @@
 //! What an agent asks of its database: execute or revert one version.
 
 use crate::ledger::State;
-use crate::lock_holder::LockHolder;
 use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
 use lockstep_core::{Fence, Version};
@@ -104,33 +103,5 @@ impl Default for Patience {
             concurrent_wait_max: Duration::from_secs(600),
             end_blockers_after: None,
         }
-    }
-}
-
-/// How far a job is. Soft state: what counts is in the ledger.
-#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-#[serde(default)]
-pub struct Progress {
-    /// Rows that finished batches went through.
-    pub rows_done: u64,
-    /// How many there may be in all, by the engine's own estimate.
-    pub rows_total_estimate: Option<u64>,
-    /// Finished batches.
-    pub batches: u64,
-    /// Attempts so far that ended because a lock was not to be had.
-    pub lock_timeouts: u32,
-    /// Sessions that work on it beside its own.
-    pub helpers: u32,
-    /// Of all of them, those that wait because they were told to ([`crate::Control::hold`]).
-    pub held_sessions: u32,
-    /// Who holds what it needs, and is waited out before the next attempt.
-    pub blockers: Vec<LockHolder>,
-}
-
-impl Progress {
-    /// Nothing of it goes on, and it holds nothing, because it was told to wait.
-    #[must_use]
-    pub fn is_held(&self) -> bool {
-        self.held_sessions > self.helpers
     }
 }

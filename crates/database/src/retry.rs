@@ -2,8 +2,8 @@
 
 use crate::control::Control;
 use crate::error::Error;
-use crate::job::{Patience, Progress};
-use crate::lock_holder::LockHolder;
+use crate::job::Patience;
+use lockstep_core::progress::{LockHolder, Progress};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 

@@ -65,6 +65,7 @@ fn nothing() -> lockstep_core::Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy: false,
         prediction: None,
         approval_reason: String::new(),

@@ -10,7 +10,6 @@ pub mod duty;
 pub mod failpoint;
 mod ledger_view;
 mod monitor;
-pub mod progress;
 mod reconciler;
 mod repeated;
 mod settings;
@@ -19,7 +18,6 @@ mod surroundings;
 
 pub use duty::{Duty, Lane, duty};
 pub use ledger_view::{LedgerView, Record};
-pub use progress::{Activity, Progress};
 pub use reconciler::{Ended, Reconciler};
 pub use repeated::Repeated;
 pub use settings::{Probing, Settings};

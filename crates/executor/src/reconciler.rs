@@ -8,6 +8,7 @@ mod job;
 mod look;
 mod pause;
 mod preflight;
+mod rate;
 mod recovered;
 mod report;
 mod running;

@@ -1,7 +1,7 @@
 //! What the reconciler needs from the agent around it. The agent wires the consensus in, tests an in-process state.
 
-use crate::progress::Progress;
 use lockstep_core::node::Fingerprint;
+use lockstep_core::progress::Progress;
 use lockstep_core::schema::Definition;
 use lockstep_core::{Command, LogIndex, NodeId, Refusal, State};
 use lockstep_database::Health;

@@ -53,6 +53,8 @@ pub(crate) enum Role {
     RowWrite,
     /// It checks existing rows against a constraint that an earlier step added.
     Validation,
+    /// It only changes how applications see its own column or table, so the housekeeping of other statements can follow it.
+    Hiding,
 }
 
 /// What stands for every table, where nobody knows which ones a statement touches.
@@ -261,6 +263,7 @@ impl Draft {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            is_housekeeping: false,
             is_heavy: false,
             prediction: None,
         };
@@ -290,6 +293,12 @@ impl Draft {
     #[must_use]
     pub fn restored_at_once(mut self) -> Self {
         (self.step.needs_approval, self.step.restores_at_once) = (false, true);
+        self
+    }
+
+    /// Says that it only cleans up what an earlier step has hidden.
+    pub(crate) fn housekeeping(mut self) -> Self {
+        self.step.is_housekeeping = true;
         self
     }
 

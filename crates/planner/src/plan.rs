@@ -1,7 +1,7 @@
 //! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
 
 use crate::catalog::Catalog;
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact};
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Impact, Role};
 use crate::lost_writes::Copies;
 use crate::script::{self, Directive, LeftOut, Script, Statement};
 use crate::wording::{Hazard, hazard};
@@ -269,7 +269,7 @@ fn name_what_comes_late(steps: &[Placed], named: &BTreeSet<usize>, explained: &m
 /// A Contract waits for approval anyway. What the change itself made is nobody's loss.
 fn ask_before_what_nothing_undoes(statement: &Statement, drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(|draft| draft.is_of_own) {
-        draft.step.needs_approval = false;
+        (draft.step.needs_approval, draft.step.is_housekeeping) = (false, false);
     }
     let has_no_way_back = |draft: &&mut Draft| draft.step.revert.is_none() && draft.step.phase != Phase::Contract;
     let accepted = statement.says(&Directive::Irreversible);
@@ -335,6 +335,9 @@ fn arrange(drafted: Vec<(&Statement, Drafts)>) -> Vec<Placed> {
         segment.extend(placed(statement.line, drafts.steps));
     }
     done.append(&mut by_phase(segment));
+    // What another step follows cannot wait for days.
+    let steps = done.iter_mut().rev().map(|placed| &mut placed.draft.step);
+    steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
     done
 }
 
@@ -348,6 +351,10 @@ fn meet(before: &Drafts, drafts: &Drafts) -> bool {
 
 fn by_phase(mut segment: Vec<Placed>) -> Vec<Placed> {
     segment.sort_by_key(|placed| placed.reached);
+    // Everything is hidden before anything is dropped.
+    let stays = |Placed { draft, .. }: &Placed| !draft.step.is_housekeeping && draft.role != Some(Role::Hiding);
+    let tail = segment.iter().rposition(stays).map_or(0, |last| last + 1);
+    segment[tail..].sort_by_key(|placed| placed.draft.step.is_housekeeping);
     let mut merged: Vec<Placed> = Vec::new();
     for placed in segment {
         match merged.last_mut() {
@@ -369,6 +376,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         && one.requires == other.requires
         && one.needs_approval == other.needs_approval
         && one.is_scaffolding == other.is_scaffolding
+        && one.is_housekeeping == other.is_housekeeping
         && one.restores_at_once == other.restores_at_once
         && one.revert.is_some() == other.revert.is_some();
     let tables: BTreeSet<_> = one.targets.iter().chain(&other.targets).collect();

@@ -228,6 +228,7 @@ fn step(table: StepTable) -> Result<Step, String> {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy,
         prediction: None,
     })

@@ -6,6 +6,7 @@ use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
 use lockstep_core::limits::{Breach, Kind, Limits, Stop};
 use lockstep_core::node::{self, Addresses, Fingerprint, Node};
+use lockstep_core::progress::{Activity, LockHolder, Progress};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Size, Table};
 use lockstep_core::session::{self, Compatibility, Eviction};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
@@ -80,6 +81,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         needs_approval: true,
         is_scaffolding: true,
         restores_at_once: true,
+        is_housekeeping: true,
         is_heavy: true,
         prediction: Some(prediction()),
         approval_reason: "trigger audit fires".to_owned(),
@@ -212,29 +214,35 @@ fn limits() -> Limits {
     }
 }
 
-fn progress() -> view::Progress {
-    view::Progress {
+fn progress() -> view::NodeProgress {
+    view::NodeProgress {
         node: NodeId(1),
         node_name: "shard-1".into(),
-        version: Version(7),
-        activity: "backfill of users".into(),
-        rows_done: 10,
-        rows_total: Some(100),
-        rows_per_second: 5,
-        remaining_ms: Some(18_000),
-        helpers: 2,
-        attempts: 1,
-        blockers: vec![view::LockHolder {
-            text: "process 7 holds users".to_owned(),
-            process: Some(7),
-            user: "app".to_owned(),
-            application: "reports".to_owned(),
-            age_ms: Some(9_000),
-            query: "SELECT 1".to_owned(),
-            remedy: "end it".to_owned(),
-        }],
         age_ms: 250,
-        stop_reasons: stops(),
+        work: Progress {
+            version: Some(Version(7)),
+            activity: Activity::Executing,
+            rows_done: 10,
+            rows_total: Some(100),
+            rows_per_second: 5,
+            batches: 3,
+            lock_timeouts: 4,
+            helpers: 2,
+            held_sessions: 6,
+            attempts: 1,
+            last_error: Some("locked".into()),
+            blockers: vec![LockHolder {
+                holds: "users".to_owned(),
+                is_certain: true,
+                process: Some(7),
+                user: "app".to_owned(),
+                application: "reports".to_owned(),
+                age_ms: Some(9_000),
+                query: "SELECT 1".to_owned(),
+                remedy: "end it".to_owned(),
+            }],
+            stop_reasons: stops(),
+        },
     }
 }
 
@@ -352,6 +360,7 @@ fn changes_in_every_status_and_stage() {
         Status::Queued,
         Status::AwaitingApproval,
         Status::Running,
+        Status::Housekeeping,
         Status::Reverting,
         Status::Settled,
         Status::Reverted,

@@ -1,11 +1,12 @@
 //! One copy, and what is done with it.
 
 use crate::Impossible;
+use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
 use lockstep_database::stage::{Sample, Stage};
-use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Progress, Volume};
+use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Volume};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;

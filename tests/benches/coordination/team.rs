@@ -3,7 +3,6 @@
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
 use lockstep_core::Engine;
-use lockstep_core::change::Status;
 use lockstep_tests::cluster::{Cluster, node};
 use std::cell::Cell;
 use std::time::Duration;
@@ -31,7 +30,8 @@ pub(crate) async fn run() -> Result<()> {
     };
     let all = begin.elapsed();
     for number in 0..RENAMES {
-        cluster.wait_for(&format!("change_{number}"), Status::AwaitingApproval).await;
+        let rename = cluster.client().await.change(&format!("change_{number}")).await?;
+        ensure!(!rename.status.is_final(), "change_{number} is {:?}", rename.status);
     }
     println!(
         "all but the renames settled in {all:.1?} ({:.0} x one new column, {alone:.0?}); {} requests, none failed",

@@ -82,8 +82,9 @@ pub(crate) async fn one_shard_under_strain_stops_its_backfill_until_it_is_over()
     let status = cluster
         .wait_status("shard-2 says why its work waits", |status| {
             let of_node = status.members.iter().filter(|member| member.node.name == node(2));
-            let stops =
-                of_node.filter_map(|member| member.progress.first()).flat_map(|progress| &progress.stop_reasons);
+            let stops = of_node
+                .filter_map(|member| member.progress.first())
+                .flat_map(|progress| &progress.work.stop_reasons);
             stops.map(ToString::to_string).any(|stop| stop.starts_with("probe_p99 is"))
         })
         .await;

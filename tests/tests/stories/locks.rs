@@ -20,7 +20,7 @@ pub(crate) async fn a_reader_in_the_way_is_named_and_nobody_queues_behind_the_st
         .wait_change("0001_phone", "the reader is named and has been waited for", |view| {
             view.progress
                 .iter()
-                .flat_map(|progress| &progress.blockers)
+                .flat_map(|progress| &progress.work.blockers)
                 .any(|blocker| blocker.process.is_some() && blocker.age_ms.is_some_and(|age| age >= HELD_MS))
         })
         .await;

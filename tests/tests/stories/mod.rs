@@ -5,6 +5,7 @@ pub(crate) mod client;
 pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod drift;
+pub(crate) mod housekeeping;
 pub(crate) mod kill;
 pub(crate) mod load;
 pub(crate) mod locks;

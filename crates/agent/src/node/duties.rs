@@ -14,6 +14,10 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+/// Between two wake-ups of an agent's reconcilers: for each beyond the first, and in all.
+const WAKE_PAUSE_EACH: Duration = Duration::from_millis(5);
+const WAKE_PAUSE_MAX: Duration = Duration::from_secs(1);
+
 /// The reconciler's view of the cluster.
 pub(super) struct Surroundings {
     pub(super) consensus: Consensus,
@@ -21,6 +25,7 @@ pub(super) struct Surroundings {
     /// Wakes the reconcilers; see [`Surroundings::wake_reconcilers`].
     pub(super) applied: watch::Sender<LogIndex>,
     pub(super) leases: Leases,
+    pub(super) reports: soft::Reports,
 }
 
 impl Surroundings {
@@ -31,16 +36,24 @@ impl Surroundings {
         self.consensus.propose(Proposal::of_agent(&self.agent_name, command)).await
     }
 
-    /// Passes on that the state has moved, less often the more reconcilers there are: each report of each node would wake them all.
-    pub(super) async fn wake_reconcilers(self: Arc<Self>, reconcilers: usize) {
-        let pause = Duration::from_millis(reconcilers as u64 - 1);
+    /// Passes on that the state has moved: at once when a step enters another stage, otherwise less often the more reconcilers there
+    /// are. Each report of each node would wake them all.
+    pub(super) async fn wake_reconcilers(self: Arc<Self>, reconcilers: u32) {
+        let stages = || {
+            self.consensus.with_state(|state| {
+                Vec::from_iter(state.flights().map(|flight| (flight.version, flight.stage.name())))
+            })
+        };
+        let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * (reconcilers - 1));
         let mut applied = self.consensus.applied();
         applied.mark_changed();
         while applied.changed().await.is_ok() {
             let index = *applied.borrow_and_update();
+            let (before, mut meanwhile) = (stages(), applied.clone());
             self.applied.send_replace(index);
             if !pause.is_zero() {
-                tokio::time::sleep(pause).await;
+                let another_stage = async { while meanwhile.changed().await.is_ok() && stages() == before {} };
+                let _ = tokio::time::timeout(pause, another_stage).await;
             }
         }
     }
@@ -81,7 +94,7 @@ impl Neighbours for Surroundings {
             replicas.map(|node| (node.agent_id, node.name.clone())).collect::<Vec<_>>()
         });
         let replica = |(agent, name): (AgentId, String)| {
-            let (age, told) = soft::heard_of(&self.consensus, agent, &name).unzip();
+            let (age, told) = self.reports.of_node(&self.consensus, agent, &name).unzip();
             let told = told.unwrap_or_default();
             Replica { name, lag_ms: told.replication_lag_ms, problem: told.replication_problem, age }
         };

@@ -266,6 +266,7 @@ impl Parts {
             consensus: consensus.clone(),
             agent_name,
             applied: watch::Sender::default(),
+            reports: Default::default(),
             leases: leases.clone(),
         });
         let hub = Arc::new(Hub::default());
@@ -282,7 +283,7 @@ impl Parts {
         others.extend([
             tokio::spawn(site),
             tokio::spawn(teller.clone().publish(consensus.clone())),
-            tokio::spawn(Arc::clone(&around).wake_reconcilers(config.database.len())),
+            tokio::spawn(Arc::clone(&around).wake_reconcilers(config.database.len() as u32)),
         ]);
         let databases = Databases {
             config: config.clone(),

@@ -45,12 +45,12 @@ fn is_reverting(state: &State, change: ChangeId) -> bool {
     state.flight_of(change).is_some_and(|flight| matches!(flight.stage, Stage::Reverting { .. }))
 }
 
-fn progress_of(state: &State, flight: &InFlight, around: &Surroundings) -> Vec<view::Progress> {
+fn progress_of(state: &State, flight: &InFlight, around: &Surroundings) -> Vec<view::NodeProgress> {
     state
         .nodes()
         .values()
         .flat_map(|node| progress(node, around))
-        .filter(|progress| progress.version == flight.version)
+        .filter(|progress| progress.work.version == Some(flight.version))
         .collect()
 }
 

@@ -6,8 +6,8 @@ use super::member::member;
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
+use lockstep_core::progress::Activity;
 use lockstep_core::{AgentId, State};
-use lockstep_executor::Activity;
 use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
 
 /// The status; `None` before there is a cluster.

@@ -3,14 +3,13 @@
 
 use super::Surroundings;
 use super::member::{NOT_CONFIGURED, SILENT_AFTER, silence};
-use super::progress::of_work;
 use crate::soft::NodeReport;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::limits::Stop;
 use lockstep_core::node::Node;
-use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
-use lockstep_executor::{Activity, Progress};
-use lockstep_proto::view::Gate;
+use lockstep_core::progress::{Activity, Progress};
+use lockstep_core::{ChangeId, SessionId, State, Version};
+use lockstep_proto::view::{Gate, NodeProgress};
 use std::time::Duration;
 
 /// What each unfinished change waits for.
@@ -64,11 +63,11 @@ fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, ar
     let is_of_node = |work: &&Progress| work.version.is_none() || work.activity == Activity::CatchingUp;
     let work = own.or_else(|| told.work.iter().find(is_of_node));
     if let Some(work) = work {
-        let remedy = work.job.blockers.first().map(|blocker| blocker.remedy.clone());
+        let remedy = work.blockers.first().map(|blocker| blocker.remedy.clone());
         blocker.remedy =
             remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| blocker.remedy.clone());
     }
-    for fact in work.map(|work| facts(blocker, node.id, work)).into_iter().flatten().chain(lag(told)) {
+    for fact in work.map(|work| facts(blocker, work)).into_iter().flatten().chain(lag(told)) {
         add(&mut blocker.reason, &fact);
     }
 }
@@ -87,12 +86,12 @@ fn remedy_of(stops: &[Stop]) -> Option<String> {
 }
 
 /// What the node does, and what went wrong last; nothing that the reason says already.
-fn facts(blocker: &Blocker, node: NodeId, work: &Progress) -> Vec<String> {
+fn facts(blocker: &Blocker, work: &Progress) -> Vec<String> {
     let said = without_numbers(&blocker.reason);
     let is_new = |text: &String| !said.contains(&without_numbers(text));
     // That it has done its part and says so takes a moment only.
-    let doing = of_work(node, &blocker.name, work, Duration::ZERO)
-        .filter(|_| !matches!(work.activity, Activity::Reporting | Activity::Soaking));
+    let is_shown = work.version.is_some() && !matches!(work.activity, Activity::Reporting | Activity::Soaking);
+    let doing = is_shown.then(|| NodeProgress { work: work.clone(), ..NodeProgress::default() });
     let doing = doing.map(|progress| progress.to_string()).filter(is_new);
     let failed = work.last_error.clone().filter(is_new).map(|error| format!("last error: {error}"));
     doing.into_iter().chain(failed).collect()

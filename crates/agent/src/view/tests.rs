@@ -7,8 +7,8 @@ use lockstep_core::command::{Actor, Role, Stamped};
 use lockstep_core::in_flight::{Execution, Preparation};
 use lockstep_core::limits::{Kind, Stop};
 use lockstep_core::node::{Addresses, Candidate};
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, State, Timestamp, Version};
-use lockstep_executor::{Activity, Progress};
 use lockstep_proto::view::Health;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -111,12 +111,9 @@ fn the_gate_says_what_each_node_is_doing_about_it() {
     let down = NodeReport { database_problem: Some("connection refused".to_owned()), ..NodeReport::default() };
     check_reason(1, down, "has not executed yet: its database does not answer: connection refused");
     let work = Progress {
-        job: lockstep_database::Progress {
-            rows_done: 400,
-            rows_total_estimate: Some(1_000),
-            helpers: 2,
-            ..Default::default()
-        },
+        rows_done: 400,
+        rows_total: Some(1_000),
+        helpers: 2,
         rows_per_second: 100,
         attempts: 1,
         ..Progress::default()
@@ -137,7 +134,7 @@ fn the_gate_says_what_each_node_is_doing_about_it() {
 
 #[test]
 fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
-    let blocker = lockstep_database::LockHolder {
+    let blocker = lockstep_core::progress::LockHolder {
         process: Some(7),
         user: "app".to_owned(),
         age_ms: Some(9_000),
@@ -147,11 +144,7 @@ fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
         remedy: "SELECT pg_terminate_backend(7)".to_owned(),
         ..Default::default()
     };
-    let told = working(Progress {
-        attempts: 1,
-        job: lockstep_database::Progress { blockers: vec![blocker], ..Default::default() },
-        ..Progress::default()
-    });
+    let told = working(Progress { attempts: 1, blockers: vec![blocker], ..Progress::default() });
     let gate = super::gate::gates(&executing(), &around(1, told)).remove(0);
     let blocker = &gate.gate.blockers[0];
     assert_eq!(

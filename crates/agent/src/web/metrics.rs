@@ -89,7 +89,7 @@ fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surrounding
             lag,
         );
     }
-    let rows = told().flat_map(|told| &told.work).map(|work| work.job.rows_done).max().unwrap_or(0);
+    let rows = told().flat_map(|told| &told.work).map(|work| work.rows_done).max().unwrap_or(0);
     let rows = ConstCounter::new(rows);
     registry.register("backfill_rows", "Rows written by the step at hand; each step counts from 0", rows);
     let throttled = labelled(registry, "throttled", "Whether work on this node pauses because of a reading");

@@ -222,7 +222,11 @@ fn status_class(status: Status) -> &'static str {
     match status {
         Status::Settled => "good",
         Status::Queued => "faint",
-        Status::AwaitingApproval | Status::Running | Status::RolledBack | Status::Accepted => "care",
+        Status::AwaitingApproval
+        | Status::Running
+        | Status::Housekeeping
+        | Status::RolledBack
+        | Status::Accepted => "care",
         Status::Reverting | Status::Reverted | Status::Cancelled => "bad",
     }
 }

@@ -5,7 +5,7 @@ use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::{NodeId, Timestamp};
-use lockstep_proto::view::{Change, Progress};
+use lockstep_proto::view::{Change, NodeProgress};
 use std::collections::BTreeMap;
 
 /// Blockers that are named; `lockstep cluster why` has all.
@@ -136,13 +136,14 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
     if let Some(line) = finished {
         return line;
     }
-    let report = view.progress.iter().find(|report| report.node == id && report.version == flight.version);
+    let report =
+        view.progress.iter().find(|report| report.node == id && report.work.version == Some(flight.version));
     let blocker = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
     let reason =
         blocker.filter(|blocker| blocker.subject == Subject::Node(id)).map(|blocker| &blocker.reason).next();
     let text =
         report.map(ToString::to_string).or(reason.cloned()).unwrap_or_else(|| flight.stage.name().to_owned());
-    let share = report.and_then(|report| Some((report.rows_done, report.rows_total?)));
+    let share = report.and_then(|report| Some((report.work.rows_done, report.work.rows_total?)));
     NodeLine { name: name.to_owned(), text, share }
 }
 
@@ -161,7 +162,7 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
 
 fn is_at_work(view: &Change, blocker: &Blocker, now: Timestamp) -> bool {
     let Subject::Node(node) = blocker.subject else { return false };
-    let tells = |report: &Progress| report.node == node && report.age_ms < AT_WORK_MS;
+    let tells = |report: &NodeProgress| report.node == node && report.age_ms < AT_WORK_MS;
     AT_WORK_REASONS.iter().any(|reason| blocker.reason.starts_with(reason))
         && (now.since_ms(blocker.since) < AT_WORK_MS || view.progress.iter().any(tells))
 }
@@ -196,6 +197,15 @@ pub(crate) fn ending(view: &Change) -> String {
             format!("{name} was accepted: every database stays as it is, and later steps do not run")
         }
         Status::RolledBack => format!("{name} was rolled back: its steps are reverted on every node"),
+        _ if view.change.awaits_housekeeping() => {
+            let needs_approval = view.change.steps.iter().any(|record| record.awaits_approval());
+            let approval = format!(", once approved: lockstep change approve {name} --all");
+            format!(
+                "{name} is applied; the hidden column or table is kept for {} and then dropped{}",
+                lockstep_proto::view::duration(view.change.retention_ms),
+                if needs_approval { &approval } else { "" }
+            )
+        }
         _ => format!("{name}: {}", view.status.name().replace('_', " ")),
     }
 }

@@ -11,6 +11,8 @@ pub(crate) enum Target {
     /// All steps settled
     #[default]
     Settled,
+    /// Settled, or only housekeeping is left: a hidden column or table is dropped later
+    Applied,
     /// The next step waits for an operator's approval
     AwaitingApproval,
     /// Reverted, or cancelled before it started
@@ -44,6 +46,7 @@ impl Target {
         let status = view.status;
         let is_reached = match self {
             Self::Settled => status == Status::Settled,
+            Self::Applied => status == Status::Settled || view.change.awaits_housekeeping(),
             Self::AwaitingApproval => status == Status::AwaitingApproval,
             Self::Reverted => matches!(status, Status::Reverted | Status::Cancelled),
             Self::RolledBack => status.is_final() && !view.change.is_in_effect(),
@@ -70,6 +73,7 @@ impl fmt::Display for Target {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Settled => "settled",
+            Self::Applied => "applied",
             Self::AwaitingApproval => "awaiting approval",
             Self::Reverted => "reverted",
             Self::RolledBack => "rolled back",

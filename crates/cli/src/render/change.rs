@@ -196,7 +196,11 @@ fn tone(status: Status) -> Tone {
     match status {
         Status::Settled => Tone::Good,
         Status::Queued => Tone::Faint,
-        Status::AwaitingApproval | Status::Running | Status::RolledBack | Status::Accepted => Tone::Care,
+        Status::AwaitingApproval
+        | Status::Running
+        | Status::Housekeeping
+        | Status::RolledBack
+        | Status::Accepted => Tone::Care,
         Status::Reverting | Status::Reverted | Status::Cancelled => Tone::Bad,
     }
 }

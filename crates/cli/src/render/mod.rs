@@ -35,7 +35,7 @@ pub(crate) use why::why;
 mod tests;
 
 /// Who is at work, and how far.
-fn at_work(report: &lockstep_proto::view::Progress) -> String {
+fn at_work(report: &lockstep_proto::view::NodeProgress) -> String {
     format!("at work: {}: {report}", report.node_name)
 }
 

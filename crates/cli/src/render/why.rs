@@ -6,7 +6,7 @@ use super::status::warning_line;
 use super::{answered, at_work};
 use crate::view::{Status, Why};
 use lockstep_core::blocker::Subject;
-use lockstep_proto::view::{Progress, Warning};
+use lockstep_proto::view::{NodeProgress, Warning};
 
 /// What the next move waits for, who said so, and who could not be asked.
 pub(crate) fn why(status: &Status, look: Look) -> String {
@@ -52,10 +52,11 @@ fn cut_off(status: &Status) -> impl Iterator<Item = &Warning> {
 }
 
 /// Long work of nodes that are no blockers: the reasons of blockers tell already what they do.
-fn working(status: &Status) -> Vec<&Progress> {
+fn working(status: &Status) -> Vec<&NodeProgress> {
     let blockers = || status.status.gates.iter().flat_map(|gate| &gate.gate.blockers);
-    let is_named = |report: &&Progress| blockers().any(|blocker| blocker.subject == Subject::Node(report.node));
+    let is_named =
+        |report: &&NodeProgress| blockers().any(|blocker| blocker.subject == Subject::Node(report.node));
     let reports = status.status.members.iter().flat_map(|member| &member.progress);
-    let is_long = |report: &&Progress| report.rows_done > 0 || report.rows_total.is_some();
+    let is_long = |report: &&NodeProgress| report.work.rows_done > 0 || report.work.rows_total.is_some();
     reports.filter(is_long).filter(|report| !is_named(report)).collect()
 }

@@ -2,7 +2,7 @@
 
 use super::{Freshness, Status};
 use lockstep_core::{LogIndex, Timestamp};
-use lockstep_proto::view::{Gate, Progress, Warning};
+use lockstep_proto::view::{Gate, NodeProgress, Warning};
 use serde::Serialize;
 
 /// What the next move waits for.
@@ -25,7 +25,7 @@ pub(crate) struct Why {
     /// What no change waits for, but somebody must look at: reverted changes, leftovers, drift, quarantined nodes.
     pub(crate) attention: Vec<Warning>,
     /// Long work that goes on.
-    pub(crate) progress: Vec<Progress>,
+    pub(crate) progress: Vec<NodeProgress>,
     /// Agents that did not answer.
     pub(crate) silent: Vec<Silent>,
 }

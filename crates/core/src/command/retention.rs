@@ -3,11 +3,11 @@
 
 use super::Reply;
 use crate::blocker::Subject;
-use crate::change::{Change, StepStatus};
+use crate::change::{Change, StepRecord, StepStatus};
 use crate::ids::{ChangeId, Timestamp};
 use crate::message::{Action, Refusal};
 use crate::state::{Context, State};
-use crate::step::Phase;
+use crate::step::{Phase, Step};
 
 pub(super) fn wake(state: &mut State, context: &mut Context<'_>) -> Result<Reply, Refusal> {
     context.require_agent(&Action::Wake)?;
@@ -35,27 +35,58 @@ impl State {
         self.retention(change, step).map(|(_, until)| until)
     }
 
-    /// From when until when the old form is kept before the step may take it away: from the last switch of clients on.
+    /// From when until when the old form is kept before the step may take it away: from the last switch of clients on, and for
+    /// housekeeping from the step that hid it.
     pub(crate) fn retention(&self, change: ChangeId, step: usize) -> Option<(Timestamp, Timestamp)> {
         let change = &self.changes[&change];
         let record = &change.steps[step];
-        let is_waived = record.approval.as_ref().is_some_and(|approval| approval.now);
         // Applications without a session may still need what is taken away: then a time is better than nothing.
         let is_needless = record.step.restores_at_once && !self.sessions.is_empty();
-        if !record.is_contract() || is_waived || is_needless || change.retention_ms == 0 {
+        if !record.is_contract() || record.is_waived() || is_needless || change.retention_ms == 0 {
             return None;
         }
-        let left = change.switched_at()?;
+        let left = match record.step.is_housekeeping {
+            true => change.last_settled(|step| !step.is_housekeeping)?,
+            false => change.switched_at()?,
+        };
         Some((left, Timestamp(left.0.saturating_add(change.retention_ms))))
     }
 }
 
+impl StepRecord {
+    fn is_waived(&self) -> bool {
+        self.approval.as_ref().is_some_and(|approval| approval.now)
+    }
+}
+
 impl Change {
+    /// True when it is complete for applications, and keeps a hidden column or table until its retention ends.
+    #[must_use]
+    pub fn awaits_housekeeping(&self) -> bool {
+        let mut left = self.steps.iter().filter(|record| record.is_unfinished());
+        self.retention_ms > 0
+            && self.is_in_effect()
+            && left.clone().any(|record| !record.is_waived())
+            && left.all(|record| record.step.is_housekeeping && record.has_not_started())
+    }
+
+    /// True when its housekeeping may run early to make room for another change: it only drops a copy, which a rollback rebuilds.
+    #[must_use]
+    pub fn gives_way(&self) -> bool {
+        let mut left = self.steps.iter().filter(|record| record.is_unfinished()).map(|record| &record.step);
+        self.awaits_housekeeping()
+            && !self.is_held()
+            && left.all(|step| step.revert.is_some() && !step.needs_approval)
+    }
+
     /// When the last switch of clients settled that is in effect.
     pub(crate) fn switched_at(&self) -> Option<Timestamp> {
-        let is_switch = |phase| matches!(phase, Phase::SwitchWrites | Phase::SwitchReads);
-        let switches = self.steps.iter().filter(|record| is_switch(record.step.phase) && !record.is_rollback());
-        let settled = switches.filter_map(|record| match record.status {
+        self.last_settled(|step| matches!(step.phase, Phase::SwitchWrites | Phase::SwitchReads))
+    }
+
+    fn last_settled(&self, is_meant: impl Fn(&Step) -> bool) -> Option<Timestamp> {
+        let meant = self.steps.iter().filter(|record| is_meant(&record.step) && !record.is_rollback());
+        let settled = meant.filter_map(|record| match record.status {
             StepStatus::Settled { at, .. } => Some(at),
             _ => None,
         });

@@ -20,6 +20,8 @@ pub enum Cause {
     Approval { step: String, need: ApprovalNeed, is_unseen: bool },
     #[display("the old form is kept for {} after clients left it", duration(retention_ms))]
     Retention { retention_ms: u64 },
+    #[display("the hidden column or table is kept for {}, so that a rollback is quick", duration(retention_ms))]
+    Housekeeping { retention_ms: u64 },
     #[display("paused by {by} ({hold}): {reason}")]
     Paused { hold: String, by: String, reason: Reason },
     #[display("{}: step {step} is {}", behind(*contention), stage.replace('_', " "))]

@@ -115,3 +115,22 @@ fn what_comes_back_at_once_waits_for_clients_only() {
         "#,
     );
 }
+
+#[test]
+fn housekeeping_waits_from_the_step_that_hides() {
+    check(
+        r#"
+        cluster 1                                                                          | shard-1 v0
+        submit users switch_reads hide=contract index=contract% drop=contract% retention 600 | ok
+        pass v1 | ok
+        wait 700 | 
+        wake | ok
+        pass v2 | ok
+        why | 
+        wake | 
+        wait 700 | 
+        wake | 
+        pass v3 | 
+        "#,
+    );
+}

@@ -2,9 +2,9 @@
 
 use super::{Batch, End, Key, Table, find_end};
 use crate::error::Error;
-use crate::job::Progress;
 use crate::ledger::{Reached, State};
 use crate::span::Span;
+use lockstep_core::progress::Progress;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;

@@ -8,8 +8,8 @@ use super::preflight::{UNREAD, holds, not_seen};
 use super::transaction::Run;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
-use crate::lock_holder::LockHolder;
 use lockstep_core::Engine;
+use lockstep_core::progress::LockHolder;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 
@@ -88,7 +88,10 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
         remedy: format!("let it end, or end it: KILL {process}"),
         ..LockHolder::default()
     };
-    Holder { blocker: blocker.with_query(query.as_deref().unwrap_or_default()), transaction: process.to_string() }
+    Holder {
+        blocker: LockHolder { query: crate::error::beginning(query.as_deref().unwrap_or_default()), ..blocker },
+        transaction: process.to_string(),
+    }
 }
 
 impl Run<'_> {

@@ -4,7 +4,7 @@ use super::connect::meaning;
 use super::lock_mode::LockMode;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
-use crate::lock_holder::LockHolder;
+use lockstep_core::progress::LockHolder;
 use std::collections::HashMap;
 use tokio_postgres::{Client, Row};
 
@@ -116,5 +116,8 @@ fn holder(row: &Row) -> Holder {
         remedy,
         ..LockHolder::default()
     };
-    Holder { blocker: blocker.with_query(row.get(4)), transaction: row.get(1) }
+    Holder {
+        blocker: LockHolder { query: crate::error::beginning(row.get(4)), ..blocker },
+        transaction: row.get(1),
+    }
 }

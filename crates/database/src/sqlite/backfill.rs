@@ -73,7 +73,7 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     check(run, backfill)?;
     let started = Instant::now();
     let backfill = Arc::new(backfill.clone());
-    let rows_total_estimate = look(run, Arc::clone(&backfill), prepare).await?;
+    let rows_total = look(run, Arc::clone(&backfill), prepare).await?;
     let Some(begin) = claim_row(run).await? else {
         return Ok(run.measurement(0, 0));
     };
@@ -85,7 +85,7 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
         run.progress.send_modify(|progress| {
             progress.rows_done = reached.rows_done;
             progress.batches = reached.batches;
-            progress.rows_total_estimate = rows_total_estimate;
+            progress.rows_total = rows_total;
         });
         run.go_on().await?;
         let batch_started = Instant::now();

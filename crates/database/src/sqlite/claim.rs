@@ -3,10 +3,11 @@
 use super::{Sqlite, connect, ledger, rights, session};
 use crate::control::Control;
 use crate::error::Error;
-use crate::job::{Patience, Progress};
+use crate::job::Patience;
 use crate::ledger::{Ledger, Owner};
 use crate::retry::Attempts;
 use lockstep_core::in_flight::Obstacle;
+use lockstep_core::progress::Progress;
 use std::fs::{File, OpenOptions, Permissions, TryLockError};
 use std::io::{Read as _, Seek as _, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};

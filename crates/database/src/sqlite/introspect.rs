@@ -6,9 +6,11 @@ use super::session::Here;
 use crate::blueprint::{Blueprint, Object};
 use crate::error::Error;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, PoisonError};
 
 /// One row of the file's own list of definitions.
+#[derive(PartialEq)]
 struct Definition {
     kind: String,
     name: String,
@@ -16,11 +18,24 @@ struct Definition {
     sql: String,
 }
 
+/// The schemas that were read last, with the definitions that they follow from. An agent's databases are at a few versions of one
+/// schema, and parsing it is most of what a look costs.
+static RECENT: Mutex<VecDeque<(Vec<Definition>, Schema)>> = Mutex::new(VecDeque::new());
+const RECENT_MAX: usize = 8;
+
 pub(super) fn schema(here: &Here<'_>) -> Result<Schema, Error> {
+    let recent = || RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+    let definitions = definitions(here)?;
+    if let Some((_, schema)) = recent().iter().find(|(known, _)| *known == definitions) {
+        return Ok(schema.clone());
+    }
     let mut schema = Schema::default();
-    for definition in &definitions(here)? {
+    for definition in &definitions {
         add(here, definition, &mut schema)?;
     }
+    let mut recent = recent();
+    recent.push_front((definitions, schema.clone()));
+    recent.truncate(RECENT_MAX);
     Ok(schema)
 }
 
@@ -188,7 +203,7 @@ fn insert(
 }
 
 fn options(here: &Here<'_>, table: &str, extras: &Extras) -> Result<BTreeMap<String, String>, Error> {
-    let sql = "SELECT wr, strict FROM pragma_table_list WHERE schema = 'main' AND name = ?1";
+    let sql = "SELECT wr, strict FROM pragma_table_list(?1) WHERE schema = 'main'";
     let flags: Vec<(bool, bool)> = list(here, sql, [table], |row| Ok((row.get(0)?, row.get(1)?)))?;
     let mut options = BTreeMap::new();
     for (without_rowid, strict) in flags {

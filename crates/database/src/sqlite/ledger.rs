@@ -98,36 +98,19 @@ fn check_owner(here: &Here<'_>, owner: &Owner) -> Result<(), Error> {
 }
 
 fn exists(here: &Here<'_>) -> Result<bool, Error> {
-    let found = here.connection.query_row(
-        "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'lockstep_meta'",
-        (),
-        |_| Ok(()),
-    );
-    Ok(here.own(found.optional())?.is_some())
+    here.row("SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'lockstep_meta'", |row| {
+        row.get(0)
+    })
 }
 
 /// Head, fence and unfinished row.
 pub(super) fn read(here: &Here<'_>) -> Result<Ledger, Error> {
-    if !exists(here)? {
-        return Err(Error::NoLedger { database: here.place.to_owned() });
-    }
     check_format(here)?;
-    let (database_id, cluster_id, node_id, node_name, fence, incarnation) =
-        here.own(here.connection.query_row(
-            "SELECT database_id, cluster_id, owner_node_id, owner_name,
+    let (database_id, cluster_id, node_id, node_name, fence, incarnation) = here.row(
+        "SELECT database_id, cluster_id, owner_node_id, owner_name,
                  (SELECT coalesce(max(fence), 0) FROM lockstep_ledger), incarnation FROM lockstep_meta",
-            (),
-            |row| {
-                Ok((
-                    row.get(0)?,
-                    row.get(1)?,
-                    row.get::<_, Option<i64>>(2)?,
-                    row.get(3)?,
-                    row.get(4)?,
-                    row.get(5)?,
-                ))
-            },
-        ))?;
+        |row| Ok((row.get(0)?, row.get(1)?, row.get::<_, Option<i64>>(2)?, row.get(3)?, row.get(4)?, row.get(5)?)),
+    )?;
     let head = one_row(here, "WHERE state = 'executed' ORDER BY version DESC LIMIT 1", None)?;
     Ok(Ledger {
         database_id,
@@ -141,8 +124,10 @@ pub(super) fn read(here: &Here<'_>) -> Result<Ledger, Error> {
 }
 
 fn check_format(here: &Here<'_>) -> Result<(), Error> {
-    let stored: u32 =
-        here.own(here.connection.query_row("SELECT format FROM lockstep_meta", (), |row| row.get(0)))?;
+    if !exists(here)? {
+        return Err(Error::NoLedger { database: here.place.to_owned() });
+    }
+    let stored: u32 = here.row("SELECT format FROM lockstep_meta", |row| row.get(0))?;
     if stored > FORMAT {
         return Err(Error::NewerLedger { database: here.place.to_owned(), stored, supported: FORMAT });
     }
@@ -185,9 +170,9 @@ pub(super) fn write(here: &Here<'_>, job: &Job, state: State, reached: &Reached)
 
 /// Rows above a version.
 pub(super) fn rows_after(here: &Here<'_>, after: Version, rows_max: u32) -> Result<Vec<Row>, Error> {
-    read(here)?;
+    check_format(here)?;
     let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep_ledger WHERE version > ?1 ORDER BY version LIMIT ?2");
-    let raw = here.own(here.connection.prepare(&sql).and_then(|mut statement| {
+    let raw = here.own(here.connection.prepare_cached(&sql).and_then(|mut statement| {
         statement.query_map((signed(after.0), rows_max), RawRow::read)?.collect::<rusqlite::Result<Vec<_>>>()
     }))?;
     raw.into_iter().map(|row| row.check(here.place)).collect()

@@ -6,10 +6,10 @@ use super::session::{Here, Session};
 use crate::error::Error;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
-/// The connection, while nobody uses it.
+/// The connection. Reads take turns.
 #[derive(Default)]
 pub(super) struct Reader {
     kept: Mutex<Option<Kept>>,
@@ -51,25 +51,17 @@ impl Reader {
         cancel: &CancellationToken,
         work: impl FnOnce(&Here<'_>) -> Result<T, Error> + Send + 'static,
     ) -> Result<T, Error> {
+        let mut kept = self.kept.lock().await;
         let file = File::at(&database.file);
-        let kept = self.take().filter(|kept| file == Some(kept.file));
-        let mut session = match kept {
+        let mut session = match kept.take().filter(|kept| file == Some(kept.file)) {
             Some(kept) => kept.session,
             None => database.session().await?,
         };
         let result = session.read_or_cancel(cancel, work).await;
         if let (Ok(_), Some(file)) = (&result, file) {
-            self.keep(Kept { session, file });
+            *kept = Some(Kept { session, file });
         }
         result
-    }
-
-    fn take(&self) -> Option<Kept> {
-        self.kept.lock().unwrap_or_else(PoisonError::into_inner).take()
-    }
-
-    fn keep(&self, kept: Kept) {
-        *self.kept.lock().unwrap_or_else(PoisonError::into_inner) = Some(kept);
     }
 }
 

@@ -3,8 +3,8 @@
 use super::abandoned::{INTERRUPT_RHYTHM, Waiter};
 use super::connect;
 use crate::error::Error;
-use crate::lock_holder::LockHolder;
 use crate::retry::Attempts;
+use lockstep_core::progress::LockHolder;
 use rusqlite::{Connection, InterruptHandle, TransactionBehavior};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -28,6 +28,15 @@ pub(super) struct Here<'a> {
 impl Here<'_> {
     pub(super) fn meaning(&self, statement: &str, error: &rusqlite::Error) -> Error {
         connect::meaning(self.place, statement, error)
+    }
+
+    /// The first row of one of Lockstep's own queries. It is parsed once for each connection.
+    pub(super) fn row<T>(
+        &self,
+        sql: &str,
+        read: impl FnOnce(&rusqlite::Row<'_>) -> rusqlite::Result<T>,
+    ) -> Result<T, Error> {
+        self.own(self.connection.prepare_cached(sql).and_then(|mut statement| statement.query_row((), read)))
     }
 
     /// Maps the errors of Lockstep's own statements.

@@ -3,8 +3,9 @@
 use super::backfill::touch;
 use super::{Running, Stand, forward, one_integer, statements};
 use lockstep_core::Version;
+use lockstep_core::progress::Progress;
 use lockstep_core::step::Action;
-use lockstep_database::{Error, Job, Patience, Progress};
+use lockstep_database::{Error, Job, Patience};
 use std::time::Duration;
 
 const ROWS: u32 = 3_000;

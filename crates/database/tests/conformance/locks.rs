@@ -1,9 +1,10 @@
 //! Locks of others, cancelling, preflight.
 
 use super::{Running, Stand, execute, forward, one_integer, revert, statements};
+use lockstep_core::progress::Progress;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_core::{Engine, Step, Version};
-use lockstep_database::{Error, Job, Limits, Patience, Progress};
+use lockstep_database::{Error, Job, Limits, Patience};
 use std::time::Duration;
 
 const ADD_EMAIL: &str = "ALTER TABLE users ADD COLUMN email text";
@@ -20,6 +21,7 @@ pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy: false,
         prediction: None,
         approval_reason: String::new(),

@@ -9,10 +9,11 @@ pub(crate) mod locks;
 pub(crate) mod plain_connections;
 pub(crate) mod schema;
 
+use lockstep_core::progress::Progress;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Fence, Version};
 use lockstep_database::plain;
-use lockstep_database::{Control, Database, Error, Job, Kind, Owner, Patience, Progress};
+use lockstep_database::{Control, Database, Error, Job, Kind, Owner, Patience};
 use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,13 +1,14 @@
 //! One attempt in the database, watched: it goes on only as long as it is owed, and waits while it must.
 
 use super::pause::Held;
+use super::rate::Rate;
 use super::running::Running;
 use crate::duty::Lane;
 use crate::failpoint::{self, Failpoint};
-use crate::progress::Rate;
 use lockstep_core::in_flight::Measurement;
+use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Backfill, RowWrite};
-use lockstep_database::{Control, Error, Job, Progress, Volume};
+use lockstep_database::{Control, Error, Job, Volume};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -84,8 +85,17 @@ impl Running {
     fn show_reached(&mut self, job: &Job, reached: &Progress, rows_per_second: u64) {
         let mut is_batch = false;
         self.update_progress(|progress| {
-            is_batch = reached.batches > progress.job.batches;
-            (progress.job, progress.rows_per_second) = (reached.clone(), rows_per_second);
+            is_batch = reached.batches > progress.batches;
+            let Progress { version, activity, attempts, last_error, stop_reasons, .. } = std::mem::take(progress);
+            *progress = Progress {
+                version,
+                activity,
+                attempts,
+                last_error,
+                stop_reasons,
+                rows_per_second,
+                ..reached.clone()
+            };
         });
         self.count_rows(job, reached);
         if is_batch {

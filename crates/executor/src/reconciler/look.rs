@@ -3,8 +3,8 @@
 use super::attempts::jittered;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Pace, mismatch};
-use crate::progress::Activity;
 use lockstep_core::objects::Delta;
+use lockstep_core::progress::Activity;
 use lockstep_core::schema::Definition;
 use lockstep_core::{Command, Drift, Objects, Schema, drift};
 use lockstep_database::Error;

@@ -6,7 +6,8 @@ use super::running::Running;
 use crate::duty::Duty;
 use crate::monitor::Doing;
 use lockstep_core::limits::Stop;
-use lockstep_database::{Job, Kind, Progress};
+use lockstep_core::progress::Progress;
+use lockstep_database::{Job, Kind};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -88,7 +89,7 @@ impl Running {
         let sampled = sampled.filter(|prediction| prediction.node == self.parts.owner.node_name);
         self.change_doing(|doing| {
             doing.rows_done = reached.rows_done;
-            doing.rows_predicted = sampled.map(|prediction| prediction.rows).or(reached.rows_total_estimate);
+            doing.rows_predicted = sampled.map(|prediction| prediction.rows).or(reached.rows_total);
         });
     }
 

@@ -2,9 +2,9 @@
 
 use crate::duty::Lane;
 use crate::monitor::{Doing, Stops};
-use crate::progress::Progress;
 use crate::surroundings::{Definitions, ProgressSink};
 use lockstep_core::canary::Observation;
+use lockstep_core::progress::Progress;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio::sync::{RwLock, Semaphore, watch};

@@ -2,9 +2,9 @@
 
 use super::running::{Next, Running};
 use crate::duty::Duty;
-use crate::progress::Activity;
 use lockstep_core::canary::Observation;
 use lockstep_core::limits::Kind;
+use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Version};
 use std::collections::BTreeMap;
 use std::time::Duration;

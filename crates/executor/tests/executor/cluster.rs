@@ -4,13 +4,14 @@ use crate::commands;
 use crate::database::{Watched, Wires};
 use lockstep_core::command::{Actor, Role as ActorRole};
 use lockstep_core::node::{Candidate, Role, Status};
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{Command, Engine, LogIndex, NodeId, Stamped, State, Step, Timestamp, Version};
 use lockstep_database::ledger::Row;
 use lockstep_database::plain::{self, Value};
 use lockstep_database::{Database, Health, Ledger, Owner};
 use lockstep_executor::{
-    Activity, Definitions, Ended, Neighbours, Progress, ProgressSink, Reconciler, Replica, ReportError, Reporter,
-    Settings, StateSource,
+    Definitions, Ended, Neighbours, ProgressSink, Reconciler, Replica, ReportError, Reporter, Settings,
+    StateSource,
 };
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -115,7 +116,7 @@ impl ProgressSink for Shown {
         // That of the newest step.
         let progress = progress.pop().unwrap_or_default();
         if progress.activity == Activity::Executing {
-            self.batches_executed.fetch_max(progress.job.batches, Ordering::SeqCst);
+            self.batches_executed.fetch_max(progress.batches, Ordering::SeqCst);
         }
         self.errors.lock().unwrap().extend(progress.last_error.clone());
         self.newest.send_replace(Some(progress.clone()));

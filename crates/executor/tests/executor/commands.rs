@@ -111,6 +111,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_housekeeping: false,
         is_heavy: false,
         prediction: None,
         approval_reason: String::new(),

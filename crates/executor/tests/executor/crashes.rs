@@ -84,7 +84,7 @@ async fn cancel_in_a_backfill_reverts_it() {
     // One row a batch: 2,000 batches, of which most must never be run.
     let undo = Some(backfill("email = NULL", 1000));
     cluster.submit("two", vec![step("fill", Phase::Backfill, backfill("email = lower(name)", 1), undo)]);
-    cluster.shows(0, "a few batches", |progress| progress.job.batches >= 3).await;
+    cluster.shows(0, "a few batches", |progress| progress.batches >= 3).await;
     cluster.cancel("two");
     cluster.until("the step is reverted", |state| is_reverted(state, "two", 0)).await;
     for index in 0..2 {
@@ -109,7 +109,7 @@ async fn crash_in_a_backfill_goes_on_where_it_stopped() {
     let add = "email = coalesce(email, '') || 'x'";
     let undo = Some(backfill("email = NULL", 1000));
     cluster.submit("two", vec![step("fill", Phase::Backfill, backfill(add, 20), undo)]);
-    cluster.shows(0, "a few batches", |progress| progress.job.batches >= 3).await;
+    cluster.shows(0, "a few batches", |progress| progress.batches >= 3).await;
     cluster.crash(0).await;
     cluster.start(0);
     cluster.settled(2).await;

@@ -1,10 +1,10 @@
 //! A database that counts what is asked of it, and can break a promise.
 
 use lockstep_core::in_flight::{Measurement, Obstacle};
+use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use lockstep_database::{
-    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, Progress, Sizes, Volume,
-    ledger,
+    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, Sizes, Volume, ledger,
 };
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};

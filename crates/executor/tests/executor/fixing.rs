@@ -4,10 +4,10 @@ use crate::cluster::Cluster;
 use crate::commands;
 use crate::life::{all_settled, leave_a_trace};
 use lockstep_core::node::{Role, Status};
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::step::Action;
 use lockstep_core::{Command, Engine, Fence, Refusal, Reply, State, Version};
-use lockstep_database::{Control, Job, Kind, Owner, Patience, Progress};
-use lockstep_executor::Activity;
+use lockstep_database::{Control, Job, Kind, Owner, Patience};
 use std::time::Duration;
 use tokio::sync::watch;
 

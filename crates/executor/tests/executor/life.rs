@@ -5,9 +5,10 @@ use crate::commands::{statements, step};
 use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::Stage;
 use lockstep_core::node::{Role, Status};
+use lockstep_core::progress::Activity;
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
 use lockstep_core::{Command, State, Step, Version};
-use lockstep_executor::{Activity, Ended};
+use lockstep_executor::Ended;
 
 /// Leaves a row each time it runs: what runs twice shows.
 pub(crate) fn leave_a_trace(name: &str) -> Step {

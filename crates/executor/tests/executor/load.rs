@@ -6,10 +6,11 @@ use crate::life::backfill;
 use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::Stage;
 use lockstep_core::limits::Kind;
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::step::{Action, Phase};
 use lockstep_core::{Command, State, Step};
 use lockstep_database::{Health, Probe};
-use lockstep_executor::{Activity, Probing, Progress, Replica};
+use lockstep_executor::{Probing, Replica};
 use std::time::Duration;
 
 /// Few rows a batch, many batches: so that there is a middle.
@@ -42,12 +43,12 @@ impl Cluster {
     }
 
     fn batches(&self, index: usize) -> u64 {
-        self.nodes[index].shown.newest.borrow().as_ref().map_or(0, |progress| progress.job.batches)
+        self.nodes[index].shown.newest.borrow().as_ref().map_or(0, |progress| progress.batches)
     }
 
     async fn in_the_middle(&self, index: usize) {
         self.shows(index, "a backfill in its middle", |progress| {
-            progress.activity == Activity::Executing && progress.job.batches > 5
+            progress.activity == Activity::Executing && progress.batches > 5
         })
         .await;
     }

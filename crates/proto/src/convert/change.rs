@@ -14,6 +14,7 @@ same_variants!(
     Queued,
     AwaitingApproval,
     Running,
+    Housekeeping,
     Reverting,
     Settled,
     Reverted,

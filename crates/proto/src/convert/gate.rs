@@ -1,4 +1,4 @@
-//! Gates, blockers and progress: what the cluster waits for.
+//! Gates and blockers: what the cluster waits for.
 
 use super::{Error, list, position, present};
 use crate::v1::blocker::Subject as MessageSubject;
@@ -82,62 +82,6 @@ impl TryFrom<v1::Blocker> for Blocker {
             reason: blocker.reason,
             remedy: blocker.remedy,
             since: Timestamp(blocker.since_ms),
-        })
-    }
-}
-
-impl From<view::LockHolder> for v1::LockHolder {
-    fn from(blocker: view::LockHolder) -> Self {
-        let view::LockHolder { text, process, user, application, age_ms, query, remedy } = blocker;
-        Self { text, process, user, application, age_ms, query, remedy }
-    }
-}
-
-impl From<v1::LockHolder> for view::LockHolder {
-    fn from(blocker: v1::LockHolder) -> Self {
-        let v1::LockHolder { text, process, user, application, age_ms, query, remedy } = blocker;
-        Self { text, process, user, application, age_ms, query, remedy }
-    }
-}
-
-impl From<view::Progress> for v1::Progress {
-    fn from(progress: view::Progress) -> Self {
-        Self {
-            node_id: progress.node.0,
-            node_name: progress.node_name,
-            version: progress.version.0,
-            activity: progress.activity,
-            rows_done: progress.rows_done,
-            rows_total: progress.rows_total,
-            rows_per_second: progress.rows_per_second,
-            remaining_ms: progress.remaining_ms,
-            helpers: progress.helpers,
-            attempts: progress.attempts,
-            blockers: progress.blockers.into_iter().map(Into::into).collect(),
-            age_ms: progress.age_ms,
-            stop_reasons: progress.stop_reasons.into_iter().map(Into::into).collect(),
-        }
-    }
-}
-
-impl TryFrom<v1::Progress> for view::Progress {
-    type Error = Error;
-
-    fn try_from(progress: v1::Progress) -> Result<Self, Error> {
-        Ok(Self {
-            node: NodeId(progress.node_id),
-            node_name: progress.node_name,
-            version: Version(progress.version),
-            activity: progress.activity,
-            rows_done: progress.rows_done,
-            rows_total: progress.rows_total,
-            rows_per_second: progress.rows_per_second,
-            remaining_ms: progress.remaining_ms,
-            helpers: progress.helpers,
-            attempts: progress.attempts,
-            blockers: progress.blockers.into_iter().map(Into::into).collect(),
-            age_ms: progress.age_ms,
-            stop_reasons: list("stop_reasons", progress.stop_reasons)?,
         })
     }
 }

@@ -8,6 +8,7 @@ mod cluster;
 mod gate;
 mod in_flight;
 mod limits;
+mod progress;
 mod rehearsal;
 mod session;
 mod step;

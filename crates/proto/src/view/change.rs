@@ -1,6 +1,6 @@
 //! Views of changes, of what they wait for, and of the version log.
 
-use super::Progress;
+use super::NodeProgress;
 use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{self, Status};
 use lockstep_core::in_flight::InFlight;
@@ -22,7 +22,7 @@ pub struct Change {
     /// What it waits for, if it waits.
     pub gate: Option<Gate>,
     /// How far nodes are with long work on its step in flight; told by the leader only.
-    pub progress: Vec<Progress>,
+    pub progress: Vec<NodeProgress>,
     /// Names of the nodes that `in_flight` mentions.
     pub node_names: BTreeMap<NodeId, String>,
     /// `app/instance` of the sessions that `in_flight` mentions.

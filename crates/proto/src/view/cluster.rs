@@ -1,6 +1,6 @@
 //! Views of the cluster and its members.
 
-use super::{Gate, Progress};
+use super::{Gate, NodeProgress};
 use lockstep_core::node::{Agent, Node};
 use lockstep_core::{AgentId, Engine, LogIndex, Position, Timestamp, Version, audit};
 use serde::{Deserialize, Serialize};
@@ -73,7 +73,7 @@ pub struct Member {
     /// Log index up to which the leader knows its log.
     pub matched_index: Option<LogIndex>,
     /// What it is doing now, one for each step that it works on.
-    pub progress: Vec<Progress>,
+    pub progress: Vec<NodeProgress>,
     /// How far its database is behind the one that it follows, in milliseconds; `None` when it follows none, or does not tell.
     pub replication_lag_ms: Option<u64>,
 }

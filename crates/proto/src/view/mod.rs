@@ -12,7 +12,7 @@ pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
 pub use cluster::{AuditRecord, ClusterStatus, Health, Member, RaftRole, Warning};
 pub use duration::duration;
-pub use progress::{LockHolder, Progress};
+pub use progress::NodeProgress;
 pub use session::{Announcement, Session};
 
 use crate::convert;

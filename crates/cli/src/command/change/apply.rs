@@ -3,7 +3,7 @@
 use super::ground::Ground;
 use super::known::{self, Known};
 use super::rehearse::rehearse;
-use super::{confirm, files, plan};
+use super::{confirm, files, housekeeping, plan};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -104,8 +104,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         context.output.say("nothing is left to submit");
         return Ok(Exit::Ok);
     }
-    let ground = Ground::of_cluster(&client, plan::needs_schema(&sorted.pending)).await?;
-    let mut plans = ground.plan(&sorted.pending)?;
+    check_flags(arguments, context, sorted.pending.len())?;
+    let plan =
+        async || Ground::of_cluster(&client, plan::needs_schema(&sorted.pending)).await?.plan(&sorted.pending);
+    let mut plans = plan().await?;
+    if housekeeping::make_room(context, &client, &plans, arguments.yes).await? {
+        plans = plan().await?;
+    }
     let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let soak_ms = arguments.canary_soak.map_or(Canary::SOAK_DEFAULT_MS, milliseconds);
     for change in plans.iter_mut().map(|plan| &mut plan.planned.change) {
@@ -117,7 +122,6 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     limit(&mut plans, arguments)?;
     plan::verdict(&plans)?;
     refuse_conflicts(&plans, arguments.urgent)?;
-    check_flags(arguments, context, plans.len())?;
     if !arguments.no_rehearsal {
         rehearse(&client, &mut plans, arguments.sample).await;
     }
@@ -133,7 +137,7 @@ async fn settle(arguments: &Arguments, context: &Context, known: &Known, is_last
     if known.status.is_final() || (arguments.detach && is_last) {
         return Ok(Exit::Ok);
     }
-    follow(&known.name, if is_last { Target::Settled } else { Target::Waiting }, context).await
+    follow(&known.name, if is_last { Target::Applied } else { Target::Waiting }, context).await
 }
 
 /// What another change is about to alter would not be what the plan is based on when its turn comes.
@@ -203,7 +207,7 @@ async fn submit_all(
         let (free, conflicting): (Vec<_>, Vec<_>) = waiting.into_iter().partition(is_free);
         waiting = free;
         for (before, _) in conflicting {
-            let exit = follow(&before, Target::Settled, context).await?;
+            let exit = housekeeping::await_end(context, client, &before, &name).await?;
             if exit != Exit::Ok {
                 names.insert(0, name);
                 context.output.say(&format!("not submitted: {}", names.join(", ")));
@@ -217,7 +221,7 @@ async fn submit_all(
             context.output.say(&format!("hint: lockstep change watch {name} follows it"));
             return Ok(Exit::Ok);
         }
-        let target = if names.is_empty() { Target::Settled } else { Target::Waiting };
+        let target = if names.is_empty() { Target::Applied } else { Target::Waiting };
         let exit = follow(&name, target, context).await?;
         if exit != Exit::Ok {
             if !names.is_empty() {
@@ -230,7 +234,7 @@ async fn submit_all(
         }
     }
     for (name, _) in waiting {
-        let exit = follow(&name, Target::Settled, context).await?;
+        let exit = follow(&name, Target::Applied, context).await?;
         if exit != Exit::Ok {
             return Ok(exit);
         }
@@ -238,6 +242,6 @@ async fn submit_all(
     Ok(Exit::Ok)
 }
 
-async fn follow(name: &str, target: Target, context: &Context) -> Result<Exit, Failure> {
+pub(super) async fn follow(name: &str, target: Target, context: &Context) -> Result<Exit, Failure> {
     Follow { name, target, is_new: true, shows: Shows::Progress }.run(context).await
 }

@@ -7,6 +7,7 @@ mod baseline;
 mod cancel;
 mod files;
 mod ground;
+mod housekeeping;
 mod known;
 mod list;
 mod pause;

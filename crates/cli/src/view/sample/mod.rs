@@ -11,8 +11,9 @@ use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::Spec;
 use lockstep_core::limits::{self, Stop};
 use lockstep_core::node::{Addresses, Fingerprint, Node, Role};
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{AgentId, ChangeId, Engine, LogIndex, NodeId, SessionId, Timestamp, Version, node};
-use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, Progress, RaftRole, Warning};
+use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, NodeProgress, RaftRole, Warning};
 
 /// When everything is looked at.
 pub(crate) const NOW: Timestamp = Timestamp(1_700_000_000_000);
@@ -97,20 +98,24 @@ fn member(name: &str, id: u64, version: u64) -> Member {
 }
 
 /// A backfill on `shard-b`.
-pub(crate) fn progress() -> Progress {
+pub(crate) fn progress() -> NodeProgress {
+    NodeProgress { node: NodeId(2), node_name: "shard-b".to_owned(), age_ms: 300, work: backfill() }
+}
+
+fn backfill() -> Progress {
     Progress {
-        node: NodeId(2),
-        node_name: "shard-b".to_owned(),
-        version: Version(8),
-        activity: "backfill of users".to_owned(),
+        version: Some(Version(8)),
+        activity: Activity::Executing,
+        last_error: None,
+        batches: 61,
+        lock_timeouts: 0,
+        held_sessions: 0,
         rows_done: 61_000,
         rows_total: Some(100_000),
         rows_per_second: 4_200,
-        remaining_ms: Some(9_000),
         helpers: 2,
         attempts: 1,
         blockers: Vec::new(),
-        age_ms: 300,
         stop_reasons: vec![Stop {
             reading: limits::Kind::ReplicationLag,
             of: "standby walreceiver".to_owned(),
@@ -199,7 +204,8 @@ pub(crate) fn quiet() -> Status {
 pub(crate) fn waiting() -> Status {
     let mut status = cluster();
     status.gates = vec![gate()];
-    status.members[2].progress = vec![Progress { node: NodeId(3), node_name: "shard-c".to_owned(), ..progress() }];
+    status.members[2].progress =
+        vec![NodeProgress { node: NodeId(3), node_name: "shard-c".to_owned(), ..progress() }];
     status_of(status, Vec::new())
 }
 

@@ -2,13 +2,14 @@
 
 use super::{chance, delay};
 use lockstep_core::in_flight::{Measurement, Obstacle};
+use lockstep_core::progress::Progress;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Schema, Step, Version};
 use lockstep_database::decision::{Decision, Found, decide};
 use lockstep_database::ledger::{Row, State};
 use lockstep_database::{
-    Blueprint, Control, Database, Error, Health, Job, Kind, Ledger, Limits, Owner, Probe, Progress, Sizes, Volume,
+    Blueprint, Control, Database, Error, Health, Job, Kind, Ledger, Limits, Owner, Probe, Sizes, Volume,
 };
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};

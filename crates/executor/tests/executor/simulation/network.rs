@@ -2,9 +2,10 @@
 
 use super::{chance, delay};
 use crate::commands;
+use lockstep_core::progress::Progress;
 use lockstep_core::{Command, LogIndex, NodeId, Refusal, Reply, State};
 use lockstep_database::Health;
-use lockstep_executor::{Neighbours, Progress, ProgressSink, Replica, ReportError, Reporter, StateSource};
+use lockstep_executor::{Neighbours, ProgressSink, Replica, ReportError, Reporter, StateSource};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use tokio::sync::watch;

@@ -1,7 +1,7 @@
 //! Takes a name away from clients, by a drop or a rename. What is dropped is hidden first, so that a forgotten client fails while a
 //! rollback can still bring everything back.
 
-use crate::draft::{Draft, Drafts, Sql, switch};
+use crate::draft::{Draft, Drafts, Role, Sql, switch};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule, on};
 use crate::wording::{Hazard, hazard};
@@ -11,6 +11,12 @@ use std::fmt::Display;
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {
     switch(Phase::SwitchReads, format!("do without {what}"))
+}
+
+/// Takes a column or table out of applications' sight.
+pub(crate) fn hiding<D: Dialect>(found: &Found<D>, what: impl Display, hide: impl Sql, show: impl Sql) -> Draft {
+    let step = found.ddl(format!("hide {what}"), Phase::Contract, hide, show).role(Role::Hiding);
+    step.why("A client that still uses it fails now, while a rollback brings it back at once.")
 }
 
 /// The drafts for a statement that, as written, would take `name` away at once.
@@ -62,9 +68,9 @@ impl<D: Dialect> DropTable<D> {
         let (hide, show) =
             (D::rename_table(&found.name, &self.hidden), D::rename_table(&self.hidden, &found.name));
         let drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &hide))
+            .housekeeping()
             .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
-        let hide = found.ddl(format!("hide {found}"), Phase::Contract, hide, show)
-            .why("A table that nobody sees has nobody who needs it: whoever still does fails now, while it can be brought back.");
+        let hide = hiding(found, found, hide, show);
         let is_lost = drop.step.revert.is_none();
         let drafts =
             of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
@@ -90,9 +96,9 @@ impl DropColumn {
         // What the same change made has no values that anybody misses.
         let again = self.add_again.filter(|_| rule.catalog.is_column_created_here(&found.to_string(), column));
         let revert = directed_revert(rule, &self.hide).or(again.map(Sql::statements));
-        let hide = found.ddl(format!("hide {shown}"), Phase::Contract, self.hide, self.show)
-            .why("A column that nobody sees has nobody who needs it: whoever still does fails now, while it can be brought back.");
-        let drop = found.ddl(format!("drop {shown}"), Phase::Contract, self.drop, revert).unmerged();
+        let hide = hiding(found, &shown, self.hide, self.show);
+        let drop =
+            found.ddl(format!("drop {shown}"), Phase::Contract, self.drop, revert).unmerged().housekeeping();
         [hide, drop.why("Approve it when the column has been hidden for long enough: its values are gone then.")]
     }
 }

@@ -48,9 +48,15 @@ impl ShadowColumn {
 }
 
 impl Retirement {
-    /// In the usual order.
-    pub(crate) fn steps(self) -> Vec<Draft> {
-        [self.detach, self.release, vec![self.drop]].concat()
+    /// Says that the column is hidden by then, and an exact copy of the other one: the approval to hide it is enough.
+    pub(crate) fn of_hidden_copy(mut self) -> Self {
+        self.drop.step.needs_approval = false;
+        self
+    }
+
+    /// In the usual order, followed by `last`.
+    pub(crate) fn steps(self, last: impl IntoIterator<Item = Draft>) -> impl Iterator<Item = Draft> {
+        self.detach.into_iter().chain(self.release).chain([self.drop]).chain(last)
     }
 }
 

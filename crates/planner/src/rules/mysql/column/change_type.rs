@@ -102,10 +102,10 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     steps.extend([came_back.clone(), swap(rule, found, [&old, new], [&coming, &going]), came_back]);
     let mut retired = shadow::build(rule, &go)?.retire();
     retired.release.extend(fits.clone());
-    steps.extend(retired.steps());
-    steps.extend(shadow::renamed(rule, found, &carried, &kept));
     let holds_more = fits.is_some();
-    steps.extend(fits);
+    let last = retired.steps(shadow::renamed(rule, found, &carried, &kept)).chain(fits);
+    // Otherwise applications notice the old column: it is visible, or limits their values.
+    steps.extend(last.map(|draft| if is_hidden && holds_more { draft.housekeeping() } else { draft }));
     let engine = rule.target.engine;
     schema::change_column(rule.table_mut(found), engine, &there.name, new);
     let mut drafts = on(found, steps)

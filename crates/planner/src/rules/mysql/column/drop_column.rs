@@ -88,7 +88,7 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
     for name in indexes(found, column)? {
         if rule.statement.reverts().is_empty() {
             let step = index::dropped(rule, &with_hidden, &name, &with_hidden.table.indexes[&name]);
-            without_indexes.push(step.requires_understanding());
+            without_indexes.push(step.requires_understanding().housekeeping());
         } else {
             drop.push(rule.alter(found, format!("DROP INDEX {}", q(&name)), Algorithm::NoCopy));
         }

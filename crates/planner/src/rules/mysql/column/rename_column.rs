@@ -2,7 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, assertion};
+use crate::draft::{Draft, Role, assertion};
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
@@ -108,14 +108,40 @@ pub(crate) fn beside(
     let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(found.rows);
     let mut steps = built.introduce(compare, &shown_new);
     steps.extend(settled(rule, found, there, new, &both));
-    steps.extend(shadow::build(rule, &go)?.retire().steps());
-    steps.extend(shadow::renamed(rule, found, &carried, &kept));
+    let renamed = shadow::renamed(rule, found, &carried, &kept);
+    steps.extend(retirement(rule, go, &both.old, is_plain, renamed)?);
     let (engine, position) = (rule.target.engine, None);
     schema::change_column(rule.table_mut(found), engine, &there.name, &New { position, ..new.clone() });
     Ok(removal::of_name(found, found.shown(&there.name), steps)
         .with_hazard(hazard!(TwoFormsBreakInsert(shown_new)))
         .with_hazards(untold(found, there, new, &both))
         .of_columns(&[&there.name, &new.name]))
+}
+
+/// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
+fn retirement(
+    rule: &Rule<'_>,
+    mut go: Shadow<'_>,
+    old: &New,
+    is_copy: bool,
+    last: Option<Draft>,
+) -> Result<Vec<Draft>, Refused> {
+    if old.invisible || !column::can_be_invisible(rule.target) {
+        let mut retired = shadow::build(rule, &go)?.retire();
+        retired.drop =
+            retired.drop.why("It cannot be hidden first: a rollback has to fill it again from the new column.");
+        return Ok(retired.steps(last).collect());
+    }
+    let [hide, show] = [true, false].map(|invisible| {
+        let clause = format!("MODIFY COLUMN {} {}", q(&old.name), New { invisible, ..old.clone() }.definition());
+        rule.alter(go.found, clause, algorithm::catalog_only(rule.target))
+    });
+    let hide = removal::hiding(go.found, &go.shown, hide, show)
+        .why("SELECT * no longer shows it. Statements that name it work until it is dropped.");
+    go.new.invisible = true;
+    let retired = shadow::build(rule, &go)?.retire();
+    let retired = if is_copy { retired.of_hidden_copy() } else { retired };
+    Ok(std::iter::once(hide).chain(retired.steps(last).map(Draft::housekeeping)).collect())
 }
 
 /// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
@@ -249,7 +275,7 @@ fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Bot
     if new.not_null {
         draft.require([found.no_null(&new.name)]);
     }
-    draft = draft.restored_at_once();
+    draft = draft.restored_at_once().role(Role::Hiding);
     draft.step.restores_at_once = is_catalog_only;
     Some(draft)
 }

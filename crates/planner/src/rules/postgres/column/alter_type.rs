@@ -453,9 +453,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
         steps.extend([accept_all(&shown, to, &lenient, &after_swap), fits.clone()]);
     }
-    steps.extend(retired.steps());
-    steps.extend(shadow::renamed(found, &carried, &kept));
-    steps.push(fits);
+    steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).chain([fits]).map(Draft::housekeeping));
     rule.edit_column(found, &there.name, |mine| {
         to.clone_into(&mut mine.data_type);
         mine.default = after_default;

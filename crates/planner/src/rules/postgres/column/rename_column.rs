@@ -4,7 +4,7 @@ use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::shadow::{self, Carried, Misfit, Shadow};
 use crate::rules::postgres::column::{incoming_keys, key_swap};
@@ -49,11 +49,13 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         options: Vec::from_iter(Attributes::of(there).collation.map(|name| format!("collate {name}"))),
         ..there.clone()
     };
-    let (coming, going) = (second(to), second(from));
+    let spare = found.name.own("old", from);
+    let (coming, going, hidden) = (second(to), second(from), second(&spare));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
     let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Misfit::Fails);
     let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Misfit::Fails);
+    let following = shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Misfit::Fails);
     let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Shadow<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
         Ok(Shadow { found, there, new, shown, using: q(using), trigger, carried })
@@ -64,8 +66,9 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
-    let going = second_of(&after, going, to, &exchanged, from)?;
-    steps.extend(shadow::build(rule, &going)?.retire().steps());
+    steps.push(shadow::hide(found, [from, &spare], [&exchanged, &following]));
+    let hidden = Shadow { shown: found.shown(from), ..second_of(&after, hidden, to, &following, &spare)? };
+    steps.extend(shadow::build(rule, &hidden)?.retire().of_hidden_copy().steps([]).map(Draft::housekeeping));
     let mut drafts = removal::of_name(found, found.shown(from), steps)
         .with_hazards([hazard!(TwoForms(shown)), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);
@@ -122,6 +125,7 @@ fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Strin
     found.ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
     .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")
         .restored_at_once()
+        .role(Role::Hiding)
 }
 
 /// What follows from the second form, which comes last. An INSERT may give fewer values than there are columns.

@@ -7,10 +7,10 @@ use crate::rules::postgres::column::rename_column::two_forms;
 use crate::rules::postgres::column::shadow::{self, Misfit, Shadow};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{dependents, sync};
+use crate::rules::postgres::{dependents, references, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
-use crate::wording::hazard;
+use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
@@ -29,14 +29,20 @@ pub(crate) fn plan(
     let key = key_swap::key(rule, found, &there.name);
     let to = new.name.clone();
     let mut new = Column { nullable: true, ..new };
-    let mut old = there.clone();
+    let hidden = found.name.own("old", &there.name);
+    let mut old = Column { name: hidden.clone(), ..there.clone() };
     if !has_stable_value(new.default.as_deref()) {
         // It stands on one of the two only, and moves before the old one goes.
         new.default = None;
         old.default = None;
     }
     let trigger = shadow::trigger(found, [there, &new], [using, back], &there.name, Misfit::Fails);
-    let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&to, &there.name])?;
+    let over_hidden = |sql| {
+        references::with_column(sql, &there.name, &hidden).ok_or_else(|| refusal!(UnreadableExpression(sql)))
+    };
+    let back = &over_hidden(back)?;
+    let following = shadow::trigger(found, [&old, &new], [&over_hidden(using)?, back], &there.name, Misfit::Fails);
+    let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&to, &hidden])?;
     let after = Column { nullable: there.nullable, ..new.clone() };
     let moves_default = new.default.is_none();
     let proven = format!("({using})::{}", new.data_type);
@@ -50,7 +56,8 @@ pub(crate) fn plan(
         trigger: &trigger,
         carried: carried.clone(),
     };
-    let (come, go) = (shadow(there, new, using, &carried), shadow(&after, old, back, &kept));
+    let come = shadow(there, new, using, &carried);
+    let go = Shadow { shown: found.shown(&there.name), trigger: &following, ..shadow(&after, old, back, &kept) };
     let mut built = shadow::build(rule, &come)?;
     built.add.require([
         dependents::column_is_free(found, &there.name),
@@ -66,8 +73,9 @@ pub(crate) fn plan(
     let mut moved = moved_default(found, &there.name, &to, default);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
     steps.extend(key_swap::steps(found, there, key.as_ref(), &sides, moved)?);
-    steps.extend(shadow::retire_owner(rule, &go)?.steps());
-    steps.extend(shadow::renamed(found, &carried, &kept));
+    steps.push(shadow::hide(found, [&there.name, &hidden], [&trigger, &following]));
+    let renamed = shadow::renamed(found, &carried, &kept);
+    steps.extend(shadow::retire_owner(rule, &go)?.steps(renamed).map(Draft::housekeeping));
     let mut drafts = removal::of_name(found, found.shown(&there.name), steps)
         .with_hazards([two_forms(found, there, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(functions);

@@ -19,8 +19,8 @@ use crate::rules::postgres::object::view;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references};
-use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::rules::strategy::{backfill, removal};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Phase, RowWrite};
@@ -299,6 +299,12 @@ fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Dra
 /// Proof that both columns hold the same.
 pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
     shadow_column::compare(shown, found.no_row(format!("every row has the same in {column} and {other}"), differs))
+}
+
+/// Renames the old column to a name that applications do not know. Its trigger goes on keeping it in sync.
+pub(crate) fn hide(found: &Found, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
+    let rename = |from, to, trigger: &Trigger| vec![found.name.rename_column(from, to), trigger.replace()];
+    removal::hiding(found, found.shown(column), rename(column, hidden, after), rename(hidden, column, before))
 }
 
 /// Takes a column away. Sequences that belong to it go over to the other one.

@@ -1,8 +1,8 @@
 //! ALTER TABLE DROP COLUMN.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, together};
-use crate::name::quote;
+use crate::draft::{Draft, Sql};
+use crate::name::{own, quote};
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, drafts, users_of};
@@ -21,39 +21,55 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
     found.must_be_known("whether clients can do without a value in the column depends on its definition")?;
     let known = found.column(column)?.clone();
     check_uses(rule.catalog, &found, &known.name)?;
-    let forward = vec![format!("ALTER TABLE {} DROP COLUMN {}", found.sql(), quote(&known.name))];
-    let step = format!("drop {found}.{}", known.name);
     let steps = if found.is_new {
-        let revert = add_column::statement(&found, &known)?;
-        vec![found.step(&step, Phase::Expand, forward, revert).why("The table is new.")]
+        let (name, revert) = (format!("drop {found}.{}", known.name), add_column::statement(&found, &known)?);
+        vec![found.step(name, Phase::Expand, statement(&found, &known), revert).why("The table is new.")]
     } else {
-        let why = "Clients stop reading and writing the column before it goes.";
-        let mut drop = found.step(&step, Phase::Contract, forward, None).why(
-            "Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.",
-        );
-        drop.impact.rewrites = known.generated.is_none();
-        drop.impact.rows_estimate = found.rows;
-        let mut steps = if known.nullable || known.default.is_some() || known.generated.is_some() {
-            Vec::new()
-        } else {
-            optional(rule.statement, &found, &known)?
-        };
-        steps.push(removal::do_without(format!("{found}.{}", known.name)).why(why));
-        drop.is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
-        if drop.is_of_own && stands_alone(&found, &known) {
-            // It has no values that anybody misses: it comes back without them.
-            let statements = vec![add_column::statement(&found, &known)?];
-            drop.step.revert = Some(together(statements));
-        }
-        steps.push(drop);
-        steps
+        steps(rule, &found, &known)?
     };
     if let Some(table) = rule.catalog.schema.tables.get_mut(&found.name) {
         table.columns.retain(|other| other.name != known.name);
         table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     }
     let as_written = if found.is_new { None } else { cost(&found, true, true) };
-    Ok(drafts(steps, vec![found.name]).instead_of(as_written))
+    let is_simple = steps.first().is_some_and(|first| first.step.phase == Phase::SwitchReads);
+    let drafts = drafts(steps, vec![found.name]).instead_of(as_written);
+    Ok(if is_simple { drafts.of_columns(&[&known.name]) } else { drafts })
+}
+
+fn statement(found: &Found, column: &Column) -> String {
+    format!("ALTER TABLE {} DROP COLUMN {}", found.sql(), quote(&column.name))
+}
+
+/// Clients leave the column, it is hidden, and then it is dropped.
+fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refused> {
+    let shown = found.shown(&known.name);
+    let is_optional = known.nullable || known.default.is_some() || known.generated.is_some();
+    let mut steps = if is_optional { Vec::new() } else { optional(rule.statement, found, known)? };
+    steps.push(removal::do_without(&shown).why("Clients stop reading and writing the column before it goes."));
+    // What the same change made has no values that anybody misses.
+    let is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
+    let mut column = known.clone();
+    if !is_of_own {
+        column.name = own("dropped", &[&found.name, &known.name]);
+        let rename =
+            |from, to| format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.sql(), quote(from), quote(to));
+        steps.push(removal::hiding(
+            found,
+            &shown,
+            rename(&known.name, &column.name),
+            rename(&column.name, &known.name),
+        ));
+    }
+    let again =
+        (is_of_own && stands_alone(found, known)).then(|| add_column::statement(found, known)).transpose()?;
+    let mut drop = found
+        .step(format!("drop {shown}"), Phase::Contract, statement(found, &column), again.map(Sql::statements))
+        .why("Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.");
+    (drop.is_of_own, drop.impact.rewrites, drop.impact.rows_estimate) =
+        (is_of_own, known.generated.is_none(), found.rows);
+    steps.push(drop.housekeeping());
+    Ok(steps)
 }
 
 /// True when nothing goes with the column, and SQLite adds it as it was.

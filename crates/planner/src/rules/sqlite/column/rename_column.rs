@@ -273,7 +273,7 @@ impl<'a> Rename<'a> {
         revert.extend(self.back(name, &self.aside, key).triggers());
         revert.extend(self.make_equalizers(key));
         Ok(without_orphans(step(self.title(), Phase::Contract, forward, revert)).holds(name, LOCK).why(
-            "Nobody uses the old name any more: the table itself comes back, which held every write meanwhile, and is renamed.",
+            "The original table, which was kept in sync, comes back with the new name. The old column cannot be hidden: a rollback copies the table again.",
         ))
     }
 }

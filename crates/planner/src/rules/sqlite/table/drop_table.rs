@@ -4,9 +4,10 @@ use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, step};
 use crate::name::{own, quote};
+use crate::rules::dialect::Dialect as _;
 use crate::rules::rule::{Planned, nothing_at_all};
 use crate::rules::sqlite::dialect::{
-    LOCK, Rule, User, children, cost, drafts, find, table, users_of, without_orphans,
+    LOCK, Rule, Sqlite, User, children, cost, drafts, find, table, users_of, without_orphans,
 };
 use crate::rules::sqlite::table::definition::write_table;
 use crate::rules::sqlite::table::redefine;
@@ -34,7 +35,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned 
         vec![leave(&name), gone(&name, &name)]
     } else {
         let hidden = own("hidden", &[&name]);
-        vec![leave(&name), hide(&name, &hidden), gone(&name, &hidden)]
+        let hide = removal::hiding(
+            &found,
+            &name,
+            Sqlite::rename_table(&name, &hidden),
+            Sqlite::rename_table(&hidden, &name),
+        );
+        vec![leave(&name), hide.restored_at_once(), gone(&name, &hidden).housekeeping()]
     };
     let as_written = if found.is_new { None } else { cost(&found, false, false) };
     let hazards = (!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name)));
@@ -52,14 +59,6 @@ fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refused> {
 
 fn leave(name: &str) -> Draft {
     removal::do_without(name).why("Clients stop reading and writing it before it goes.")
-}
-
-fn hide(name: &str, hidden: &str) -> Draft {
-    let rename = |from: &str, to: &str| vec![format!("ALTER TABLE {} RENAME TO {}", quote(from), quote(to))];
-    step(format!("hide {name}"), Phase::Contract, rename(name, hidden), rename(hidden, name))
-        .holds(name, LOCK)
-        .why("A client that still uses it fails now, while a rename brings everything back.")
-        .restored_at_once()
 }
 
 fn gone(name: &str, hidden: &str) -> Draft {
