@@ -412,7 +412,7 @@ pub struct Stand {
 impl Stand {
     /// How an application reaches the database: it may use what it works with, whoever made it.
     pub(crate) fn application_dsn(&self) -> String {
-        self.dsn.replace("user=lockstep", "user=postgres")
+        crate::grants::as_administrator(&self.dsn)
     }
 
     /// As its agent sees it.

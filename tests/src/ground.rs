@@ -101,15 +101,20 @@ impl Ground {
         Ok(Self { target: self.newest().await?, ..self })
     }
 
-    /// An empty database, and an adapter for it. On PostgreSQL the agent has no other rights than it needs.
+    /// An empty database, and an adapter for it. The agent has no other rights than it needs.
     pub(crate) async fn stand(&self, name: &str) -> Result<Stand> {
         let (mut dsn, connection) = self.database(name).await?;
         let (engine, version) = (self.target.engine, 0);
-        if engine == Engine::Postgres && !self.is_of_superuser {
-            connection
-                .batch("CREATE SCHEMA lockstep AUTHORIZATION lockstep; SET goldens.owner = 'shop_owner'")
-                .await?;
-            dsn = dsn.replace("user=postgres", "user=lockstep");
+        if !self.is_of_superuser {
+            if engine == Engine::Postgres {
+                connection
+                    .batch("CREATE SCHEMA lockstep AUTHORIZATION lockstep; SET goldens.owner = 'shop_owner'")
+                    .await?;
+            } else {
+                crate::grants::give(engine, &connection, name).await?;
+                crate::grants::show_routines(engine, &connection).await?;
+            }
+            dsn = crate::grants::as_agent(&dsn);
         }
         let database = lockstep_database::connect(engine, &dsn)?;
         Ok(Stand { database, connection, dsn, engine, version })

@@ -12,6 +12,7 @@ pub mod golden;
 pub mod golden_executor;
 pub mod golden_killed;
 pub mod golden_locks;
+mod grants;
 mod ground;
 pub mod network;
 pub mod plan;

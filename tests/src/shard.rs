@@ -1,6 +1,6 @@
 //! The databases of a cluster: one shard a node, each with a table of users.
 
-use crate::wait;
+use crate::{grants, wait};
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::replicated;
 use lockstep_database::local_postgres::LocalPostgres;
@@ -85,7 +85,7 @@ impl Shards {
     pub fn agent_dsn(&self, node: &str) -> String {
         let dsn = self.dsn(node);
         if !self.limited.contains(node) {
-            return dsn;
+            return grants::as_agent(&dsn);
         }
         dsn.replace("user=postgres", &format!("user={LIMITED_USER}"))
     }
@@ -181,6 +181,11 @@ impl Shards {
     ///
     /// When the engine does not replicate, or the server does not start.
     pub async fn replicate(&mut self, replica: &str, primary: &str) {
+        if self.engine != Engine::Postgres {
+            let right = if self.engine == Engine::Mysql { "REPLICATION CLIENT" } else { "REPLICA MONITOR" };
+            let grant = format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'");
+            self.connect(primary).await.batch(&grant).await.expect("an administrator may");
+        }
         let server = self.server.as_ref().expect("the engine replicates");
         let started = server.start_replica(&self.directory.join(replica), &settings(self.engine));
         let started = started.unwrap_or_else(|error| panic!("{error}"));
@@ -253,13 +258,20 @@ impl Shards {
                  GRANT CREATE ON SCHEMA public TO {LIMITED_USER}; GRANT SELECT ON users TO {LIMITED_USER}"
             );
             connection.batch(&rights).await.unwrap_or_else(|error| panic!("shard {node}: {error}"));
+            return;
+        }
+        grants::give(self.engine, &connection, &database_name(node)).await.expect("the documented grants work");
+        if self.engine == Engine::Postgres {
+            connection.batch("ALTER TABLE users OWNER TO shop_owner").await.expect("a superuser may");
         }
     }
 }
 
 fn settings(engine: Engine) -> Settings {
     let more = match engine {
-        Engine::Mariadb | Engine::Mysql => replicated(engine),
+        Engine::Mariadb | Engine::Mysql => {
+            [replicated(engine), vec!["log-bin-trust-function-creators=1".to_owned()]].concat()
+        }
         _ => Vec::new(),
     };
     Settings { fsync: false, connections_max: 200, more, ..Settings::default() }

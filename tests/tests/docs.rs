@@ -24,9 +24,6 @@ use tempfile::TempDir;
 /// How a reader makes the cluster that all other pages start with.
 const ADOPT: &str = "docs/guide/adopt.md";
 
-/// What an agent may do in its database.
-const GRANTS: &str = "docs/grants.md";
-
 /// What only looks is repeated until it shows what the page shows, as a reader would.
 const LOOKS: [&str; 5] = [" status", " why", " list", " show ", " repair "];
 
@@ -175,28 +172,13 @@ impl Machines {
         let machines = Self { directory, network, agents: BTreeMap::new(), shards };
         for name in ["shard-1", "shard-2", "shard-3"] {
             machines.shards.create(name, 2_000).await;
-            machines.grant(name).await;
             let root = machines.root(name);
             fs::create_dir_all(root.join("etc")).expect("the directory is ours");
             fs::create_dir_all(root.join("backup")).expect("the directory is ours");
-            let dsn = machines.shards.agent_dsn(name).replace("user=postgres", "user=lockstep");
+            let dsn = machines.shards.agent_dsn(name);
             fs::write(root.join("etc/dsn"), dsn).expect("the directory is ours");
         }
         machines
-    }
-
-    /// Gives the agent's role the rights that the page [`GRANTS`] names, and no others.
-    async fn grant(&self, machine: &str) {
-        let page = fs::read_to_string(repository().join(GRANTS)).expect("the page");
-        let grants =
-            page.split("```").find_map(|block| block.strip_prefix("sql\n")).expect("it begins with the grants");
-        let owner = "CREATE ROLE shop_owner; CREATE ROLE shop_app; ALTER TABLE users OWNER TO shop_owner; GRANT CREATE ON SCHEMA public TO shop_owner;";
-        let connection = self.shards.connect(machine).await;
-        for statement in [owner, grants].concat().split_inclusive(';') {
-            let done = connection.batch(statement).await;
-            // One server has the databases of all machines, and so their roles.
-            assert!(done.is_ok() || statement.contains("CREATE ROLE"), "{GRANTS}: {statement}: {done:?}");
-        }
     }
 
     fn root(&self, machine: &str) -> PathBuf {

@@ -57,7 +57,7 @@ pub(crate) async fn secrets_stay_where_they_belong(engine: Engine) {
         // The test's servers ask nobody for a password, and take any.
         let file = cluster.agent(&name).configuration();
         let settings = std::fs::read_to_string(&file).expect("it is there");
-        std::fs::write(&file, settings.replace("user=postgres", &format!("user=postgres password={PASSWORD}")))
+        std::fs::write(&file, settings.replace("user=lockstep", &format!("user=lockstep password={PASSWORD}")))
             .expect("writable");
         cluster.start_agent(&name, &[]);
         secrets.extend(keys(&cluster.agent(&name).data_directory().join("secrets")));

@@ -120,17 +120,17 @@ fn what_comes_back_at_once_waits_for_clients_only() {
 fn housekeeping_waits_from_the_step_that_hides() {
     check(
         r#"
-        cluster 1                                                                          | shard-1 v0
-        submit users switch_reads hide=contract index=contract% drop=contract% retention 600 | ok
-        pass v1 | ok
-        wait 700 | 
-        wake | ok
-        pass v2 | ok
-        why | 
-        wake | 
-        wait 700 | 
-        wake | 
-        pass v3 | 
+        cluster 1 | shard-1 v0
+        submit users switch_reads hide=contract index=contract% drop=contract% retention 600 | ok; v1 -> preparing
+        pass v1   | ok; v1 -> settling; clients are told v1; v1 -> settled
+        wait 700  | 
+        wake      | ok; v2 -> preparing
+        pass v2   | ok; v2 -> settling; clients are told v2; v2 -> settled
+        why       | users/index queued: users: the hidden column or table is kept for 10 min, so that a rollback is quick
+        wake      | no: no time has come that the cluster waits for
+        wait 700  | 
+        wake      | ok; v3 -> preparing
+        pass v3   | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
         "#,
     );
 }

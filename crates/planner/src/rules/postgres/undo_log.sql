@@ -5,37 +5,38 @@ CREATE TABLE IF NOT EXISTS lockstep.changed (
 );
 
 -- Objects with rights of their own. `place` tells them apart; `sort` is what the server's defaults are asked for; `head`, `columns` and
--- `object` stand before the verb, behind the right, and before the role; `relation` is whose columns they are.
+-- `object` stand before the verb, behind the right, and before the role; `relation` is whose columns they are; `writer` is the
+-- transaction that last changed the object.
 CREATE OR REPLACE VIEW lockstep.rights AS
 WITH place AS (SELECT oid, quote_ident(nspname) AS inside FROM pg_namespace)
 SELECT 'relation ' || known.oid AS place, CASE known.relkind WHEN 'S' THEN 's' ELSE 'r' END AS sort, known.relowner AS owner, '' AS head,
     '' AS columns, format(' ON %s %s.%I', CASE known.relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, inside, known.relname) AS object,
-    known.oid AS relation, known.relacl::text AS rights
+    known.oid AS relation, known.relacl::text AS rights, known.xmin AS writer
 FROM pg_class AS known JOIN place ON place.oid = known.relnamespace
 UNION ALL SELECT format('column %s.%s', one.attrelid, one.attnum), NULL, known.relowner, '', format(' (%I)', one.attname),
-    format(' ON TABLE %s.%I', inside, known.relname), known.oid, one.attacl::text
+    format(' ON TABLE %s.%I', inside, known.relname), known.oid, one.attacl::text, one.xmin
 FROM pg_attribute AS one JOIN pg_class AS known ON known.oid = one.attrelid JOIN place ON place.oid = known.relnamespace
-UNION ALL SELECT 'routine ' || oid, 'f', proowner, '', '', format(' ON ROUTINE %s', oid::regprocedure), NULL, proacl::text FROM pg_proc
-UNION ALL SELECT 'type ' || known.oid, 'T', typowner, '', '', format(' ON TYPE %s.%I', inside, typname), NULL, typacl::text
+UNION ALL SELECT 'routine ' || oid, 'f', proowner, '', '', format(' ON ROUTINE %s', oid::regprocedure), NULL, proacl::text, xmin FROM pg_proc
+UNION ALL SELECT 'type ' || known.oid, 'T', typowner, '', '', format(' ON TYPE %s.%I', inside, typname), NULL, typacl::text, known.xmin
 FROM pg_type AS known JOIN place ON place.oid = typnamespace
-UNION ALL SELECT 'schema ' || oid, 'n', nspowner, '', '', format(' ON SCHEMA %I', nspname), NULL, nspacl::text FROM pg_namespace
-UNION ALL SELECT 'database ' || oid, 'd', datdba, '', '', format(' ON DATABASE %I', datname), NULL, datacl::text FROM pg_database
-UNION ALL SELECT 'language ' || oid, 'l', lanowner, '', '', format(' ON LANGUAGE %I', lanname), NULL, lanacl::text FROM pg_language
-UNION ALL SELECT 'wrapper ' || oid, 'F', fdwowner, '', '', format(' ON FOREIGN DATA WRAPPER %I', fdwname), NULL, fdwacl::text
+UNION ALL SELECT 'schema ' || oid, 'n', nspowner, '', '', format(' ON SCHEMA %I', nspname), NULL, nspacl::text, xmin FROM pg_namespace
+UNION ALL SELECT 'database ' || oid, 'd', datdba, '', '', format(' ON DATABASE %I', datname), NULL, datacl::text, xmin FROM pg_database
+UNION ALL SELECT 'language ' || oid, 'l', lanowner, '', '', format(' ON LANGUAGE %I', lanname), NULL, lanacl::text, xmin FROM pg_language
+UNION ALL SELECT 'wrapper ' || oid, 'F', fdwowner, '', '', format(' ON FOREIGN DATA WRAPPER %I', fdwname), NULL, fdwacl::text, xmin
 FROM pg_foreign_data_wrapper
-UNION ALL SELECT 'server ' || oid, 'S', srvowner, '', '', format(' ON FOREIGN SERVER %I', srvname), NULL, srvacl::text
+UNION ALL SELECT 'server ' || oid, 'S', srvowner, '', '', format(' ON FOREIGN SERVER %I', srvname), NULL, srvacl::text, xmin
 FROM pg_foreign_server
-UNION ALL SELECT 'statistics ' || oid, NULL, stxowner, '', '', '', NULL, NULL FROM pg_statistic_ext
+UNION ALL SELECT 'statistics ' || oid, NULL, stxowner, '', '', '', NULL, NULL, xmin FROM pg_statistic_ext
 -- Of objects to come: those of one schema come on top of those of all, which stand in place of the server's own.
 UNION ALL SELECT format('to come %s.%s.%s', defaclrole, defaclnamespace, defaclobjtype),
     CASE WHEN defaclnamespace = 0 THEN CASE defaclobjtype WHEN 'S' THEN 's' ELSE defaclobjtype::text END END, defaclrole,
     format('ALTER DEFAULT PRIVILEGES FOR ROLE %s %s', defaclrole::regrole, 'IN SCHEMA ' || inside || ' '), '', ' ON ' || CASE defaclobjtype
     WHEN 'r' THEN 'TABLES' WHEN 'S' THEN 'SEQUENCES' WHEN 'f' THEN 'FUNCTIONS' WHEN 'T' THEN 'TYPES' WHEN 'n' THEN 'SCHEMAS'
-    ELSE 'LARGE OBJECTS' END, NULL, defaclacl::text
+    ELSE 'LARGE OBJECTS' END, NULL, defaclacl::text, pg_default_acl.xmin
 FROM pg_default_acl LEFT JOIN place ON place.oid = defaclnamespace;
 
 -- Runs the statement, and notes what undoes what it changed. Rights of columns go with those of their table, and come back with them.
--- Other databases of the server come and go meanwhile: only those count that the statement names.
+-- Other sessions change rights meanwhile: a visible row is this transaction's if its writer is still in progress.
 CREATE OR REPLACE FUNCTION lockstep.change_rights(statement text) RETURNS void LANGUAGE plpgsql AS $lockstep$
 DECLARE
     before jsonb := (SELECT coalesce(jsonb_agg(to_jsonb(known)), '[]') FROM lockstep.rights AS known WHERE rights IS NOT NULL);
@@ -45,15 +46,14 @@ BEGIN
         SELECT * FROM jsonb_to_recordset(before) AS one (
             place text, sort text, owner oid, head text, columns text, object text, relation oid, rights text)
     ), now AS (
-        SELECT * FROM lockstep.rights WHERE rights IS NOT NULL
+        SELECT * FROM lockstep.rights WHERE rights IS NOT NULL OR relation = ANY (ARRAY(SELECT relation FROM was WHERE columns <> ''))
     ), touched AS (
         SELECT coalesce(now.place, was.place) AS place, coalesce(now.head, was.head) AS head,
             coalesce(now.columns, was.columns) AS columns, coalesce(now.object, was.object) AS object,
             coalesce(now.relation, was.relation) AS relation, was.rights AS earlier, now.rights AS later,
             acldefault(coalesce(now.sort, was.sort)::"char", coalesce(now.owner, was.owner))::text AS usual
-        FROM was FULL JOIN now USING (place) WHERE was.rights IS DISTINCT FROM now.rights
-            AND (place NOT LIKE 'database %' OR statement ~* '\mdatabase\M'
-                AND strpos(lower(statement), lower(replace(coalesce(now.object, was.object), ' ON DATABASE ', ''))) > 0)
+        FROM was FULL JOIN now USING (place) WHERE CASE WHEN was.rights IS NOT DISTINCT FROM now.rights THEN false
+            WHEN now.writer IS NULL THEN place LIKE 'to come %' ELSE txid_status(txid_current() - age(now.writer)) = 'in progress' END
     ), side AS (
         SELECT touched.*, true AS is_later, one.* FROM touched, aclexplode(nullif(coalesce(later, usual), '{}')::aclitem[]) AS one
         UNION ALL SELECT touched.*, false, one.* FROM touched, aclexplode(nullif(coalesce(earlier, usual), '{}')::aclitem[]) AS one
@@ -116,7 +116,7 @@ CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid)
     INSERT INTO lockstep.changed (said, undo) SELECT statement, coalesce(array_agg(line ORDER BY rank, line), '{}') FROM lines
 $lockstep$;
 
--- The same for what is said of an object.
+-- The same for a comment. The statement locks its object, which tells it from those of other sessions.
 CREATE OR REPLACE FUNCTION lockstep.change_comment(statement text) RETURNS void LANGUAGE plpgsql AS $lockstep$
 DECLARE
     before jsonb := (SELECT coalesce(jsonb_agg(to_jsonb(known)), '[]') FROM pg_description AS known
@@ -130,6 +130,7 @@ BEGIN
     ), changed AS (
         SELECT classoid, objoid, objsubid, was.description FROM was FULL JOIN now USING (classoid, objoid, objsubid)
         WHERE was.description IS DISTINCT FROM now.description
+            AND objoid IN (SELECT coalesce(relation, objid) FROM pg_locks WHERE pid = pg_backend_pid())
     )
     INSERT INTO lockstep.changed (said, undo)
     SELECT statement, coalesce(array_agg(lockstep.commented(classoid, objoid, objsubid, description)), '{}') FROM changed;

@@ -117,17 +117,25 @@ pub(crate) fn delete(rule: &mut Rule<'_>, mut reader: Reader<'_>, tokens: &[Toke
             .touching(touched(rule.catalog, tokens)),
         None => whole(rule, &found, "delete from", tokens),
     };
-    if let Some((step, condition)) = drafts.steps.first_mut().zip(condition).filter(|_| !found.is_new) {
-        step.require(no_orphans(rule, &found, &condition.map_or_else(|| "1".to_owned(), render)));
+    if let Some(step) = drafts.steps.first_mut().filter(|_| !found.is_new) {
+        // Of a statement with more than a WHERE, any row may be deleted.
+        step.require(no_orphans(rule, &found, &condition.flatten().map_or_else(|| "1".to_owned(), render)));
     }
     Ok(drafts)
 }
 
-/// Steps run with foreign keys off, so `ON DELETE` neither refuses nor cascades. A table that the file writes later is the file's to repair.
+/// Steps run with foreign keys off, so `ON DELETE` neither refuses nor cascades. A table that the file later updates, empties or
+/// drops is the file's to repair.
 fn no_orphans(rule: &Rule<'_>, found: &Found, condition: &str) -> Vec<Assertion> {
     let is_written_later = |child: &str| {
         let child = child.to_lowercase();
-        rule.later.iter().any(|statement| Sqlite::words(&statement.sql).iter().take(3).any(|word| *word == child))
+        let repairs = |words: Vec<String>| match &Vec::from_iter(words.iter().map(String::as_str))[..] {
+            ["update", table, ..] | ["delete", "from", table, ..] | ["drop", "table", .., table] => {
+                *table == child
+            }
+            _ => false,
+        };
+        rule.later.iter().any(|statement| repairs(Sqlite::words(&statement.sql)))
     };
     let children = rule.catalog.schema.tables.iter().filter(|(child, _)| !is_written_later(child));
     let keys = children.flat_map(|(child, table)| table.constraints.values().map(move |key| (child, key)));

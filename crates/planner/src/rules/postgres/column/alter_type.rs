@@ -396,6 +396,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let shown = found.shown(&there.name);
     let come = Shadow {
         found,
+        original: &there.name,
         there,
         new,
         shown: format!("the new form of {shown}"),
@@ -405,6 +406,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     };
     let go = Shadow {
         found,
+        original: &there.name,
         there: &after,
         new: old,
         shown: format!("the old form of {shown}"),

@@ -58,7 +58,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let following = shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Misfit::Fails);
     let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Shadow<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
-        Ok(Shadow { found, there, new, shown, using: q(using), trigger, carried })
+        Ok(Shadow { found, original: from, there, new, shown, using: q(using), trigger, carried })
     };
     let shown = found.shown(to);
     let mut built = shadow::build(rule, &second_of(&before, coming, from, &trigger, to)?)?;

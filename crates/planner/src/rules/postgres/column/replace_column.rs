@@ -47,8 +47,10 @@ pub(crate) fn plan(
     let moves_default = new.default.is_none();
     let proven = format!("({using})::{}", new.data_type);
     let shown = found.shown(&to);
+    let original = &there.name;
     let shadow = |there, new: Column, using: &str, carried: &shadow::Carried| Shadow {
         found,
+        original,
         there,
         shown: found.shown(&new.name),
         new,

@@ -29,6 +29,8 @@ use std::collections::BTreeSet;
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {
     pub(crate) found: &'a Found,
+    /// The name that `found` has for the column.
+    pub(crate) original: &'a str,
     /// The column that is there.
     pub(crate) there: &'a Column,
     /// The column that comes beside it.
@@ -272,7 +274,7 @@ pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn
 
 fn filled(target: Target, shadow: &Shadow<'_>) -> Result<Draft, Refused> {
     // The key is on the form that is there.
-    let in_force = |column: String| if column == shadow.new.name { shadow.there.name.clone() } else { column };
+    let in_force = |column: String| if column == shadow.original { shadow.there.name.clone() } else { column };
     let key = shadow.found.key_or_place(target)?.into_iter().map(in_force).collect();
     let column = q(&shadow.new.name);
     let write = RowWrite::Copy(format!("{column} = {}", shadow.using));

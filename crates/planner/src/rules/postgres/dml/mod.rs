@@ -13,12 +13,14 @@ use crate::rules::postgres::{constraint, refused};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::row_writes;
 use crate::wording::{Hazard, hazard};
+use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{Expr, Ident, Insert, SetExpr, TableFactor, TableObject, TableWithJoins};
 
 pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let TableObject::TableName(written) = &insert.table else { return refused::without_rule(rule) };
-    let found = rule.assumed(Name::of(written)?);
+    let mut found = rule.assumed(Name::of(written)?);
+    found.is_new &= !has_parent_in_use(rule, &found.table);
     let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
     let Some(SetExpr::Values(values)) = insert.source.as_ref().map(|source| &*source.body) else {
         return Ok(row_writes::insert(rule, &found, sql, 0, None).with_hazard(Hazard::LongTransaction));
@@ -31,6 +33,14 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let key = constraint::primary_key(Known::Table(&found.table)).filter(|_| insert.on.is_none());
     let keys = key.and_then(|key| row_writes::Keys::of(&found, &key, columns, &rows));
     Ok(row_writes::insert(rule, &found, sql, values.rows.len(), keys))
+}
+
+/// Clients write to a new partition through its parent: not all of its rows are the change's own.
+fn has_parent_in_use(rule: &Rule<'_>, table: &Table) -> bool {
+    table.parents().any(|parent| {
+        !rule.catalog.is_created_here(parent)
+            || rule.catalog.schema.tables.get(parent).is_some_and(|parent| has_parent_in_use(rule, parent))
+    })
 }
 
 pub(crate) fn filter(condition: Option<&str>) -> String {

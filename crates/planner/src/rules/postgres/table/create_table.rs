@@ -9,7 +9,7 @@ use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, references, reparse, sync};
+use crate::rules::postgres::{column, reparse, sync};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -40,7 +40,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let table = in_catalog(rule, &name, create, &parents)?;
     let step = created(&name, create, &parents, reparse::toast_settings(&rule.statement.sql))?;
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
-        (Some(_), [parent]) => partition::with_default(rule, parent, keeping_rows(rule, &name, parent, step)),
+        (Some(_), [parent]) => partition::with_default(rule, parent, keeping_rows(&name, parent, step)),
         _ => step,
     });
     drafts.touches.extend(parents.iter().map(|parent| parent.name.key()));
@@ -49,10 +49,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
 }
 
 /// Clients of every release write to a new partition through its parent, so a revert drops it only while it is empty.
-fn keeping_rows(rule: &Rule<'_>, name: &Name, parent: &Found, mut step: Draft) -> Draft {
-    let inserts = |sql: &str| references::mentions(sql, "insert") && references::mentions(sql, &name.name);
-    // Rows that the file itself inserts have no revert of their own.
-    if parent.is_new || rule.later.iter().any(|statement| inserts(&statement.sql)) {
+fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
+    if parent.is_new {
         return step;
     }
     let message =

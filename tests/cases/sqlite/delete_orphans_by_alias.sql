@@ -1,0 +1,9 @@
+-- Neither an alias nor a later statement on the child table hides the orphans.
+-- blocked: no row of members points at a deleted row
+CREATE TABLE teams (id integer PRIMARY KEY, parent integer REFERENCES teams (id), closed integer);
+CREATE TABLE members (id integer PRIMARY KEY, team integer REFERENCES teams ON DELETE CASCADE);
+INSERT INTO teams VALUES (1, NULL, 1), (2, 1, 1), (3, NULL, 0);
+INSERT INTO members VALUES (1, 1), (2, 3);
+-- change
+DELETE FROM teams AS t WHERE t.closed;
+INSERT INTO members (id, team) VALUES (3, NULL);
