@@ -534,6 +534,11 @@ impl Stand {
     /// As the database says.
     pub async fn execute(&mut self, step_name: &str, action: &Action) -> Result<()> {
         self.version += 1;
+        self.run_job(step_name, action, Kind::Forward).await
+    }
+
+    /// Executes or reverts the newest version.
+    pub(crate) async fn run_job(&self, step_name: &str, action: &Action, kind: Kind) -> Result<()> {
         let mut action = action.clone();
         if let Action::Backfill(backfill) = &mut action {
             // Each batch has to get on with what the others did.
@@ -541,12 +546,12 @@ impl Stand {
         }
         let job = Job {
             version: Version(self.version),
-            base: Version(self.version - 1),
+            base: Version::BASELINE,
             hash: format!("hash-{}", self.version),
             step_name: step_name.to_owned(),
             action,
             fence: Fence(self.version),
-            kind: Kind::Forward,
+            kind,
             targets: vec![],
             scope: Default::default(),
             patience: Patience::default(),

@@ -10,6 +10,7 @@ pub mod corpus;
 pub mod disk;
 pub mod golden;
 pub mod golden_executor;
+pub mod golden_interrupted;
 pub mod golden_killed;
 pub mod golden_locks;
 mod grants;

@@ -121,6 +121,8 @@ stories! {
 }
 
 stories_of_agents! {
+    two_pipelines_apply_one_folder in migrations,
+    a_folder_is_planned_again_when_a_colleague_comes_between in migrations,
     client_paused_past_its_lease_stops in client,
     client_that_never_acknowledges_blocks_until_evicted in client,
     incompatible_client_is_refused in client,

@@ -27,3 +27,14 @@ async fn postgres() {
         assert!(died.iter().any(|at| at.starts_with(step)), "{name}: the node died in {died:#?} only");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn half_a_step_is_reverted_on_postgres() {
+    lockstep_tests::golden_interrupted::run_all(Target { engine: Engine::Postgres, version: 15 }).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn half_a_step_is_reverted_on_mariadb_or_mysql() {
+    let engine = lockstep_database::local_mysql::chosen();
+    lockstep_tests::golden_interrupted::run_all(Target { engine, version: 0 }).await;
+}

@@ -14,6 +14,8 @@ pub struct Blocker {
     pub reason: String,
     /// What an operator can do.
     pub remedy: String,
+    /// True for a node that has reported no problem, and has just not finished yet.
+    pub is_at_work: bool,
     /// Since when.
     pub since: Timestamp,
 }

@@ -35,7 +35,7 @@ pub struct Trial {
 pub struct Observation {
     /// The mean of each reading, in the unit of its kind.
     pub means: BTreeMap<Kind, u64>,
-    /// How many probes failed.
+    /// How many probes and health checks failed.
     pub probe_failures: u64,
 }
 

@@ -14,6 +14,9 @@ const HASH_CHARS: usize = 16;
 
 const SIDE_EFFECT: &str = "definition";
 
+/// In the name of everything that a change makes for some of its steps only.
+const HELPER: &str = "lockstep_";
+
 /// One named part of a schema.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Object {
@@ -76,7 +79,7 @@ impl fmt::Display for Object {
 pub enum Seen {
     /// There was none.
     Absent,
-    /// Its definition had this hash.
+    /// Its definition had this hash. For an object that is written, it also covers the names of what depends on it.
     Hash(String),
 }
 
@@ -150,8 +153,8 @@ impl Footprint {
     pub fn note_seen(&mut self, schema: &Schema, planned: &Schema) {
         let (found, planned) = (Definitions::of(schema), Definitions::of(planned));
         for claim in &mut self.claims {
-            let seen = found.seen(&claim.object);
-            claim.seen = (planned.seen(&claim.object) == seen).then_some(seen);
+            let seen = found.seen(claim);
+            claim.seen = (planned.seen(claim) == seen).then_some(seen);
         }
     }
 
@@ -159,7 +162,7 @@ impl Footprint {
     #[must_use]
     pub fn outdated(&self, schema: &Schema) -> Vec<&Object> {
         let found = Definitions::of(schema);
-        let is_other = |claim: &&Claim| claim.seen.as_ref().is_some_and(|seen| *seen != found.seen(&claim.object));
+        let is_other = |claim: &&Claim| claim.seen.as_ref().is_some_and(|seen| *seen != found.seen(claim));
         self.claims.iter().filter(is_other).map(|claim| &claim.object).collect()
     }
 }
@@ -210,6 +213,16 @@ fn folded(name: &str) -> String {
     name.split('(').next().unwrap_or(name).replace(['"', '`'], "").to_lowercase()
 }
 
+/// True when a definition has the last part of a name as a word.
+fn names(definition: &str, name: &str) -> bool {
+    let (definition, name) = (definition.to_lowercase(), folded(name));
+    let name = name.rsplit('.').next().unwrap_or_default();
+    let is_letter = |character: char| character.is_alphanumeric() || character == '_';
+    definition.match_indices(name).any(|(at, _)| {
+        !definition[..at].ends_with(is_letter) && !definition[at + name.len()..].starts_with(is_letter)
+    })
+}
+
 /// The definitions of a schema's objects.
 struct Definitions(BTreeMap<Object, String>);
 
@@ -218,7 +231,21 @@ impl Definitions {
         Self(schema.definitions())
     }
 
-    fn seen(&self, object: &Object) -> Seen {
+    /// Indexes, constraints, views and the like that name an object. A plan carries over only those that it knew.
+    fn dependents<'a>(&'a self, object: &'a Object) -> impl Iterator<Item = &'a Object> {
+        let depends = move |(known, definition): &(&Object, &String)| {
+            let is_plain_column =
+                known.kind == "column" && object.kind == "column" && !names(definition, "generated");
+            let is_scaffolding = known.name.contains(HELPER) || known.owner().contains(HELPER);
+            !is_plain_column
+                && !is_scaffolding
+                && names(definition, &object.name)
+                && (known.owner() == object.owner() || names(definition, object.owner()))
+        };
+        self.0.iter().filter(depends).map(|(known, _)| known)
+    }
+
+    fn seen(&self, Claim { object, writes, .. }: &Claim) -> Seen {
         let mut hasher = Sha256::new();
         let mut is_absent = true;
         let is_meant = |(known, _): &(&Object, &String)| {
@@ -230,6 +257,9 @@ impl Definitions {
         }
         if is_absent {
             return Seen::Absent;
+        }
+        if *writes && (object.table.is_none() || object.kind == "column") {
+            self.dependents(object).for_each(|dependent| hasher.update(format!("{dependent}\n")));
         }
         let mut hash = crate::version::hex(&hasher.finalize());
         hash.truncate(HASH_CHARS);

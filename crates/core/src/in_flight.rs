@@ -120,17 +120,32 @@ pub enum Preparation {
 /// Something on one database that stands in the way.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Obstacle {
-    /// Short and stable, e.g. `lock_held`, `violations`, `fingerprint`, `unreachable`, `lag`, `disk`.
-    pub kind: String,
+    /// What sort of obstacle it is.
+    pub kind: ObstacleKind,
     /// What, where, who, with names and numbers.
     pub message: String,
     /// What an operator can do about it.
     pub remedy: String,
 }
 
-impl Obstacle {
-    /// The kind of one that nothing removes: the change was planned on a schema that another change has altered since.
-    pub const OUTDATED: &str = "outdated";
+/// What decisions about an [`Obstacle`] go by.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ObstacleKind {
+    /// A transaction holds a lock that the step needs.
+    LockHeld,
+    /// Rows or objects break a precondition.
+    Violations,
+    /// The database rejects a statement.
+    Statement,
+    /// The agent lacks a right.
+    Permission,
+    /// The database takes no writes.
+    ReadOnly,
+    /// The database cannot be used.
+    Unreachable,
+    /// Another change has altered what this one was planned on. Nothing removes this obstacle.
+    Outdated,
 }
 
 /// A node's report that it executed.

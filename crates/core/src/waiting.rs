@@ -25,7 +25,9 @@ pub(crate) struct Wait<'a> {
 
 impl From<Wait<'_>> for Blocker {
     fn from(Wait { subject, name, cause, remedy, since }: Wait<'_>) -> Self {
-        Self { subject, name, reason: cause.to_string(), remedy: remedy.to_string(), since }
+        let is_at_work =
+            matches!(cause, Cause::NotReported | Cause::NotExecuted | Cause::NotReverted | Cause::NotRecorded);
+        Self { subject, name, is_at_work, reason: cause.to_string(), remedy: remedy.to_string(), since }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 use lockstep_core::Step;
-use lockstep_core::in_flight::Obstacle;
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
 use lockstep_core::step::Assertion;
 use std::time::Duration;
@@ -31,19 +31,22 @@ pub(crate) fn statements_of(step: &Step) -> impl Iterator<Item = &[String]> {
 /// An obstacle made of the error of a look that failed.
 pub(crate) fn failed_look(error: &Error) -> Obstacle {
     let (kind, remedy) = match error {
-        Error::Unreachable { .. } | Error::ConnectionLost { .. } => {
-            ("unreachable", "start the database or fix the connection to it; the agent tries again by itself")
+        Error::Unreachable { .. } | Error::ConnectionLost { .. } => (
+            ObstacleKind::Unreachable,
+            "start the database or fix the connection to it; the agent tries again by itself",
+        ),
+        Error::NoPermission { remedy, .. } | Error::ReadOnly { remedy, .. } => {
+            (ObstacleKind::Permission, remedy.as_str())
         }
-        Error::NoPermission { remedy, .. } | Error::ReadOnly { remedy, .. } => ("permission", remedy.as_str()),
-        Error::Busy { .. } => ("lock_held", "wait for the other writer or end it"),
-        _ => ("statement", "cancel the change, correct the step and submit it again"),
+        Error::Busy { .. } => (ObstacleKind::LockHeld, "wait for the other writer or end it"),
+        _ => (ObstacleKind::Statement, "cancel the change, correct the step and submit it again"),
     };
-    Obstacle { kind: kind.to_owned(), message: error.to_string(), remedy: remedy.to_owned() }
+    Obstacle { kind, message: error.to_string(), remedy: remedy.to_owned() }
 }
 
 /// An obstacle for a right that the agent lacks, with the statement that grants it.
 pub(crate) fn lacking(message: String, grant: &str) -> Obstacle {
-    Obstacle { kind: "permission".to_owned(), message, remedy: format!("let an administrator run {grant}") }
+    Obstacle { kind: ObstacleKind::Permission, message, remedy: format!("let an administrator run {grant}") }
 }
 
 /// Rows of the catalog that are reported for one assertion.
@@ -84,7 +87,7 @@ impl Violation {
 
     pub(crate) fn into_obstacle(self) -> Obstacle {
         let remedy = format!("{}; the agent looks again by itself", self.remedy);
-        Obstacle { kind: "violations".to_owned(), message: self.problem, remedy }
+        Obstacle { kind: ObstacleKind::Violations, message: self.problem, remedy }
     }
 
     pub(crate) fn into_error(self, database: &str) -> Error {

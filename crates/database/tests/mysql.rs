@@ -18,6 +18,7 @@ mod tls;
 
 use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
 use lockstep_core::Engine;
+use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Fence, Version};
 use lockstep_database::Job;
@@ -362,7 +363,7 @@ async fn missing_rights_are_named_with_what_to_grant() {
     let remedies = async |database: &Arc<dyn lockstep_database::Database>| {
         let missing = database.missing_rights().await.unwrap();
         let obstacles = database.preflight(&conformance::locks::step(Vec::new()), &Default::default()).await;
-        let of_rights = obstacles.iter().filter(|obstacle| obstacle.kind == "permission");
+        let of_rights = obstacles.iter().filter(|obstacle| obstacle.kind == ObstacleKind::Permission);
         assert_eq!(of_rights.cloned().collect::<Vec<_>>(), missing);
         missing.into_iter().map(|obstacle| obstacle.remedy).collect::<Vec<_>>()
     };

@@ -4,6 +4,7 @@ mod conformance;
 
 use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, statements};
 use lockstep_core::Engine;
+use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_database::Error;
 
@@ -85,7 +86,7 @@ async fn a_missing_file_is_not_made() {
         assert!(error.to_string().contains(wanted), "{error}");
         assert!(!std::path::Path::new(&dsn).exists());
         assert!(!database.health().await.reachable);
-        assert_eq!(database.preflight(&nothing(), &Default::default()).await[0].kind, "unreachable");
+        assert_eq!(database.preflight(&nothing(), &Default::default()).await[0].kind, ObstacleKind::Unreachable);
     }
 }
 

@@ -15,6 +15,8 @@ pub struct Settings {
     pub patience: Patience,
     /// A step that could not be executed for so long is reported as failed.
     pub execute_deadline: Duration,
+    /// Work that has not ended so long after it was cancelled loses its connection, as in a crash.
+    pub cancel_deadline: Duration,
     /// The first pause after a failed attempt; doubled with each one more, with jitter.
     pub retry_pause_first: Duration,
     /// The longest pause after a failed attempt.
@@ -69,6 +71,7 @@ impl Default for Settings {
             limits: Limits::default(),
             patience: Patience::default(),
             execute_deadline: seconds(300),
+            cancel_deadline: seconds(30),
             retry_pause_first: Duration::from_millis(200),
             retry_pause_max: seconds(10),
             recheck_interval: seconds(1),

@@ -131,7 +131,10 @@ impl Claims<'_> {
             _ => &[],
         });
         words.words.extend(keys.map(|key| key.to_lowercase()));
+        self.name_triggered_tables(&mut words);
         let tables = self.mentioned_tables(&mut words);
+        // A trigger or function needs a table even if it names none of its columns.
+        self.reads.extend(tables.keys().map(|name| Object::side_effect(name)));
         self.add_helpers(&words, tables.keys());
         // A copy holds the columns that the table had when it was planned.
         let copies = makes_table && verb == "alter";
@@ -188,6 +191,23 @@ impl Claims<'_> {
             self.writes.insert(Object::part("options", &name, ""));
         }
         Some(())
+    }
+
+    /// A trigger function uses the columns of tables that it does not name.
+    fn name_triggered_tables(&self, words: &mut Words) {
+        for function in self.writes.iter().filter(|object| object.kind == "function") {
+            let calls = |trigger: &String| {
+                let mut definition = Words::default();
+                definition.add(trigger);
+                definition.has(bare(&function.name))
+            };
+            if words.has(bare(&function.name)) {
+                let tables = self.before.schema.tables.iter();
+                tables
+                    .filter(|(_, table)| table.triggers.values().any(calls))
+                    .for_each(|(name, _)| words.add(name));
+            }
+        }
     }
 
     /// What the expressions and statements in a statement's directives depend on.
@@ -483,6 +503,10 @@ impl Words {
     /// Adds what a person has written.
     fn add_written(&mut self, sql: &str) {
         self.add(sql);
+        // An INSERT without a list of columns.
+        let lower = sql.to_lowercase().replace('(', " ( ");
+        let parts: Vec<&str> = lower.split_whitespace().collect();
+        self.has_star |= parts.windows(3).any(|parts| matches!(parts, ["into", _, "values" | "select"]));
         self.has_star |= sql.match_indices('*').any(|(at, _)| {
             let before = sql[..at].trim_end().to_lowercase();
             before.ends_with(['.', ','])

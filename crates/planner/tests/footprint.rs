@@ -188,3 +188,45 @@ fn a_plan_knows_what_it_was_based_on() {
     let next = plan(target, "next.sql", "next", text, &mut catalog).unwrap().change.footprint.unwrap();
     assert!(next.claims.iter().any(|claim| claim.object.name == "mail" && claim.seen.is_none()), "{next:?}");
 }
+
+/// Plans a change, and moves the catalog on.
+fn applied(target: Target, catalog: &mut Catalog, text: &str) -> Footprint {
+    plan(target, "change.sql", "change", text, catalog)
+        .unwrap_or_else(|error| panic!("{error}"))
+        .change
+        .footprint
+        .unwrap()
+}
+
+#[test]
+fn a_plan_is_outdated_by_what_is_attached_to_its_column_later() {
+    let footprint = footprint(Engine::Postgres, "ALTER TABLE orders ALTER buyer TYPE bigint").unwrap();
+    for (other, is_outdated) in [
+        ("CREATE UNIQUE INDEX one_each ON orders (buyer)", true),
+        ("ALTER TABLE orders ADD CHECK (buyer > 0)", true),
+        ("ALTER TABLE orders ADD FOREIGN KEY (buyer) REFERENCES users (id)", true),
+        ("CREATE VIEW buyers AS SELECT buyer FROM orders", true),
+        ("CREATE INDEX by_name ON orders (name)", false),
+        ("CREATE TABLE bids (buyer int PRIMARY KEY)", false),
+    ] {
+        let (target, mut catalog) = catalog(Engine::Postgres);
+        applied(target, &mut catalog, other);
+        assert_eq!(!footprint.outdated(&catalog.schema).is_empty(), is_outdated, "{other}");
+    }
+}
+
+#[test]
+fn a_trigger_is_built_on_what_its_body_uses() {
+    for (first, body) in [
+        ("CREATE TABLE audit (number int)", "DELETE FROM audit"),
+        ("ALTER TABLE users ADD COLUMN seen int", "NEW.seen := 1"),
+        ("ALTER TABLE carts ADD COLUMN size int", "INSERT INTO carts VALUES (1, 2)"),
+    ] {
+        let (target, mut catalog) = catalog(Engine::Postgres);
+        let second = format!(
+            "CREATE OR REPLACE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {body}; RETURN NEW; END $$"
+        );
+        let [first, second] = [first, &second].map(|text| applied(target, &mut catalog, text));
+        assert!(first.meets(&second).is_some(), "{body}");
+    }
+}

@@ -39,12 +39,13 @@ fn text_of(plan: &Plan) -> String {
         let _ = writeln!(text, "  revert {:#?}", step.revert);
         let _ = writeln!(
             text,
-            "  only if {:?}; clients {:?}; approval {}{}{}",
+            "  only if {:?}; clients {:?}; approval {}{}{}{}",
             step.preconditions,
             step.requires,
             step.needs_approval,
             if step.approval_reason.is_empty() { String::new() } else { format!(": {}", step.approval_reason) },
             if step.is_scaffolding { "; scaffolding" } else { "" },
+            if step.is_housekeeping { "; housekeeping" } else { "" },
         );
         let _ = writeln!(text, "  impact {:?}", note.impact);
     }

@@ -3,7 +3,9 @@
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::footprint::{Footprint, Object, Seen};
-use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
+use lockstep_core::in_flight::{
+    Failure, InFlight, Measurement, Obstacle, ObstacleKind, Preparation, RevertReason, Stage,
+};
 use lockstep_core::limits::{Breach, Kind, Limits, Stop};
 use lockstep_core::node::{self, Addresses, Fingerprint, Node};
 use lockstep_core::progress::{Activity, LockHolder, Progress};
@@ -136,7 +138,7 @@ fn step_statuses() -> Vec<StepStatus> {
 
 fn stages() -> Vec<Stage> {
     let failure = Failure { message: "lock timeout".into(), at: Timestamp(5) };
-    let obstacle = Obstacle { kind: "lag".into(), message: "12 s behind".into(), remedy: "wait".into() };
+    let obstacle = Obstacle { kind: ObstacleKind::ReadOnly, message: "12 s behind".into(), remedy: "wait".into() };
     let not_ready = Preparation::NotReady { obstacles: vec![obstacle], since: Timestamp(3) };
     let ready = Preparation::Ready;
     let mut stages = vec![
@@ -182,6 +184,7 @@ fn gate() -> view::Gate {
         Subject::Cluster,
     ];
     let blocker = |subject| Blocker {
+        is_at_work: true,
         subject,
         name: "shard-1".into(),
         reason: "has not reported".into(),
@@ -537,6 +540,7 @@ fn catalogs() {
         schema,
         sizes: [("public.users".into(), size(Some(8))), ("public.other".into(), size(None))].into(),
         silences_triggers: true,
+        ignored: vec!["events_p*".into()],
     };
     check::<_, v1::Catalog>(catalog.clone());
     refuse::<view::Catalog, _>(v1::Catalog { schema: None, ..catalog.clone().into() }, "schema");

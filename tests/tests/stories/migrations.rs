@@ -67,6 +67,43 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     cluster.finish().await;
 }
 
+/// Each plans all files before the other has submitted any.
+pub(crate) async fn two_pipelines_apply_one_folder(engine: Engine) {
+    let cluster = Cluster::start(engine, 1).await;
+    let folder = tempfile::tempdir().expect("there is room for temporary files");
+    for (name, sql) in [("0001_email", EMAIL), ("0002_orders", ORDERS)] {
+        std::fs::write(folder.path().join(format!("{name}.sql")), sql).expect("the folder is ours");
+    }
+    let (one, other) = tokio::join!(apply(&cluster, folder.path()), apply(&cluster, folder.path()));
+    [one, other].iter().for_each(assert_ok);
+    cluster.finish().await;
+}
+
+/// The second file copies a table. An index that came while the first one waited must not be lost in the copy.
+pub(crate) async fn a_folder_is_planned_again_when_a_colleague_comes_between(engine: Engine) {
+    let cluster = Cluster::start(engine, 1).await;
+    let (folder, index) =
+        (tempfile::tempdir().expect("there is room"), cluster.shards.directory().join("index.sql"));
+    for (file, sql) in [
+        (folder.path().join("1_drop.sql"), "ALTER TABLE users DROP COLUMN mail;"),
+        (folder.path().join("2_rename.sql"), "ALTER TABLE users RENAME COLUMN name TO title;"),
+        (index.clone(), "CREATE UNIQUE INDEX users_by_name ON users (name);"),
+    ] {
+        std::fs::write(file, sql).expect("the folder is ours");
+    }
+    let (applied, ()) = tokio::join!(apply(&cluster, folder.path()), async {
+        cluster.wait_for("1_drop", Status::AwaitingApproval).await;
+        assert_ok(&apply(&cluster, &index).await);
+        for name in ["1_drop", "2_rename"] {
+            cluster.wait_for(name, Status::AwaitingApproval).await;
+            assert_eq!(cluster.program(&["change", "approve", name, "--all"]).await.0, Some(0));
+        }
+    });
+    assert_ok(&applied);
+    assert!(stderr(&applied).contains("planning again"), "{}", stderr(&applied));
+    cluster.finish().await;
+}
+
 /// A release that does not know the new name keeps clients from being switched to it, when all copying is done.
 pub(crate) async fn a_cancelled_copy_leaves_nothing_behind(engine: Engine) {
     const CHANGE: &str = "0001_full_name";

@@ -33,6 +33,7 @@ pub(super) struct Databases {
     pub(super) around: Arc<Surroundings>,
     pub(super) teller: Teller,
     pub(super) slots: Arc<Slots>,
+    pub(super) memory: Arc<Memory>,
     pub(super) joining: Semaphore,
     /// Cancelled: work stops at its next boundary.
     pub(super) stop: CancellationToken,
@@ -147,7 +148,7 @@ impl Databases {
             reporter: self.around.clone(),
             neighbours: self.around.clone(),
             sink: Arc::new(self.teller.of(name)),
-            memory: Arc::new(Memory::of(&self.config.data_dir, name)),
+            memory: self.memory.clone(),
             slots: Arc::clone(&self.slots),
             settings: self.config.executor_settings(),
         }

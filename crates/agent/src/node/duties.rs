@@ -18,6 +18,10 @@ use tokio::time::Instant;
 const WAKE_PAUSE_EACH: Duration = Duration::from_millis(5);
 const WAKE_PAUSE_MAX: Duration = Duration::from_secs(1);
 
+/// Reports of an agent's reconcilers are sent at the end of a window, so that they share a round of consensus.
+const REPORT_WINDOW_EACH: Duration = Duration::from_millis(1);
+const REPORT_WINDOW_MAX: Duration = Duration::from_millis(200);
+
 /// The reconciler's view of the cluster.
 pub(super) struct Surroundings {
     pub(super) consensus: Consensus,
@@ -26,6 +30,9 @@ pub(super) struct Surroundings {
     pub(super) applied: watch::Sender<LogIndex>,
     pub(super) leases: Leases,
     pub(super) reports: soft::Reports,
+    /// One for each database; at least 1.
+    pub(super) reconcilers: u32,
+    pub(super) started: Instant,
 }
 
 impl Surroundings {
@@ -38,13 +45,13 @@ impl Surroundings {
 
     /// Passes on that the state has moved: at once when a step enters another stage, otherwise less often the more reconcilers there
     /// are. Each report of each node would wake them all.
-    pub(super) async fn wake_reconcilers(self: Arc<Self>, reconcilers: u32) {
+    pub(super) async fn wake_reconcilers(self: Arc<Self>) {
         let stages = || {
             self.consensus.with_state(|state| {
                 Vec::from_iter(state.flights().map(|flight| (flight.version, flight.stage.name())))
             })
         };
-        let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * (reconcilers - 1));
+        let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * (self.reconcilers - 1));
         let mut applied = self.consensus.applied();
         applied.mark_changed();
         while applied.changed().await.is_ok() {
@@ -77,6 +84,10 @@ impl StateSource for Surroundings {
 #[async_trait]
 impl Reporter for Surroundings {
     async fn report(&self, report: Command) -> Result<(), ReportError> {
+        let window = REPORT_WINDOW_MAX.min(REPORT_WINDOW_EACH * (self.reconcilers - 1));
+        if let Some(passed) = self.started.elapsed().as_nanos().checked_rem(window.as_nanos()) {
+            tokio::time::sleep(window - Duration::from_nanos(passed as u64)).await;
+        }
         let committed = self.propose(report).await.map_err(|error| ReportError::Unavailable(error.to_string()))?;
         committed.result.map(|_| ()).map_err(ReportError::Refused)
     }

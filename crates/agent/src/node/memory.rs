@@ -1,20 +1,25 @@
 //! The definitions of the expected objects, in a file of the data directory: with it an agent can say how an object differs, even
 //! after a restart. Nothing is decided by it, so a file that is lost, old or unreadable does no harm.
 
+use lockstep_core::node::Fingerprint;
 use lockstep_executor::{Definitions, SchemaMemory};
+use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
-/// See the module.
+/// Shared by the databases of an agent: they have the same schema.
 pub(super) struct Memory {
     file: PathBuf,
+    /// The hashes in the file.
+    written: Mutex<BTreeSet<Fingerprint>>,
 }
 
 impl Memory {
-    pub(super) fn of(directory: &Path, node: &str) -> Self {
-        Self { file: directory.join(format!("definitions-{node}.json")) }
+    pub(super) fn of(directory: &Path) -> Self {
+        Self { file: directory.join("definitions.json"), written: Mutex::default() }
     }
 
     fn write(&self, definitions: &Definitions) -> std::io::Result<()> {
@@ -34,6 +39,11 @@ impl SchemaMemory for Memory {
     }
 
     fn keep(&self, definitions: &Definitions) {
+        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        if definitions.keys().all(|hash| written.contains(hash)) {
+            return;
+        }
+        *written = definitions.keys().cloned().collect();
         if let Err(error) = self.write(definitions) {
             tracing::warn!(file = %self.file.display(), %error, "the definitions are not kept; differences may go unnamed");
         }
@@ -47,11 +57,11 @@ mod tests {
     #[test]
     fn what_was_kept_is_recalled_and_a_bad_file_is_nothing() {
         let directory = tempfile::tempdir().unwrap();
-        let memory = Memory::of(directory.path(), "shard-1");
+        let memory = Memory::of(directory.path());
         assert!(memory.recall().is_empty());
         let definitions = Definitions::from([Default::default()]);
         memory.keep(&definitions);
-        assert_eq!(Memory::of(directory.path(), "shard-1").recall(), definitions);
+        assert_eq!(Memory::of(directory.path()).recall(), definitions);
         std::fs::write(&memory.file, "{").unwrap();
         assert!(memory.recall().is_empty());
     }

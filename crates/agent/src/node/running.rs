@@ -267,6 +267,8 @@ impl Parts {
             agent_name,
             applied: watch::Sender::default(),
             reports: Default::default(),
+            reconcilers: config.database.len() as u32,
+            started: tokio::time::Instant::now(),
             leases: leases.clone(),
         });
         let hub = Arc::new(Hub::default());
@@ -283,7 +285,7 @@ impl Parts {
         others.extend([
             tokio::spawn(site),
             tokio::spawn(teller.clone().publish(consensus.clone())),
-            tokio::spawn(Arc::clone(&around).wake_reconcilers(config.database.len() as u32)),
+            tokio::spawn(Arc::clone(&around).wake_reconcilers()),
         ]);
         let databases = Databases {
             config: config.clone(),
@@ -293,6 +295,7 @@ impl Parts {
             around,
             teller,
             slots: Slots::new(parallel).into(),
+            memory: super::memory::Memory::of(&config.data_dir).into(),
             joining: Semaphore::new(parallel),
             stop: stop_work.clone(),
         };

@@ -22,6 +22,7 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
         schema,
         sizes: sizes.tables,
         silences_triggers: sizes.silences_triggers,
+        ignored: context.own.ignored.clone(),
     })
 }
 
@@ -64,6 +65,7 @@ mod tests {
                 schema,
                 sizes: [].into(),
                 silences_triggers: false,
+                ignored: Vec::new(),
             })
         };
         assert!(of(1_000).is_ok());

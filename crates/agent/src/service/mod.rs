@@ -43,6 +43,8 @@ pub(crate) struct Own {
     databases: Vec<(String, Arc<dyn Database>)>,
     /// Data source name of a server for rehearsals.
     pub(crate) shadow: Option<Secret>,
+    /// The patterns of `drift.ignore`.
+    ignored: Vec<String>,
     /// For the changes that this agent receives.
     pub(crate) defaults: lockstep_core::change::Defaults,
 }
@@ -57,6 +59,7 @@ impl Own {
             agent_name: config.name.clone(),
             databases: databases.collect::<Result<_, _>>()?,
             shadow: config.shadow.dsn.clone(),
+            ignored: config.drift.ignore.clone(),
             defaults: config.change_defaults(),
         })
     }

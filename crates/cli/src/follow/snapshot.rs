@@ -14,14 +14,6 @@ const BLOCKERS_SHOWN_MAX: usize = 5;
 /// A node that has not answered for so long, and tells of no work, is named as a blocker.
 const AT_WORK_MS: u64 = 10_000;
 
-/// How reasons begin that say no more than that a node is not done yet.
-const AT_WORK_REASONS: [&str; 4] = [
-    "has not executed yet",
-    "has not reverted yet",
-    "has not written its ledger yet",
-    "has not said whether it is ready",
-];
-
 /// How far a change is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Snapshot {
@@ -163,8 +155,7 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
 fn is_at_work(view: &Change, blocker: &Blocker, now: Timestamp) -> bool {
     let Subject::Node(node) = blocker.subject else { return false };
     let tells = |report: &NodeProgress| report.node == node && report.age_ms < AT_WORK_MS;
-    AT_WORK_REASONS.iter().any(|reason| blocker.reason.starts_with(reason))
-        && (now.since_ms(blocker.since) < AT_WORK_MS || view.progress.iter().any(tells))
+    blocker.is_at_work && (now.since_ms(blocker.since) < AT_WORK_MS || view.progress.iter().any(tells))
 }
 
 /// What a change that failed or was cancelled left in the databases.
@@ -181,7 +172,7 @@ fn left(view: &Change) -> String {
 /// What the end of a change means, in one line.
 pub(crate) fn ending(view: &Change) -> String {
     let name = &view.change.name;
-    let total = view.change.steps.len();
+    let total = view.change.planned().count();
     let reverted = view.change.steps.iter().find_map(|record| match &record.status {
         StepStatus::Reverted { reason, .. } => Some(format!("step {} was reverted: {reason}", record.step.name)),
         _ => None,

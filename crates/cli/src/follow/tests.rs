@@ -31,7 +31,7 @@ fn executing() -> Change {
     view.progress = vec![sample::progress()];
     let gate = view.gate.as_mut().unwrap();
     gate.gate.blockers.truncate(1);
-    gate.gate.blockers[0].reason = "has not executed yet: backfill of users".to_owned();
+    gate.gate.blockers[0].is_at_work = true;
     view
 }
 

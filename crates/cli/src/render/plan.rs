@@ -168,6 +168,11 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
             "once all clients have left the old column or table, it is kept {kept}; --retention changes that"
         ));
     }
+    if let Some(first) = plan.planned.change.steps.iter().position(|step| step.is_housekeeping) {
+        remarks.push(format!(
+            "it is complete after step {first}; the rest is housekeeping, one retention time later"
+        ));
+    }
     if !plan.irreversible.is_empty() {
         remarks.push(
             look.paint(Tone::Bad, &format!("nothing can undo, once begun: {}", plan.irreversible.join(", "))),

@@ -9,7 +9,9 @@ pub(crate) fn repair(node: &Node) -> String {
     let drift = match (&node.drift, &node.status) {
         (Some(drift), _) => drift,
         (None, Status::Quarantined { reason, .. }) => return format!("{name} is quarantined: {reason}"),
-        (None, _) => return format!("{name} has no drift: there is nothing to repair"),
+        (None, _) => {
+            return format!("{name} had no drift when its agent last compared it: there is nothing to repair");
+        }
     };
     let mut lines = vec![format!("{name} has drift; in its database:")];
     lines.extend(drift.differences.iter().map(|difference| format!("  {}", undo(difference))));

@@ -213,7 +213,10 @@ fn drift() -> Option<Drift> {
 #[test]
 fn a_node_is_repaired_object_by_object() {
     let mut node = sample::members(7).remove(1).node;
-    assert_eq!(super::repair(&node), "shard-b has no drift: there is nothing to repair");
+    assert_eq!(
+        super::repair(&node),
+        "shard-b had no drift when its agent last compared it: there is nothing to repair"
+    );
     node.drift = drift();
     insta::assert_snapshot!("repair", super::repair(&node));
     node.status = core_node::Status::Quarantined { reason: "it was restored".to_owned(), since: ago(9) };

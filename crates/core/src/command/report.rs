@@ -5,7 +5,7 @@ use super::drift::set_drift_of_step;
 use crate::event::Event;
 use crate::gate;
 use crate::ids::{NodeId, Version};
-use crate::in_flight::{Execution, Failure, InFlight, Obstacle, Preparation, RevertReason, Stage};
+use crate::in_flight::{Execution, Failure, InFlight, ObstacleKind, Preparation, RevertReason, Stage};
 use crate::message::{Action, Reason, Refusal, Staleness};
 use crate::objects::Delta;
 use crate::state::{Context, State};
@@ -30,7 +30,7 @@ pub(super) fn preparation(
             Some(Preparation::NotReady { since, .. }) => *since,
             _ => context.at,
         };
-        let obstacle = obstacles.iter().find(|found| found.kind == Obstacle::OUTDATED);
+        let obstacle = obstacles.iter().find(|found| found.kind == ObstacleKind::Outdated);
         outdated = obstacle.map(|obstacle| format!("{}; {}", obstacle.message, obstacle.remedy));
     }
     reports.insert(id, preparation);

@@ -3,7 +3,7 @@
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role};
 use lockstep_core::footprint::{Footprint, Object};
-use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation, Stage};
+use lockstep_core::in_flight::{Execution, Measurement, Obstacle, ObstacleKind, Preparation, Stage};
 use lockstep_core::limits::{Breach, Kind};
 use lockstep_core::node::{Addresses, Candidate, Fingerprint};
 use lockstep_core::objects::Delta;
@@ -127,7 +127,8 @@ pub(crate) fn assertion() -> Assertion {
 }
 
 pub(crate) fn obstacle(kind: &str) -> Obstacle {
-    Obstacle { kind: kind.to_owned(), message: format!("{kind} on users"), remedy: format!("clear {kind}") }
+    let typed = serde_json::from_value(kind.into()).unwrap_or(ObstacleKind::LockHeld);
+    Obstacle { kind: typed, message: format!("{kind} on users"), remedy: format!("clear {kind}") }
 }
 
 pub(crate) fn not_ready(kind: &str) -> Preparation {

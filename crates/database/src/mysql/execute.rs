@@ -8,7 +8,7 @@ use super::{backfill, engines, one_by_one, preflight, statement};
 use crate::control::Control;
 use crate::decision::{self, Begin, Decision, decide};
 use crate::error::Error;
-use crate::job::Job;
+use crate::job::{Job, Kind};
 use crate::ledger::{Reached, State};
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
@@ -29,8 +29,16 @@ pub(super) async fn execute(
 }
 
 async fn execute_in(run: &mut Run<'_>) -> Result<Measurement, Error> {
-    if decision::may_need_nothing(run.job) && !run.write(&IsDue).await? {
-        return Ok(run.measurement(0, 0));
+    if decision::may_need_nothing(run.job) {
+        let is_done = match run.write(&Decide).await? {
+            Decision::Resume(row) if run.job.kind == Kind::Revert => {
+                one_by_one::revert_if_untouched(run, &row).await?
+            }
+            decision => !decision.is_due(),
+        };
+        if is_done {
+            return Ok(run.measurement(0, 0));
+        }
     }
     if let Action::Statements { statements, .. } = &run.job.action {
         check(&run.server.place, &mut run.connection, &run.job.step_name, statements).await?;
@@ -66,18 +74,18 @@ pub(super) async fn check(
 }
 
 /// Whether the action has to be run. If not, the job is finished in the same transaction.
-struct IsDue;
+struct Decide;
 
 #[async_trait::async_trait]
-impl Work for IsDue {
-    type Output = bool;
+impl Work for Decide {
+    type Output = Decision;
 
     fn is_of_the_ledger_only(&self) -> bool {
         true
     }
 
-    async fn run(&self, here: &mut Here<'_>) -> Result<bool, Error> {
-        Ok(decide_and_record(here).await?.is_due())
+    async fn run(&self, here: &mut Here<'_>) -> Result<Decision, Error> {
+        decide_and_record(here).await
     }
 }
 

@@ -14,7 +14,8 @@ use super::statement;
 use super::transaction::{Here, Run, Work};
 use crate::decision::Begin;
 use crate::error::Error;
-use crate::ledger::{Reached, State};
+use crate::job::Kind;
+use crate::ledger::{Reached, Row, State};
 use lockstep_core::in_flight::Measurement;
 
 /// Where a list of statements stands, as the ledger keeps it: `2`, or `2 <fingerprint>` while the third is running.
@@ -89,6 +90,18 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     }
     run.write(&Confirm { state: run.job.kind.done(), reached: Reached::default() }).await?;
     Ok(run.measurement(0, 0))
+}
+
+/// Finds out whether a step that was interrupted at its first statement had any effect, and records it as reverted if not.
+/// Its revert must not run then: one that exchanges two names would succeed all the same.
+pub(super) async fn revert_if_untouched(run: &mut Run<'_>, row: &Row) -> Result<bool, Error> {
+    let cursor = Cursor::parse(row.cursor.as_deref()).filter(|_| row.kind == Kind::Forward && row.batches == 0);
+    let Some(Cursor { done: 0, before }) = cursor else { return Ok(false) };
+    if before.is_some() && before != Some(fingerprint(run).await?) {
+        return Ok(false);
+    }
+    run.write(&Confirm { state: State::Reverted, reached: Reached::default() }).await?;
+    Ok(true)
 }
 
 /// True when the server itself said that the statement failed; what drops a list may have dropped a part of it.

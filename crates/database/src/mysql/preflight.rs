@@ -11,7 +11,7 @@ use super::transaction::Run;
 use crate::error::{Error, beginning};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
-use lockstep_core::in_flight::Obstacle;
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Assertion;
 use lockstep_core::{Engine, Step};
 use mysql_async::Conn;
@@ -58,7 +58,7 @@ async fn read_only(server: &Server, connection: &mut Conn) -> Result<Option<Obst
     let read_only: Option<u8> =
         connection.query_first(READ_ONLY).await.map_err(|error| meaning(&server.place, READ_ONLY, &error))?;
     Ok((read_only == Some(1)).then(|| Obstacle {
-        kind: "read_only".to_owned(),
+        kind: ObstacleKind::ReadOnly,
         message: format!("{} takes no writes: read_only is set", server.place),
         remedy: "point the agent at the primary, or lift read_only".to_owned(),
     }))
@@ -90,7 +90,7 @@ async fn old_transactions(
     let rows: Vec<(u64, String, String, i64, Option<String>)> =
         connection.query(&sql).await.map_err(|error| not_seen(server, &error))?;
     let describe = |(id, user, host, age_ms, query): (u64, String, String, i64, Option<String>)| Obstacle {
-        kind: "lock_held".to_owned(),
+        kind: ObstacleKind::LockHeld,
         message: format!(
             "a transaction of connection {id} (user {user}, from {host}) is open since {age_ms} ms and {certainly} {}; \
              its present statement: {}",

@@ -23,6 +23,11 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         return Ok(run.measurement(0, 0));
     };
     let Begin { reached, resumed, undoes_unfinished_work } = begin;
+    if !resumed && statements.first().is_some_and(|first| !refuses_transactions(first)) {
+        // Until the first statement commits, there is nothing to revert.
+        let reached = Reached { cursor: Some("0".to_owned()), ..Reached::default() };
+        run.write(&Confirm { state: State::Claimed, reached }).await?;
+    }
     let done = reached.cursor.and_then(|cursor| cursor.parse().ok()).unwrap_or(0);
     for (position, statement) in statements.iter().enumerate().skip(done) {
         let in_doubt = undoes_unfinished_work || (resumed && position == done);

@@ -8,7 +8,7 @@ use crate::error::{Error, beginning};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
 use lockstep_core::Step;
-use lockstep_core::in_flight::Obstacle;
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Assertion;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
@@ -40,7 +40,7 @@ async fn standby(server: &Server, client: &Client) -> Result<Option<Obstacle>, E
     let sql = "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean";
     let row = client.query_one(sql, &[]).await.map_err(|error| meaning(&server.place, sql, &error))?;
     Ok(row.get::<_, bool>(0).then(|| Obstacle {
-        kind: "read_only".to_owned(),
+        kind: ObstacleKind::ReadOnly,
         message: format!("{} takes no writes: it is a standby or set to read-only", server.place),
         remedy: "point the agent at the primary, or lift default_transaction_read_only".to_owned(),
     }))
@@ -74,7 +74,7 @@ fn held(row: &tokio_postgres::Row) -> Obstacle {
         (row.get(0), row.get(1), row.get(2), row.get(3));
     let (query, tables): (&str, &str) = (row.get(4), row.get(5));
     Obstacle {
-        kind: "lock_held".to_owned(),
+        kind: ObstacleKind::LockHeld,
         message: format!(
             "a transaction of process {pid} (user {user}, application `{application}`) holds {tables} since {age_ms} ms; \
              its last statement: {}",
@@ -94,7 +94,7 @@ async fn prepared_transactions(server: &Server, client: &Client, limits: &Limits
     let describe = |row: &tokio_postgres::Row| {
         let (name, owner, age_ms): (&str, &str, i64) = (row.get(0), row.get(1), row.get(2));
         Obstacle {
-            kind: "lock_held".to_owned(),
+            kind: ObstacleKind::LockHeld,
             message: format!("the prepared transaction `{name}` of {owner} waits for its end since {age_ms} ms"),
             remedy: "end it: COMMIT PREPARED or ROLLBACK PREPARED".to_owned(),
         }

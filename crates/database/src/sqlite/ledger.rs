@@ -171,9 +171,13 @@ pub(super) fn write(here: &Here<'_>, job: &Job, state: State, reached: &Reached)
 /// Rows above a version.
 pub(super) fn rows_after(here: &Here<'_>, after: Version, rows_max: u32) -> Result<Vec<Row>, Error> {
     check_format(here)?;
-    let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep_ledger WHERE version > ?1 ORDER BY version LIMIT ?2");
+    let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep_ledger WHERE version > ?1 ORDER BY version");
     let raw = here.own(here.connection.prepare_cached(&sql).and_then(|mut statement| {
-        statement.query_map((signed(after.0), rows_max), RawRow::read)?.collect::<rusqlite::Result<Vec<_>>>()
+        // With a parameter behind LIMIT, SQLite parses the statement each time.
+        statement
+            .query_map([signed(after.0)], RawRow::read)?
+            .take(rows_max as usize)
+            .collect::<rusqlite::Result<Vec<_>>>()
     }))?;
     raw.into_iter().map(|row| row.check(here.place)).collect()
 }

@@ -11,7 +11,7 @@ use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::statement::check_statements;
 use lockstep_core::Engine;
 use lockstep_core::Step;
-use lockstep_core::in_flight::Obstacle;
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::{Action, Assertion};
 use tokio_util::sync::CancellationToken;
 
@@ -62,7 +62,7 @@ async fn writer(session: &mut Session, limits: &Limits) -> Result<Option<Obstacl
     match tried {
         Ok(()) => Ok(None),
         Err(Error::Busy { database, .. }) => Ok(Some(Obstacle {
-            kind: "lock_held".to_owned(),
+            kind: ObstacleKind::LockHeld,
             message: format!(
                 "another process has held the write lock of {database} for more than {} ms",
                 wait.as_millis()

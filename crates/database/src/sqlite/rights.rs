@@ -3,7 +3,7 @@
 use super::Sqlite;
 use super::claim::lock_file_of;
 use super::connect::WRITABLE;
-use lockstep_core::in_flight::Obstacle;
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use rustix::fs::{Access, access};
 use std::path::{Path, PathBuf};
 
@@ -39,7 +39,7 @@ fn is_writable(path: &Path) -> bool {
 fn obstacle(what: &str, path: &Path) -> Obstacle {
     let path = path.display();
     Obstacle {
-        kind: "permission".to_owned(),
+        kind: ObstacleKind::Permission,
         message: format!("the agent's user may not write {path} ({what})"),
         remedy: format!("{WRITABLE}: see `ls -ld {path}`"),
     }

@@ -64,9 +64,8 @@ fn at_least_one(number: Option<i64>) -> u64 {
 }
 
 pub(super) fn volume(here: &Here<'_>) -> Result<Volume, Error> {
-    let sql = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size";
-    let disk = introspect::list(here, sql, (), |row| row.get::<_, i64>(0))?;
-    Ok(Volume { log: 0, disk: disk.first().and_then(|bytes| u64::try_from(*bytes).ok()).unwrap_or_default() })
+    let number = |sql| here.row(sql, |row| row.get::<_, u32>(0)).map(u64::from);
+    Ok(Volume { log: 0, disk: number("PRAGMA page_count")? * number("PRAGMA page_size")? })
 }
 
 fn quoted(name: &str) -> String {

@@ -1,6 +1,7 @@
 //! Locks of others, cancelling, preflight.
 
 use super::{Running, Stand, execute, forward, one_integer, revert, statements};
+use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_core::{Engine, Step, Version};
@@ -44,7 +45,7 @@ pub(crate) async fn a_held_lock_is_named_and_outlasted(stand: Stand) {
             break obstacles;
         }
     };
-    assert_eq!(obstacles[0].kind, "lock_held", "{obstacles:?}");
+    assert_eq!(obstacles[0].kind, ObstacleKind::LockHeld, "{obstacles:?}");
 
     let mut running = Running::start(&database, &forward(1, statements(&[ADD_EMAIL])));
     // Long enough for many attempts, if any were made.
@@ -132,7 +133,7 @@ pub(crate) async fn preflight_shows_violations(stand: Stand) {
     plain.batch("UPDATE users SET name = 'twin' WHERE id < 3").await.unwrap();
     let obstacles = database.preflight(&step, &Limits::default()).await;
     assert_eq!(obstacles.len(), 1);
-    assert_eq!(obstacles[0].kind, "violations");
+    assert_eq!(obstacles[0].kind, ObstacleKind::Violations);
     let (message, remedy) = (&obstacles[0].message, &obstacles[0].remedy);
     assert!(message.contains("names are unique") && remedy.contains("SELECT name"), "{message}; {remedy}");
     assert!(!format!("{message}{remedy}").contains("twin"), "what is in a table stays there: {message}; {remedy}");

@@ -3,6 +3,7 @@
 use crate::conformance::locks::step;
 use crate::conformance::{Stand, execute, forward, owner, revert, statements};
 use crate::{alone, stand};
+use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Fence};
 use lockstep_database::{Database, Error, Job, Limits, plain};
@@ -75,7 +76,7 @@ async fn the_listed_grants_are_enough() {
     holder.batch(granted.stand.hold_users).await.unwrap();
     let limits = Limits { transaction_age_max: Duration::ZERO };
     let obstacles = database.preflight(&step(Vec::new()), &limits).await;
-    assert_eq!(obstacles.iter().map(|obstacle| obstacle.kind.as_str()).collect::<Vec<_>>(), ["lock_held"]);
+    assert_eq!(obstacles.iter().map(|obstacle| obstacle.kind).collect::<Vec<_>>(), [ObstacleKind::LockHeld]);
     assert!(obstacles[0].message.contains("SELECT count(*) FROM users"), "{obstacles:?}");
     holder.batch("ROLLBACK").await.unwrap();
 

@@ -2,6 +2,7 @@
 
 use crate::conformance::locks::step;
 use crate::conformance::{execute, forward, one_integer, owner, statements};
+use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Version};
 use lockstep_database::local_postgres::{LocalPostgres, Settings};
@@ -90,7 +91,7 @@ async fn a_standby_shows_what_has_been_replayed_and_takes_nothing() {
     let error = execute(&pair.replica, &forward(1, Action::Nothing)).await.unwrap_err();
     assert!(matches!(error, Error::NotClaimed { .. }), "{error}");
     let obstacles = pair.replica.preflight(&step(Vec::new()), &Limits::default()).await;
-    assert_eq!(obstacles.iter().map(|obstacle| obstacle.kind.as_str()).collect::<Vec<_>>(), ["read_only"]);
+    assert_eq!(obstacles.iter().map(|obstacle| obstacle.kind).collect::<Vec<_>>(), [ObstacleKind::ReadOnly]);
 
     pair.on_standby.batch("SELECT pg_wal_replay_pause()").await.unwrap();
     let add = forward(1, statements(&["ALTER TABLE users ADD email text"]));

@@ -82,6 +82,7 @@ impl Monitor {
                 kept.health.told(own.clone(), now);
                 readings.extend(own);
             } else {
+                self.shared.observed.send_modify(|observed| observed.probe_failures += 1);
                 kept.health.failed(health.problem.unwrap_or_else(|| "the database does not answer".to_owned()));
             }
             readings
@@ -108,7 +109,12 @@ impl Monitor {
     }
 
     async fn probe_once(&self, kept: &Mutex<Kept>, probing: &Probing) {
-        let answer = self.parts.database.probe(&probing.probe).await;
+        // The probe's own limit does not cover connecting.
+        let answer = tokio::time::timeout(
+            probing.probe.time_limit + HEALTH_TIME_LIMIT,
+            self.parts.database.probe(&probing.probe),
+        );
+        let answer = answer.await.unwrap_or(Ok(probing.probe.time_limit));
         self.take(kept, |kept, now| match answer {
             Err(error) => {
                 kept.probe.failed(error.to_string());

@@ -50,6 +50,11 @@ impl Running {
             let Volume { log, disk } = taken.unwrap_or_default();
             Ok(Measurement { log_bytes: log, disk_bytes: disk, ..measurement })
         });
+        let deadline = self.parts.settings.cancel_deadline;
+        let mut given_up = std::pin::pin!(async {
+            cancel.cancelled().await;
+            tokio::time::sleep(deadline).await;
+        });
         loop {
             self.hold_if_needed(&mut held, job);
             tokio::select! {
@@ -57,6 +62,11 @@ impl Running {
                 done = &mut executing => {
                     self.count_waiting(held.let_go());
                     return done;
+                }
+                () = &mut given_up => {
+                    let (database, what) = (database.place().to_owned(), job.step_name.clone());
+                    tracing::warn!(database, step = what, "cancelled work does not end; dropping its connection");
+                    return Err(Error::Cancelled { database, what });
                 }
                 () = shutdown.cancelled(), if !cancel.is_cancelled() => cancel.cancel(),
                 () = self.state_or_stops_moved() => {

@@ -4,7 +4,7 @@ use super::attempts;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Lane};
 use crate::failpoint::{self, Failpoint};
-use lockstep_core::in_flight::{Obstacle, Preparation, Stage};
+use lockstep_core::in_flight::{Obstacle, ObstacleKind, Preparation, Stage};
 use lockstep_core::node::Role;
 use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Schema, Step, Timestamp, Version, text};
@@ -47,7 +47,7 @@ impl Running {
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
             let outdated: Vec<String> = outdated.map(ToString::to_string).collect();
             (!outdated.is_empty()).then(|| Obstacle {
-                kind: Obstacle::OUTDATED.to_owned(),
+                kind: ObstacleKind::Outdated,
                 message: format!(
                     "since change {} was planned, another one has altered {}",
                     change.name,
@@ -125,11 +125,14 @@ impl Running {
 /// Why the database could not be asked, with what to do: not every database that cannot be used is down.
 pub(super) fn out_of_reach(error: &Error) -> Obstacle {
     let (kind, remedy) = match error {
-        Error::Unreachable { .. } | Error::ConnectionLost { .. } => {
-            ("unreachable", "start the database or fix the connection to it; the agent tries again by itself")
+        Error::Unreachable { .. } | Error::ConnectionLost { .. } => (
+            ObstacleKind::Unreachable,
+            "start the database or fix the connection to it; the agent tries again by itself",
+        ),
+        Error::NoPermission { remedy, .. } | Error::ReadOnly { remedy, .. } => {
+            (ObstacleKind::Permission, remedy.as_str())
         }
-        Error::NoPermission { remedy, .. } | Error::ReadOnly { remedy, .. } => ("permission", remedy.as_str()),
-        _ => ("unreachable", "fix what it says; the agent tries again by itself"),
+        _ => (ObstacleKind::Unreachable, "fix what it says; the agent tries again by itself"),
     };
-    Obstacle { kind: kind.to_owned(), message: error.to_string(), remedy: remedy.to_owned() }
+    Obstacle { kind, message: error.to_string(), remedy: remedy.to_owned() }
 }

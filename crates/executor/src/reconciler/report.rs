@@ -8,7 +8,7 @@ use crate::repeated::Repeated;
 use crate::settings::Settings;
 use crate::surroundings::ReportError;
 use backon::ExponentialBackoff;
-use lockstep_core::in_flight::{Execution, Measurement, Obstacle, Preparation};
+use lockstep_core::in_flight::{Execution, Measurement, Obstacle, ObstacleKind, Preparation};
 use lockstep_core::objects::Delta;
 use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Position, Version};
@@ -88,8 +88,8 @@ impl Told {
     }
 }
 
-fn kinds(obstacles: &[Obstacle]) -> Vec<&str> {
-    obstacles.iter().map(|obstacle| obstacle.kind.as_str()).collect()
+fn kinds(obstacles: &[Obstacle]) -> Vec<ObstacleKind> {
+    obstacles.iter().map(|obstacle| obstacle.kind).collect()
 }
 
 impl Running {
@@ -99,6 +99,7 @@ impl Running {
         if self.told.lately(duty, &report, interval) {
             return Ok(());
         }
+        self.slot = None;
         let reporter = std::sync::Arc::clone(&self.parts.reporter);
         let Some(answer) = self.while_owed(duty, reporter.report(report.clone())).await else {
             return Err(Next::AtOnce);
@@ -240,8 +241,8 @@ mod tests {
     use super::*;
     use lockstep_core::Timestamp;
 
-    fn not_ready(kind: &str, message: &str) -> Preparation {
-        let obstacle = Obstacle { kind: kind.into(), message: message.into(), remedy: String::new() };
+    fn not_ready(kind: ObstacleKind, message: &str) -> Preparation {
+        let obstacle = Obstacle { kind, message: message.into(), remedy: String::new() };
         Preparation::NotReady { obstacles: vec![obstacle], since: Timestamp(0) }
     }
 
@@ -255,12 +256,12 @@ mod tests {
     #[test]
     fn only_what_changed_is_news_and_wording_alone_can_wait() {
         let (long, none) = (Duration::from_secs(3600), Duration::ZERO);
-        let young = not_ready("lock_held", "for 5 s");
-        let old = not_ready("lock_held", "for 9 s");
+        let young = not_ready(ObstacleKind::LockHeld, "for 5 s");
+        let old = not_ready(ObstacleKind::LockHeld, "for 9 s");
         assert!(!is_news(young.clone(), &young, none), "the same");
         assert!(!is_news(young.clone(), &old, long), "another wording, a moment ago");
         assert!(is_news(young.clone(), &old, none), "another wording, long ago");
-        assert!(is_news(young.clone(), &not_ready("violations", "for 5 s"), long), "another obstacle");
+        assert!(is_news(young.clone(), &not_ready(ObstacleKind::Violations, "for 5 s"), long), "another obstacle");
         assert!(is_news(young, &Preparation::Ready, long), "the obstacle is gone");
         assert!(!is_news(Preparation::Ready, &Preparation::Ready, none), "still ready");
     }

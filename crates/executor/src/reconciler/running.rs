@@ -44,6 +44,8 @@ pub(super) struct Running {
     /// What the newest execution cost.
     pub(super) measured: Option<(Version, Measurement)>,
     pub(super) told: Told,
+    /// Its turn among the databases of the agent, until the duty is done or only has to be reported.
+    pub(super) slot: Option<OwnedSemaphorePermit>,
     /// What was observed during a soak.
     pub(super) observed: Option<(Duty, Observation)>,
     /// When an idle node last compared its schema; `None`: that is due.
@@ -89,6 +91,7 @@ impl Running {
             lane,
             shutdown,
             observed: None,
+            slot: None,
             ledger: None,
             held: None,
             hurried_at: LogIndex::default(),
@@ -200,7 +203,7 @@ impl Running {
         }
         // What was held before says nothing any more: it is to be shown again, even if it is owed again at once.
         self.held = None;
-        let _slot = match self.parts.slots.queue(self.lane, &duty) {
+        self.slot = match self.parts.slots.queue(self.lane, &duty) {
             Some(queue) => match self.await_turn(&duty, queue).await {
                 None => return Next::AtOnce,
                 slot => slot,
@@ -208,6 +211,7 @@ impl Running {
             None => None,
         };
         let next = self.perform(&duty).await;
+        self.slot = None;
         if let Next::After(pause) = next {
             self.held = Some((duty, Instant::now() + pause));
         }

@@ -6,7 +6,9 @@ use lockstep_core::canary::Observation;
 use lockstep_core::limits::Kind;
 use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Version};
+use lockstep_database::{Database, Error};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -20,8 +22,9 @@ impl Running {
                 let soak_ms = self
                     .look(|state| Some(state.changes()[&state.flight(version)?.change].canary.as_ref()?.soak_ms));
                 let soak = Duration::from_millis(soak_ms.unwrap_or(0));
-                let sampling = sample(self.shared.observed.subscribe(), soak, self.parts.settings.health_interval);
-                let Some(observation) = self.while_owed(duty, sampling).await else { return Next::AtOnce };
+                let (database, newest) = (Arc::clone(&self.parts.database), self.shared.observed.subscribe());
+                let sampling = sample(&*database, newest, soak, self.parts.settings.health_interval);
+                let Some(Ok(observation)) = self.while_owed(duty, sampling).await else { return Next::AtOnce };
                 observation
             }
         };
@@ -31,7 +34,13 @@ impl Running {
     }
 }
 
-async fn sample(newest: watch::Receiver<Observation>, soak: Duration, interval: Duration) -> Observation {
+/// Ends only once the database answers: the readings of a silent one are those from before.
+async fn sample(
+    database: &dyn Database,
+    newest: watch::Receiver<Observation>,
+    soak: Duration,
+    interval: Duration,
+) -> Result<Observation, Error> {
     let (begun, failures_before) = (Instant::now(), newest.borrow().probe_failures);
     let mut sums: BTreeMap<Kind, (u64, u64)> = BTreeMap::new();
     while begun.elapsed() < soak {
@@ -41,8 +50,9 @@ async fn sample(newest: watch::Receiver<Observation>, soak: Duration, interval: 
             (*sum, *count) = (sum.saturating_add(*value), *count + 1);
         }
     }
-    Observation {
+    database.ledger().await?;
+    Ok(Observation {
         means: sums.into_iter().map(|(kind, (sum, count))| (kind, sum / count)).collect(),
         probe_failures: newest.borrow().probe_failures - failures_before,
-    }
+    })
 }

@@ -4,17 +4,17 @@ use super::attempts::Attempts;
 use super::running::{Next, Running};
 use crate::duty::{Duty, detour};
 use crate::failpoint::{self, Failpoint};
-use lockstep_core::in_flight::{Failure, Measurement, Stage};
+use lockstep_core::in_flight::{Failure, Measurement, ObstacleKind, Stage};
 use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Step, Version};
 use lockstep_database::{Error, Job, Kind};
 use tokio::time::Instant;
 
 /// Obstacles that do not go away by themselves: executing would fail, or do harm.
-const LASTING: [&str; 3] = ["violations", "statement", "permission"];
+const LASTING: [ObstacleKind; 3] = [ObstacleKind::Violations, ObstacleKind::Statement, ObstacleKind::Permission];
 
 /// The job waits for locks by itself, with short time-outs.
-const LEFT_TO_THE_JOB: &str = "lock_held";
+const LEFT_TO_THE_JOB: ObstacleKind = ObstacleKind::LockHeld;
 
 /// Failed attempts to revert that are not told: most pass.
 const REVERT_ATTEMPTS_UNTOLD: u32 = 3;
@@ -126,15 +126,15 @@ impl Running {
         }
         let Some(step) = self.step(job.version) else { return Ok(None) };
         let Some(obstacles) = self.obstacles(duty, &step).await else { return Ok(Some(Next::AtOnce)) };
-        let is_lasting = |kind: &str| LASTING.contains(&kind);
+        let is_lasting = |kind| LASTING.contains(&kind);
         let worst = obstacles
             .into_iter()
             .filter(|obstacle| obstacle.kind != LEFT_TO_THE_JOB)
-            .max_by_key(|obstacle| is_lasting(&obstacle.kind));
+            .max_by_key(|obstacle| is_lasting(obstacle.kind));
         match worst {
             None => Ok(None),
             Some(obstacle) => {
-                Err(Problem::Obstacle { lasting: is_lasting(&obstacle.kind), message: obstacle.message })
+                Err(Problem::Obstacle { lasting: is_lasting(obstacle.kind), message: obstacle.message })
             }
         }
     }

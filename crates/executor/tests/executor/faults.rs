@@ -27,7 +27,7 @@ fn obstacles(state: &State) -> Vec<String> {
                 Preparation::Ready => None,
             })
             .flatten()
-            .map(|obstacle| format!("{}: {}", obstacle.kind, obstacle.message))
+            .map(|obstacle| format!("{:?}: {}", obstacle.kind, obstacle.message))
             .collect(),
         _ => Vec::new(),
     }
@@ -138,7 +138,7 @@ async fn unreachable_database_is_a_blocker_until_it_is_back() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.until("node-1 says that it cannot reach it", |state| obstacles(state).len() == 1).await;
     let found = cluster.look(obstacles);
-    assert!(found[0].starts_with("unreachable: cannot reach database"), "{found:?}");
+    assert!(found[0].starts_with("Unreachable: cannot reach database"), "{found:?}");
     std::fs::rename(&away, &file).unwrap();
     cluster.settled(1).await;
 }

@@ -124,3 +124,30 @@ async fn a_copy_of_another_nodes_database_is_not_taken_over() {
     cluster.until("the gate says whose it is", names_it).await;
     assert_eq!(cluster.ledger(1).await.owner.node_name, "node-0");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_canary_that_stops_answering_fails() {
+    let cluster = Cluster::running(2).await;
+    let canary = Canary { node: Some("node-1".to_owned()), soak_ms: 2_000, pauses: false };
+    cluster.apply(submission(Spec { canary: Some(canary), ..add("users", "silent") }));
+    counted(&cluster.nodes[1].wires.executions, 1).await;
+    *cluster.nodes[1].wires.health.lock().unwrap() = Some(Default::default());
+    cluster.until("it has ended", |state| state.gates().is_empty()).await;
+    assert_eq!(cluster.look(|state| state.change_named("silent").unwrap().status(false)), Status::Reverted);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cancel_does_not_wait_for_ever_for_a_connection_that_hangs() {
+    let mut cluster = Cluster::of(1).await;
+    cluster.settings.cancel_deadline = Duration::ZERO;
+    cluster.nodes[0].wires.stalls.send_replace(Some(Version(1)));
+    cluster.start(0);
+    cluster.apply(submission(add("users", "hangs")));
+    let wires = &cluster.nodes[0].wires;
+    counted(&wires.executions, 1).await;
+    cluster.cancel("hangs");
+    // The revert begins although the first job never answers.
+    counted(&wires.executions, 2).await;
+    wires.stalls.send_replace(None);
+    cluster.until("it has ended", |state| state.gates().is_empty()).await;
+}

@@ -18,6 +18,7 @@ impl From<view::Catalog> for v1::Catalog {
             schema: Some(catalog.schema.into()),
             sizes: unmap(catalog.sizes, |name| name),
             silences_triggers: catalog.silences_triggers,
+            ignored: catalog.ignored,
         }
     }
 }
@@ -34,6 +35,7 @@ impl TryFrom<v1::Catalog> for view::Catalog {
             schema: required("schema", message.schema)?,
             sizes: message.sizes.into_iter().map(|(name, size)| (name, size.into())).collect(),
             silences_triggers: message.silences_triggers,
+            ignored: message.ignored,
         })
     }
 }

@@ -59,6 +59,7 @@ impl From<Blocker> for v1::Blocker {
             name: blocker.name,
             reason: blocker.reason,
             remedy: blocker.remedy,
+            is_at_work: blocker.is_at_work,
             since_ms: blocker.since.0,
         }
     }
@@ -81,6 +82,7 @@ impl TryFrom<v1::Blocker> for Blocker {
             name: blocker.name,
             reason: blocker.reason,
             remedy: blocker.remedy,
+            is_at_work: blocker.is_at_work,
             since: Timestamp(blocker.since_ms),
         })
     }

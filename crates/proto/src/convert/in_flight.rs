@@ -5,7 +5,9 @@ use crate::v1;
 use crate::v1::in_flight::Stage as MessageStage;
 use crate::v1::preparation::Answer;
 use crate::v1::revert_reason::Kind as ReasonKind;
-use lockstep_core::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, RevertReason, Stage};
+use lockstep_core::in_flight::{
+    Failure, InFlight, Measurement, Obstacle, ObstacleKind, Preparation, RevertReason, Stage,
+};
 use lockstep_core::{ChangeId, LogIndex, NodeId, SessionId, Timestamp, Version};
 
 impl From<InFlight> for v1::InFlight {
@@ -119,9 +121,25 @@ impl TryFrom<v1::Preparation> for Preparation {
     }
 }
 
+super::same_variants!(
+    v1::ObstacleKind,
+    ObstacleKind,
+    LockHeld,
+    Violations,
+    Statement,
+    Permission,
+    ReadOnly,
+    Unreachable,
+    Outdated
+);
+
 impl From<Obstacle> for v1::Obstacle {
     fn from(obstacle: Obstacle) -> Self {
-        Self { kind: obstacle.kind, message: obstacle.message, remedy: obstacle.remedy }
+        Self {
+            kind: v1::ObstacleKind::from(obstacle.kind).into(),
+            message: obstacle.message,
+            remedy: obstacle.remedy,
+        }
     }
 }
 
@@ -129,7 +147,7 @@ impl TryFrom<v1::Obstacle> for Obstacle {
     type Error = Error;
 
     fn try_from(obstacle: v1::Obstacle) -> Result<Self, Error> {
-        Ok(Self { kind: obstacle.kind, message: obstacle.message, remedy: obstacle.remedy })
+        Ok(Self { kind: obstacle.kind().try_into()?, message: obstacle.message, remedy: obstacle.remedy })
     }
 }
 

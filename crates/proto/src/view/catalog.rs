@@ -22,4 +22,14 @@ pub struct Catalog {
     pub sizes: BTreeMap<String, Size>,
     /// True: the agent's role may keep triggers from firing when a column is copied into another form.
     pub silences_triggers: bool,
+    /// The patterns of `drift.ignore`. `schema` includes such objects, but other nodes need not have them.
+    pub ignored: Vec<String>,
+}
+
+impl Catalog {
+    /// The part of the schema that all nodes have in common.
+    #[must_use]
+    pub fn common_schema(&self) -> Schema {
+        lockstep_core::drift::Ignored { patterns: self.ignored.clone() }.strip(self.schema.clone())
+    }
 }

@@ -2,6 +2,7 @@
 
 use super::ground::Ground;
 use super::known::{self, Known};
+use super::others::Others;
 use super::rehearse::rehearse;
 use super::{confirm, files, housekeeping, plan};
 use crate::context::Context;
@@ -10,12 +11,13 @@ use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
 use crate::output::stderr_look;
 use crate::render::{self, Detail};
-use crate::view::Plan;
+use crate::view::{Basis, Plan};
 use lockstep_client::Client;
 use lockstep_core::canary::Canary;
 use lockstep_core::change::Status;
 use lockstep_core::limits::{self, Limits};
 use lockstep_core::{ChangeId, Footprint, LogIndex};
+use lockstep_planner::source::Change;
 use serde::Serialize;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -87,7 +89,26 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     changes.retain(|change| !arguments.skip.contains(&change.name));
     let client = context.client().await?;
-    let sorted = known::sort(&client, changes).await?;
+    loop {
+        let mut others = Others::from_now_on(&client).await?;
+        let applied = apply(arguments, context, &client, &changes, &mut others).await;
+        let is_of_run = |name: &String| changes.iter().any(|change| change.name == *name);
+        let may_help = applied.as_ref().is_err_and(|failure| failure.exit != Exit::NoQuorum);
+        if !may_help || !others.have_interfered(&client, is_of_run).await {
+            return applied;
+        }
+        context.output.say("somebody else has changed the same objects meanwhile; planning again");
+    }
+}
+
+async fn apply(
+    arguments: &Arguments,
+    context: &Context,
+    client: &Client,
+    changes: &[Change],
+    others: &mut Others,
+) -> Result<Exit, Failure> {
+    let sorted = known::sort(client, changes.to_vec()).await?;
     let mut waiting = Vec::new();
     for known in &sorted.known {
         context.output.say(&known.text());
@@ -104,11 +125,16 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         context.output.say("nothing is left to submit");
         return Ok(Exit::Ok);
     }
+    let place = |name: &str| changes.iter().position(|change| change.name == name);
+    let first = &sorted.pending[0].name;
+    if let Some(later) = sorted.known.iter().find(|known| place(&known.name) > place(first)) {
+        context.output.say(&format!("note: {first} runs out of order, after {}", later.name));
+    }
     check_flags(arguments, context, sorted.pending.len())?;
     let plan =
-        async || Ground::of_cluster(&client, plan::needs_schema(&sorted.pending)).await?.plan(&sorted.pending);
+        async || Ground::of_cluster(client, plan::needs_schema(&sorted.pending)).await?.plan(&sorted.pending);
     let mut plans = plan().await?;
-    if housekeeping::make_room(context, &client, &plans, arguments.yes).await? {
+    if housekeeping::make_room(context, client, &plans, arguments.yes).await? {
         plans = plan().await?;
     }
     let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -123,13 +149,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     plan::verdict(&plans)?;
     refuse_conflicts(&plans, arguments.urgent)?;
     if !arguments.no_rehearsal {
-        rehearse(&client, &mut plans, arguments.sample).await;
+        rehearse(client, &mut plans, arguments.sample).await;
     }
     show(&plans, context);
     plan::verdict(&plans)?;
     let names: Vec<&str> = plans.iter().map(|plan| plan.planned.change.name.as_str()).collect();
     confirm(arguments.yes, &format!("submit {}", names.join(", ")))?;
-    submit_all(arguments, context, &client, plans, waiting).await
+    submit_all(arguments, context, client, plans, waiting, others).await
 }
 
 /// Waits for a change that the cluster has and is not through with: what comes after it may build on it.
@@ -197,9 +223,10 @@ async fn submit_all(
     client: &Client,
     plans: Vec<Plan>,
     mut waiting: Vec<(String, Option<Footprint>)>,
+    others: &mut Others,
 ) -> Result<Exit, Failure> {
     let mut names: Vec<String> = plans.iter().map(|plan| plan.planned.change.name.clone()).collect();
-    for plan in plans {
+    for mut plan in plans {
         let name = names.remove(0);
         let footprint = plan.planned.change.footprint.clone();
         let is_free =
@@ -214,7 +241,11 @@ async fn submit_all(
                 return Ok(exit);
             }
         }
+        if plan.basis != Basis::ByHand {
+            others.check(client, &mut plan.planned.change).await?;
+        }
         let submitted = client.submit(plan.planned.change).await?;
+        others.add_own(submitted.change, footprint.clone());
         let accepted = Accepted { name: name.clone(), id: submitted.change, revision: submitted.revision };
         context.output.print_next(&accepted, |_| name.clone())?;
         if arguments.detach {

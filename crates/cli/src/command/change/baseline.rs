@@ -152,6 +152,7 @@ mod tests {
             schema: catalog.schema,
             sizes: Default::default(),
             silences_triggers: false,
+            ignored: Vec::new(),
         }
     }
 

@@ -130,13 +130,14 @@ impl Ground {
         let is_known = before.iter().all(|before| before.footprint.is_some());
         let coming = before.iter().filter_map(|before| before.footprint.as_ref()).flat_map(Footprint::written);
         let coming: Vec<Object> = coming.cloned().collect();
-        let mut catalog = Catalog::of(found.schema.clone(), found.sizes);
+        let common = found.common_schema();
+        let mut catalog = Catalog::of(found.schema, found.sizes);
         if is_known {
             catalog = catalog.without_helpers();
         }
         // A table that is not there may be one that a change before this one makes.
         catalog.is_complete = is_known && !coming.iter().any(|object| object.kind == "table");
-        (catalog.observed, catalog.coming) = (Some(Arc::new(found.schema)), coming);
+        (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
         catalog.silences_triggers = found.silences_triggers;
         let target = Target { engine: found.engine, version: found.engine_version };
         let basis =
@@ -275,6 +276,7 @@ mod tests {
             schema: Schema { tables: tables.into(), objects: [].into() },
             sizes: [("users".to_owned(), size(5)), ("empty".to_owned(), size(0))].into(),
             silences_triggers: false,
+            ignored: Vec::new(),
         }
     }
 

@@ -10,6 +10,7 @@ mod ground;
 mod housekeeping;
 mod known;
 mod list;
+mod others;
 mod pause;
 mod plan;
 mod rehearse;

@@ -149,7 +149,14 @@ pub(crate) fn cluster() -> ClusterStatus {
 
 fn blocker(subject: Subject, name: &str, reason: &str, remedy: &str, seconds: u64) -> Blocker {
     let text = str::to_owned;
-    Blocker { subject, name: text(name), reason: text(reason), remedy: text(remedy), since: ago(seconds) }
+    Blocker {
+        subject,
+        name: text(name),
+        reason: text(reason),
+        remedy: text(remedy),
+        is_at_work: false,
+        since: ago(seconds),
+    }
 }
 
 /// Waits for a node and a session.

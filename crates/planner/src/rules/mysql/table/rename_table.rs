@@ -6,7 +6,7 @@
 //! is missing.
 
 use crate::catalog::column::Attributes;
-use crate::draft::{Drafts, switch};
+use crate::draft::{Draft, Drafts, switch};
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::column::shadow;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
@@ -70,27 +70,27 @@ fn both_names(found: &Found, to: &str) -> Planned {
         .holds(from, EXCLUSIVE)
         .why("Whoever says the new name reads and writes the same rows through a view.")
         .as_scaffolding();
-    // On the way back the view must name the table by its old name while that is still a view itself.
-    let back = vec![
-        view(from, to, &columns),
-        view(&second, from, &columns),
-        format!(
-            "RENAME TABLE {} TO {}, {} TO {}, {} TO {}",
-            q(from),
-            q(&aside),
-            q(to),
-            q(from),
-            q(&second),
-            q(to)
-        ),
-        drop(&aside),
-    ];
-    let forward = vec![format!("RENAME TABLE {} TO {}, {} TO {}", q(to), q(&aside), q(from), q(to)), drop(&aside)];
-    let renamed = step(format!("rename {from}"), Phase::Contract, forward, back)
-        .holds(from, EXCLUSIVE)
-        .why("One statement: the table takes the view's place. No client is left that says the old name.")
-        .unmerged();
-    let steps = vec![introduced, switch(Phase::SwitchReads, format!("say {to}")), renamed];
+    // The exchange is a step of its own: the revert of half a step must not run it.
+    let prepared = found
+        .ddl(format!("view for the name {from}"), Phase::Contract, view(&aside, to, &columns), drop(&aside))
+        .why("It takes the old name when the table gets the new one.");
+    let rotate = |[first, second, third, last]: [&str; 4]| {
+        format!("RENAME TABLE {1} TO {0}, {2} TO {1}, {3} TO {2}", q(first), q(second), q(third), q(last))
+    };
+    let renamed = found
+        .ddl(
+            format!("rename {from}"),
+            Phase::Contract,
+            rotate([&second, to, from, &aside]),
+            rotate([&aside, from, to, &second]),
+        )
+        .why("One statement: the table takes the view's place. No client is left that says the old name.");
+    let views = vec![view(from, to, &columns), view(&second, from, &columns)];
+    let dropped = step(format!("drop the name {from}"), Phase::Contract, vec![drop(&second), drop(from)], views)
+        .holds(to, EXCLUSIVE)
+        .why("Only views are dropped.");
+    let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("say {to}"))];
+    steps.extend([prepared.restored_at_once(), renamed, dropped.restored_at_once()].map(Draft::unmerged));
     Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
 }
 

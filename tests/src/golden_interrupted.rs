@@ -1,0 +1,90 @@
+//! A step of auto-committing statements can stop before any of them. Its revert must restore the schema from each such point, and so must
+//! the revert of the step that rolls it back.
+
+use crate::golden::{Golden, Ground, Stand, each};
+use anyhow::{Context as _, Result, ensure};
+use lockstep_core::step::Action;
+use lockstep_core::{Engine, Schema, Step};
+use lockstep_database::Kind;
+use lockstep_planner::{Catalog, Target, replay};
+use std::collections::BTreeSet;
+
+/// Stands for a cancel or a failure.
+const FAILS: &str = "ALTER TABLE no_such_table ADD COLUMN never integer";
+
+/// Interrupts each shape of step in the first golden that has it.
+///
+/// # Panics
+///
+/// When a revert fails or leaves another schema; all goldens are named in which one does.
+pub async fn run_all(target: Target) {
+    let shapes = std::sync::Mutex::new(BTreeSet::new());
+    each(
+        move || Ground::start(target),
+        async |golden: &Golden, ground: &Ground| {
+            let mut catalog = Catalog::of(Schema::default(), golden.sizes.clone());
+            replay(ground.target, "before.sql", &golden.before, &mut catalog)?;
+            let (Ok(plan), None) = (golden.plan(ground.target, &mut catalog), &golden.blocked) else {
+                return Ok(());
+            };
+            let is_new =
+                |step| shape(step).is_some_and(|shape| shapes.lock().expect("nobody panics").insert(shape));
+            let chosen: Vec<bool> = plan.change.steps.iter().map(is_new).collect();
+            let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return Ok(()) };
+            let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name())).await?;
+            for (step, is_chosen) in plan.change.steps.iter().zip(&chosen[..=last]) {
+                let revert = step.revert.as_ref().filter(|_| *is_chosen);
+                if let Some(revert) = revert {
+                    interrupt(&mut stand, &step.forward, revert).await.with_context(|| step.name.clone())?;
+                }
+                stand.execute(&step.name, &step.forward).await?;
+                if let Some(revert) = revert {
+                    interrupt(&mut stand, revert, &step.forward)
+                        .await
+                        .with_context(|| format!("undo {}", step.name))?;
+                }
+            }
+            Ok(())
+        },
+    )
+    .await;
+}
+
+fn auto_committing(action: &Action) -> &[String] {
+    match action {
+        Action::Statements { statements, transactional: false } => statements,
+        _ => &[],
+    }
+}
+
+/// The first keywords of each statement; `None` for a step that is never half reverted.
+fn shape(step: &Step) -> Option<Vec<Vec<String>>> {
+    let keywords = |sql: &String| {
+        let words = sql.split_whitespace().filter(|word| word.bytes().all(|byte| byte.is_ascii_uppercase()));
+        words.take(4).map(str::to_owned).collect()
+    };
+    let shape: Vec<_> =
+        [&step.forward, step.revert.as_ref()?].into_iter().flat_map(auto_committing).map(keywords).collect();
+    (!shape.is_empty()).then_some(shape)
+}
+
+async fn interrupt(stand: &mut Stand, forward: &Action, revert: &Action) -> Result<()> {
+    let (before, statements) = (stand.database.schema().await?, auto_committing(forward));
+    for done in 0..statements.len() {
+        let statements = [&statements[..done], &[FAILS.to_owned()]].concat();
+        let failed = stand.execute("half", &Action::Statements { statements, transactional: false }).await;
+        ensure!(format!("{failed:?}").contains("no_such_table"), "{failed:?}");
+        if stand.engine != Engine::Postgres && done == 0 {
+            // What a crash leaves: nobody has seen whether the statement ran.
+            let (cursor, version) = (before.hashed().fingerprint().0, stand.version);
+            stand
+                .connection
+                .batch(&format!("UPDATE lockstep_ledger SET progress = '0 {cursor}' WHERE version = {version}"))
+                .await?;
+        }
+        stand.run_job("half", revert, Kind::Revert).await.with_context(|| format!("after {done} statements"))?;
+        let differences = stand.database.schema().await?.diff(&before);
+        ensure!(differences.is_empty(), "after {done} statements: {differences:#?}");
+    }
+    Ok(())
+}
