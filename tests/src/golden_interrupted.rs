@@ -1,5 +1,4 @@
-//! A step of auto-committing statements can stop before any of them. Its revert must restore the schema from each such point, and so must
-//! the revert of the step that rolls it back.
+//! A step of auto-committing statements can stop before any of them. Its revert must restore the schema from each such point.
 
 use crate::golden::{Golden, Ground, Stand, each};
 use anyhow::{Context as _, Result, ensure};
@@ -10,7 +9,39 @@ use lockstep_planner::{Catalog, Target, replay};
 use std::collections::BTreeSet;
 
 /// Stands for a cancel or a failure.
-const FAILS: &str = "ALTER TABLE no_such_table ADD COLUMN never integer";
+fn failing(instead_of: &str) -> &'static str {
+    match instead_of.contains("CONCURRENTLY") {
+        true => "CREATE INDEX CONCURRENTLY never ON no_such_table (never)",
+        false => "ALTER TABLE no_such_table ADD COLUMN never integer",
+    }
+}
+
+/// From version 14 on, PostgreSQL detaches a partition in two transactions. After the first one, the step can be reverted, and it can go on.
+///
+/// # Errors
+///
+/// What did not hold.
+pub async fn detach(ground: &Ground) -> Result<()> {
+    if ground.target.version < 14 {
+        return Ok(());
+    }
+    let (mut stand, plan) = Golden::named(Engine::Postgres, "partition_detach")?.stand(ground, "pending").await?;
+    let (before, step) = (stand.database.schema().await?, &plan.change.steps[1]);
+    let stops = Action::Statements { statements: vec![failing("CONCURRENTLY").to_owned()], transactional: false };
+    for (kind, action) in
+        [(Kind::Revert, step.revert.as_ref().context("no revert")?), (Kind::Forward, &step.forward)]
+    {
+        ensure!(stand.execute("half", &stops).await.is_err());
+        stand
+            .connection
+            .batch("UPDATE pg_inherits SET inhdetachpending = true WHERE inhrelid = 'events_2024'::regclass")
+            .await?;
+        stand.run_job("half", action, kind).await?;
+        ensure!(stand.connection.query("SELECT 1 FROM pg_inherits WHERE inhdetachpending", &[]).await?.is_empty());
+        ensure!(stand.database.schema().await?.diff(&before).is_empty() == (kind == Kind::Revert), "{kind:?}");
+    }
+    Ok(())
+}
 
 /// Interrupts each shape of step in the first golden that has it.
 ///
@@ -33,16 +64,10 @@ pub async fn run_all(target: Target) {
             let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return Ok(()) };
             let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name())).await?;
             for (step, is_chosen) in plan.change.steps.iter().zip(&chosen[..=last]) {
-                let revert = step.revert.as_ref().filter(|_| *is_chosen);
-                if let Some(revert) = revert {
+                if let Some(revert) = step.revert.as_ref().filter(|_| *is_chosen) {
                     interrupt(&mut stand, &step.forward, revert).await.with_context(|| step.name.clone())?;
                 }
                 stand.execute(&step.name, &step.forward).await?;
-                if let Some(revert) = revert {
-                    interrupt(&mut stand, revert, &step.forward)
-                        .await
-                        .with_context(|| format!("undo {}", step.name))?;
-                }
             }
             Ok(())
         },
@@ -65,15 +90,16 @@ fn shape(step: &Step) -> Option<Vec<Vec<String>>> {
     };
     let shape: Vec<_> =
         [&step.forward, step.revert.as_ref()?].into_iter().flat_map(auto_committing).map(keywords).collect();
-    (!shape.is_empty()).then_some(shape)
+    (!auto_committing(&step.forward).is_empty()).then_some(shape)
 }
 
 async fn interrupt(stand: &mut Stand, forward: &Action, revert: &Action) -> Result<()> {
     let (before, statements) = (stand.database.schema().await?, auto_committing(forward));
     for done in 0..statements.len() {
-        let statements = [&statements[..done], &[FAILS.to_owned()]].concat();
+        let statements = [&statements[..done], &[failing(&statements[done]).to_owned()]].concat();
         let failed = stand.execute("half", &Action::Statements { statements, transactional: false }).await;
-        ensure!(format!("{failed:?}").contains("no_such_table"), "{failed:?}");
+        let is_begun = stand.database.ledger().await?.claimed.is_some();
+        ensure!(is_begun && format!("{failed:?}").contains("no_such_table"), "{failed:?}");
         if stand.engine != Engine::Postgres && done == 0 {
             // What a crash leaves: nobody has seen whether the statement ran.
             let (cursor, version) = (before.hashed().fingerprint().0, stand.version);

@@ -21,6 +21,7 @@ async fn postgres() {
     let target = Target { engine: Engine::Postgres, version: 15 };
     let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.unwrap();
     let ground = ground.of_own_version().await.unwrap();
+    lockstep_tests::golden_interrupted::detach(&ground).await.unwrap();
     for (name, step) in EXCHANGES {
         let golden = Golden::named(target.engine, name).unwrap();
         let died = run(&golden, &ground).await.unwrap_or_else(|error| panic!("{name}: {error:#}"));

@@ -66,7 +66,8 @@ pub struct Row {
 
 impl Row {
     /// True when execution was claimed and then had no effect, not even one in doubt: it did not get its first lock, for example.
-    pub(crate) fn is_untouched(&self) -> bool {
+    #[must_use]
+    pub fn is_untouched(&self) -> bool {
         self.kind == Kind::Forward && self.batches == 0 && self.cursor.as_deref() == Some("0")
     }
 }

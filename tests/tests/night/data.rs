@@ -68,7 +68,7 @@ async fn disk_full(cluster: &Cluster) {
     let disk = SmallDisk::mount(&cluster.shards.directory().join("server/small"), "64k").expect("this is root");
     let shard = cluster.shards.connect(&node(2)).await;
     shard
-        .batch(&format!("CREATE TABLESPACE small LOCATION '{}'", disk.directory().display()))
+        .batch(&format!("CREATE TABLESPACE small OWNER shop_owner LOCATION '{}'", disk.directory().display()))
         .await
         .expect("a superuser may");
     shard.batch("ALTER DATABASE shard_2 SET default_tablespace = small").await.expect("a superuser may");

@@ -9,8 +9,10 @@ use tokio_postgres::error::SqlState;
 /// True when the error says that the statement's effect is there already.
 pub(super) fn is_done(sql: &str, error: &tokio_postgres::Error) -> bool {
     let tokens = statement::tokens(Engine::Postgres, sql);
-    let removes = tokens.iter().any(|token| token.is_word("drop"));
+    let removes = tokens.iter().any(|token| token.is_word("drop") || token.is_word("detach"));
     match error.code() {
+        // It is a partition already.
+        Some(&SqlState::WRONG_OBJECT_TYPE) => tokens.iter().any(|token| token.is_word("attach")),
         Some(
             &(SqlState::DUPLICATE_TABLE
             | SqlState::DUPLICATE_COLUMN
@@ -29,6 +31,12 @@ pub(super) fn is_done(sql: &str, error: &tokio_postgres::Error) -> bool {
         ) => removes,
         _ => false,
     }
+}
+
+/// What completes a concurrent detach, if the error says that an earlier attempt stopped half-way.
+pub(super) fn rest_of_detach(sql: &str, error: &tokio_postgres::Error) -> Option<String> {
+    let is_pending = error.code() == Some(&SqlState::OBJECT_NOT_IN_PREREQUISITE_STATE);
+    sql.strip_suffix(" CONCURRENTLY").filter(|_| is_pending).map(|detach| format!("{detach} FINALIZE"))
 }
 
 /// Runs a statement inside a transaction; one whose effect is there already counts as done.

@@ -135,7 +135,12 @@ async fn attempt(run: &Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> 
             tracing::info!(database = run.server.place, statement = sql, "nothing to do for a statement in doubt");
             Ok(())
         }
-        Err(error) => Err(meaning(&run.server.place, sql, &error)),
+        Err(error) => match doubt::rest_of_detach(sql, &error).filter(|_| in_doubt) {
+            Some(rest) => {
+                run.client.batch_execute(&rest).await.map_err(|error| meaning(&run.server.place, &rest, &error))
+            }
+            None => Err(meaning(&run.server.place, sql, &error)),
+        },
     }
 }
 

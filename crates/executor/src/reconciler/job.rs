@@ -5,10 +5,11 @@ use super::rate::Rate;
 use super::running::Running;
 use crate::duty::Lane;
 use crate::failpoint::{self, Failpoint};
+use lockstep_core::Version;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Backfill, RowWrite};
-use lockstep_database::{Control, Error, Job, Volume};
+use lockstep_database::{Control, Database, Error, Job, Kind, Volume};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -30,6 +31,7 @@ impl Running {
             patience.batch_target_crowded = patience.batch_target / 2;
         }
         let configured = Job { patience, ..job.clone() };
+        let rollback = self.rollback_reverted_by(&configured);
         let (database, shared) = (Arc::clone(&self.parts.database), Arc::clone(&self.shared));
         let _turn = match self.lane {
             Lane::Node => (Some(shared.jobs.write().await), None),
@@ -42,6 +44,9 @@ impl Running {
         let control = Control { cancel: cancel.clone(), hold, room: shared.room.subscribe() };
         let shutdown = self.shutdown.clone();
         let mut executing = std::pin::pin!(async {
+            if let Some(rollback) = &rollback {
+                finish_if_half_done(&*database, rollback, &progress, &control).await?;
+            }
             // Whoever cannot tell what it took has still done it.
             let volume = async || timeout(VOLUME_TIMEOUT, database.volume()).await.ok()?.ok();
             let before = volume().await;
@@ -82,6 +87,16 @@ impl Running {
         }
     }
 
+    /// The job of the step that `job` reverts, if that is a step of a rollback and has begun here.
+    fn rollback_reverted_by(&self, job: &Job) -> Option<Job> {
+        self.ledger.as_ref().filter(|ledger| job.kind == Kind::Revert && ledger.has_begun(job.version))?;
+        self.look(|state| {
+            let record = state.record_of(state.entry(job.version)?);
+            let is_meant = record.is_rollback() && record.step.forward.changes_schema();
+            is_meant.then(|| Job { kind: Kind::Forward, action: record.step.forward.clone(), ..job.clone() })
+        })
+    }
+
     fn hold_if_needed(&mut self, held: &mut Held, job: &Job) {
         if self.must_wait(job) {
             held.hold();
@@ -112,4 +127,22 @@ impl Running {
             failpoint::reach(Failpoint::AfterBackfillBatch);
         }
     }
+}
+
+/// A step's revert is written to clean up after any part of the step. The step itself is not written to clean up after a part of its
+/// revert: so half a step of a rollback is finished before it is reverted. If that fails, the revert does what it can.
+async fn finish_if_half_done(
+    database: &dyn Database,
+    job: &Job,
+    progress: &watch::Sender<Progress>,
+    control: &Control,
+) -> Result<(), Error> {
+    let rows = database.ledger_rows(Version(job.version.0 - 1), 1).await?;
+    if rows.iter().any(|row| row.version == job.version && row.kind == Kind::Forward && !row.is_untouched())
+        && let Err(error) = database.execute(job, progress, control).await
+        && error.retryable()
+    {
+        return Err(error);
+    }
+    Ok(())
 }

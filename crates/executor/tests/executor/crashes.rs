@@ -5,7 +5,7 @@ use crate::commands::{self, step};
 use crate::life::{backfill, leave_a_trace};
 use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::Stage;
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Action, Phase};
 use lockstep_core::{Command, State, Version};
 use std::sync::atomic::Ordering;
 
@@ -160,4 +160,28 @@ async fn stale_agent_sees_that_its_log_is_behind() {
 async fn stale_agent_is_fenced_out_by_the_database() {
     let (_cluster, text) = stale_agent_on_a_reverted_step(100).await;
     assert!(text.contains("is stale at"), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn half_a_step_of_a_rollback_is_finished_before_it_is_reverted() {
+    let mut cluster = Cluster::running(1).await;
+    let one_by_one = |sql: &[&str]| Action::Statements {
+        statements: sql.iter().map(ToString::to_string).collect(),
+        transactional: false,
+    };
+    let make = one_by_one(&["CREATE TABLE one (id int)", "CREATE TABLE two (id int)"]);
+    // It stops in the middle for as long as that user exists.
+    let drop = one_by_one(&["DROP TABLE two", "INSERT INTO users VALUES (1, 'again')", "DROP TABLE one"]);
+    cluster.submit("tables", vec![step("make", Phase::Expand, make, Some(drop))]);
+    cluster.settled(1).await;
+    let before = cluster.schema(0).await;
+    cluster.swallow(|report| matches!(report, Command::ReportExecuteFailed { .. }));
+    cluster.apply(Command::RollbackChange { change: "tables".into(), reason: "no".into(), force: false });
+    cluster.swallowed().await;
+    cluster.stop(0).await;
+    cluster.sql(0, "DELETE FROM users WHERE id = 1").await;
+    cluster.cancel("tables");
+    cluster.start(0);
+    cluster.until("it is reverted", |state| is_reverted(state, "tables", 1)).await;
+    assert_eq!(cluster.schema(0).await, before);
 }

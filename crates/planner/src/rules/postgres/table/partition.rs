@@ -4,11 +4,11 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::default_name;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
+use crate::rules::postgres::{default_name, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, refusal};
@@ -144,7 +144,7 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
     let Some(bound) = Options::of(&child.table).bound else {
         return Err(refusal!(NotAPartition(child)));
     };
-    let back = match condition(&found, bound) {
+    let mut back = match condition(&found, bound) {
         Ok(condition) => proven(&found, &child, bound, &condition),
         Err(_) => vec![attached(&found, &child, bound)],
     };
@@ -156,10 +156,16 @@ pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Pl
         let left = default_name::choose(&child.name.name, column, "check", |name| {
             child.table.constraints.contains_key(name)
         });
-        vec![
-            format!("{} CONCURRENTLY", detached(&found, &child)),
-            child.name.alter_part("DROP CONSTRAINT IF EXISTS", &left),
-        ]
+        let drop_left = child.name.alter_part("DROP CONSTRAINT IF EXISTS", &left);
+        // A detach that was interrupted can only be completed.
+        let complete = sync::do_block(&format!(
+            "BEGIN IF EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhdetachpending AND inhrelid = {}::pg_catalog.regclass) \
+             THEN {} FINALIZE; END IF; END",
+            literal(&child.sql()),
+            detached(&found, &child)
+        ));
+        back.splice(0..0, [complete, drop_left.clone()]);
+        vec![format!("{} CONCURRENTLY", detached(&found, &child)), drop_left]
     } else {
         vec![detached(&found, &child)]
     };
