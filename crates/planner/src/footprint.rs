@@ -35,6 +35,7 @@ pub(crate) fn of(
     let definitions = before.schema.definitions();
     claims.add_dependents(&definitions);
     claims.add_sequences(&definitions);
+    claims.read_types(&definitions);
     let mut footprint = Footprint::of(claims.writes, claims.reads);
     if let Some(observed) = &before.observed {
         footprint.note_seen(observed, &before.schema);
@@ -276,6 +277,16 @@ impl Claims<'_> {
             self.writes.insert(object);
         }
         Some(())
+    }
+
+    /// An old column needs its type and the functions of its default until it is dropped.
+    fn read_types(&mut self, definitions: &BTreeMap<Object, String>) {
+        let mut words = Words::default();
+        let columns = self.writes.iter().filter(|object| object.kind == "column");
+        columns.filter_map(|column| definitions.get(column)).for_each(|definition| words.add(definition));
+        self.reads.extend(
+            others(&self.before.schema).map(|(object, _)| object).filter(|object| words.has(bare(&object.name))),
+        );
     }
 
     /// PostgreSQL creates, alters and drops the sequence of a serial or identity column together with the column.

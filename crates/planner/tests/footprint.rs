@@ -230,3 +230,12 @@ fn a_trigger_is_built_on_what_its_body_uses() {
         assert!(first.meets(&second).is_some(), "{body}");
     }
 }
+
+#[test]
+fn a_type_is_not_dropped_before_its_hidden_column() {
+    let (target, mut catalog) = catalog(Engine::Postgres);
+    applied(target, &mut catalog, "CREATE TYPE mood AS ENUM ('calm'); ALTER TABLE carts ADD feeling mood");
+    let [column, kind] =
+        ["ALTER TABLE carts DROP feeling", "DROP TYPE mood"].map(|text| applied(target, &mut catalog, text));
+    assert!(column.meets(&kind).is_some());
+}

@@ -2,7 +2,6 @@
 
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
-use lockstep_core::step::Phase;
 use lockstep_database::plain::Value;
 use lockstep_tests::cluster::{Cluster, node};
 
@@ -56,15 +55,8 @@ async fn start(engine: Engine) -> Cluster {
 /// Applies a change, and lets all but its housekeeping run at once.
 async fn hide(cluster: &Cluster, name: &str, sql: &str) {
     succeeds(apply(cluster, name, sql, &["--detach"]).await);
-    let client = cluster.client().await;
-    let steps =
-        client.change(name).await.expect("it was submitted").change.steps.into_iter().map(|record| record.step);
-    for step in steps.filter(|step| step.phase == Phase::Contract && !step.is_housekeeping) {
-        client
-            .approve_step(name, Some(step.name), Some("a day later".to_owned()))
-            .await
-            .expect("an operator may approve");
-    }
+    let early = ["change", "approve", name, "--all", "--keep-hidden", "--now", "--reason", "a day later"];
+    succeeds(cluster.program(&early).await);
     let said = succeeds(apply(cluster, name, sql, &[]).await);
     assert!(said.contains("is applied; the hidden column or table is kept for 1d"), "{said}");
 }

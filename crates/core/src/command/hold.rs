@@ -1,4 +1,4 @@
-//! Holds: an operator pauses a change and lets it go on.
+//! Holds: an operator pauses a change and lets it go on. Resuming also gives up a rollback that has failed.
 
 use super::Reply;
 use crate::change::{Change, Hold, Status};
@@ -41,7 +41,14 @@ pub(super) fn release(
     context.require_operator(&action)?;
     let id = state.change_id(name)?;
     if state.change_mut(id).holds.remove(hold).is_none() {
-        return Ok(Reply::unchanged(how_it_is_held(&state.changes[&id], hold), None));
+        let change = &state.changes[&id];
+        let has_failed_rollback =
+            change.status(false) == Status::Reverted && change.left_to_undo().next().is_some();
+        if !has_failed_rollback || hold != Hold::NAME_DEFAULT {
+            return Ok(Reply::unchanged(how_it_is_held(change, hold), None));
+        }
+        let steps = super::retry::steps_instead_of_rollback(state, id, name)?;
+        state.add_steps(id, steps);
     }
     done(state, context, id, action, "")
 }

@@ -12,6 +12,7 @@ use crate::in_flight::Stage;
 use crate::message::{Action, Ending, Refusal, Situation};
 use crate::node;
 use crate::state::{Context, State};
+use crate::step::{self, Step};
 use std::collections::BTreeSet;
 
 pub(super) fn retry(state: &mut State, context: &mut Context<'_>, name: &str) -> Result<Reply, Refusal> {
@@ -80,6 +81,28 @@ fn steps_again(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord
         steps.retain(|record| left_to_undo.contains(&record.rollback_of));
         return Ok(steps);
     }
+    steps_forward(state, id, name)
+}
+
+/// The steps with which a change goes forward again after a rollback that failed.
+pub(super) fn steps_instead_of_rollback(
+    state: &State,
+    id: ChangeId,
+    name: &str,
+) -> Result<Vec<StepRecord>, Refusal> {
+    let mut steps = steps_forward(state, id, name)?;
+    // If nothing was undone, a step that does nothing records the decision.
+    if let (true, Some(last)) = (steps.is_empty(), state.changes[&id].steps.last()) {
+        let (name, nothing) = ("keep the change".to_owned(), step::Action::Nothing);
+        let step =
+            Step { name, forward: nothing.clone(), revert: Some(nothing), is_heavy: false, ..last.step.clone() };
+        steps.push(StepRecord::queued(step));
+    }
+    Ok(steps)
+}
+
+fn steps_forward(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord>, Refusal> {
+    let change = &state.changes[&id];
     let is_settled = |index: &usize| change.settled_version(*index).is_some();
     let left = || change.planned().filter(|index| !is_settled(index));
     // What a change takes away at its end, it had replaced: nobody has built on that.

@@ -149,3 +149,29 @@ fn what_a_quarantined_node_keeps_back_has_all_schemas_compared_at_once() {
         "#,
     );
 }
+
+#[test]
+fn a_rollback_that_failed_can_be_given_up() {
+    check(
+        r#"
+        cluster 1                     | shard-1 v0
+        submit users expand contract? | ok; v1 -> preparing
+        pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
+        rollback users                | ok; v2 -> preparing
+        all ready v2                  | ok; v2 -> executing
+        failed shard-1 v2             | ok; v2 -> reverting
+        all reverted v2               | ok; v2 -> reverted
+        resume users                  | ok
+        approve users                 | ok; v3 -> preparing
+        pass v3                       | ok; v3 -> settling; clients are told v3; v3 -> settled
+        status users                  | settled: expand settled v1, contract cancelled, undo expand reverted v2, contract settled v3
+        rollback users                | ok; v4 -> preparing
+        all ready v4                  | ok; v4 -> executing
+        failed shard-1 v4             | ok; v4 -> reverting
+        all reverted v4               | ok; v4 -> reverted
+        resume users                  | ok; v5 -> preparing
+        pass v5                       | ok; v5 -> settling; clients are told v5; v5 -> settled
+        status users                  | settled: expand settled v1, contract cancelled, undo expand reverted v2, contract settled v3, undo contract reverted v4, undo expand cancelled, keep the change settled v5
+        "#,
+    );
+}

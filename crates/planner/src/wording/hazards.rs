@@ -38,6 +38,8 @@ messages! {
          columns fails: name the columns";
     UnexpectedNull(column):
         "clients of an older release may not expect NULL in {column}; rows with NULL stand in the way of a rollback";
+    ActsWhileHidden(name): "{name} stays in force until the drop, and can reject writes or delete rows: drop it in an \
+         earlier statement, or approve the last steps together";
     ValuesLost: "the last step cannot be taken back: the values are gone";
     WiderAfterSwap(column, data_type): "{column} takes values that do not fit {data_type} only after the swap, and \
          once it has any, nothing can be rolled back";

@@ -18,6 +18,9 @@ pub(crate) struct Arguments {
     /// Approve each step that waits for it now or later
     #[arg(long, conflicts_with = "step")]
     all: bool,
+    /// With `--all`: leave out housekeeping and irreversible steps, so that the hidden column or table is kept
+    #[arg(long, requires = "all")]
+    keep_hidden: bool,
     /// Run the step before its retention time has passed; with `--step`, also before its canary has soaked. The answer names later steps that still wait
     #[arg(long, requires = "reason")]
     now: bool,
@@ -28,7 +31,7 @@ pub(crate) struct Arguments {
 
 /// Names the step, so that the consent cannot reach another one if the change moves meanwhile.
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { name, step, all, now, reason } = arguments;
+    let Arguments { name, step, all, now, reason, .. } = arguments;
     let client = context.client().await?;
     let change = client.change(name).await?.change;
     if *all {
@@ -49,7 +52,13 @@ async fn approve_all(
     client: &Client,
     context: &Context,
 ) -> Result<Exit, Failure> {
-    let steps = waiting(change, arguments.now);
+    let mut steps = waiting(change, arguments.now);
+    let drops = change
+        .steps
+        .iter()
+        .map(|record| &record.step)
+        .filter(|step| step.is_housekeeping || step.revert.is_none());
+    steps.retain(|name| !arguments.keep_hidden || drops.clone().all(|drop| drop.name != *name));
     if steps.is_empty() {
         context.output.say(&format!("{}: no step waits for this", change.name));
     }

@@ -29,7 +29,9 @@ pub(super) async fn make_room(
                 has_ended = true;
             } else if change.awaits_housekeeping() {
                 let problem = format!("{next}: change {name} keeps a hidden column or table that is in the way");
-                let remedy = format!("drop it now: lockstep change approve {name} --all --now --reason ...");
+                let remedy = format!(
+                    "drop it now, with its values: lockstep change approve {name} --all --now --reason ..."
+                );
                 return Err(Failure::new(Exit::Blocked, problem).hint(remedy));
             }
         }

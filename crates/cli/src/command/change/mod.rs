@@ -48,7 +48,7 @@ pub(crate) enum Command {
     Approve(approve::Arguments),
     /// Pause a change. A revert in progress continues
     Pause(pause::Arguments),
-    /// Resume a paused change
+    /// Resume a paused change, or give up a rollback that failed
     Resume(resume::Arguments),
     /// Cancel a change. Its current step is reverted, settled steps stay
     Cancel(cancel::Arguments),

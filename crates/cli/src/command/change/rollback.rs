@@ -21,7 +21,7 @@ pub(crate) struct Arguments {
     #[arg(long, conflicts_with = "force")]
     cascade: bool,
     /// With `--cascade`: do not ask
-    #[arg(short, long, requires = "cascade")]
+    #[arg(short, long)]
     yes: bool,
 }
 
@@ -35,12 +35,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
         super::confirm(*yes, &format!("roll back {}, then {name}", dependents.join(", ")))?;
     }
+    let last = name;
     for name in &dependents {
         client.rollback(name, reason, false).await?;
         let exit = Follow { name, target: Target::RolledBack, is_new: false, shows: Shows::Progress }
             .run(context)
             .await?;
         if exit != Exit::Ok {
+            context.output.say(&format!("{last} is not rolled back yet: run this command again"));
             return Ok(exit);
         }
     }

@@ -5,6 +5,7 @@ use crate::draft::{Draft, Drafts, Role, Sql, switch};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule, on};
 use crate::wording::{Hazard, hazard};
+use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::{Assertion, Phase};
 use std::fmt::Display;
 
@@ -74,7 +75,7 @@ impl<D: Dialect> DropTable<D> {
         let is_lost = drop.step.revert.is_none();
         let drafts =
             of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
-        drafts.with_hazards(is_lost.then_some(Hazard::RowsLost))
+        with_constraints_named(found, None, drafts).with_hazards(is_lost.then_some(Hazard::RowsLost))
     }
 }
 
@@ -113,5 +114,30 @@ pub(crate) fn of_column<D: Dialect>(
     let is_own = rule.catalog.is_column_created_here(&found.to_string(), column);
     drafts.steps.iter_mut().for_each(|draft| draft.is_of_own = is_own);
     let is_lost = drafts.steps.iter().any(|draft| draft.step.revert.is_none());
-    drafts.with_hazards(is_lost.then_some(Hazard::ValuesLost)).of_columns(&[column])
+    with_constraints_named(found, Some(column), drafts)
+        .with_hazards(is_lost.then_some(Hazard::ValuesLost))
+        .of_columns(&[column])
+}
+
+/// The constraints of a hidden column, and the foreign keys of a hidden table (`None`), still act on the rows that applications use.
+/// The plan names them, and the drop is no housekeeping: the change is not complete before it.
+pub(crate) fn with_constraints_named<D: Dialect>(
+    found: &Found<D>,
+    column: Option<&str>,
+    mut drafts: Drafts,
+) -> Drafts {
+    let is_on_it =
+        |definition: &str| column.is_some_and(|column| D::words(definition).contains(&column.to_lowercase()));
+    let constraints = found.table.constraints.iter().filter(|(_, known)| match (column, known.kind) {
+        (None, kind) => kind == ConstraintKind::ForeignKey,
+        (Some(_), ConstraintKind::PrimaryKey) => false,
+        (Some(column), ConstraintKind::ForeignKey) => known.columns.iter().any(|own| D::same(own, column)),
+        (Some(_), _) => is_on_it(&known.definition),
+    });
+    let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique && is_on_it(&index.definition));
+    for name in constraints.map(|(name, _)| name).chain(indexes.map(|(name, _)| name)).filter(|_| !found.is_new) {
+        drafts.warn(hazard!(ActsWhileHidden(name)));
+        drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
+    }
+    drafts
 }

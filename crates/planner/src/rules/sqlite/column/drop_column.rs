@@ -33,7 +33,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
     }
     let as_written = if found.is_new { None } else { cost(&found, true, true) };
     let is_simple = steps.first().is_some_and(|first| first.step.phase == Phase::SwitchReads);
-    let drafts = drafts(steps, vec![found.name]).instead_of(as_written);
+    let drafts = drafts(steps, vec![found.name.clone()]).instead_of(as_written);
+    let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts);
     Ok(if is_simple { drafts.of_columns(&[&known.name]) } else { drafts })
 }
 

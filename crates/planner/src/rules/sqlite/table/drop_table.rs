@@ -46,7 +46,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned 
     let as_written = if found.is_new { None } else { cost(&found, false, false) };
     let hazards = (!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name)));
     rule.catalog.schema.tables.remove(&name);
-    Ok(drafts(steps, vec![name]).instead_of(as_written).with_hazards(hazards))
+    let drafts = drafts(steps, vec![name]).instead_of(as_written).with_hazards(hazards);
+    Ok(removal::with_constraints_named(&found, None, drafts))
 }
 
 fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refused> {
