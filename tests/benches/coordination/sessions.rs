@@ -20,7 +20,8 @@ pub(crate) const ENTRY_BYTES: usize = 256;
 /// The longest lease: nothing has to be renewed while something else is measured.
 pub(crate) const TTL_MS: u64 = lockstep_core::session::TTL_MAX_MS;
 
-/// Long enough that a request id, which has 128 bytes at most, can fill up even the shortest command.
+/// Agents refuse longer ones, so the shortest command stays a little below [`ENTRY_BYTES`].
+const REQUEST_ID_BYTES_MAX: usize = 128;
 const APP: &str = "bench";
 
 /// Makes request ids unique within a run.
@@ -106,7 +107,9 @@ fn padded_request_id(command: Command) -> Result<String> {
         command,
     };
     let missing = ENTRY_BYTES.checked_sub(serde_json::to_vec(&stamped)?.len());
-    Ok(unique + &"x".repeat(missing.context("the command is larger than an entry should be")?))
+    let padding =
+        missing.context("the command is larger than an entry should be")?.min(REQUEST_ID_BYTES_MAX - unique.len());
+    Ok(unique + &"x".repeat(padding))
 }
 
 /// A client that opens a session and closes it again, in turns: the state does not grow.

@@ -55,6 +55,7 @@ async fn measure(fleet: &Fleet, nodes: usize, sessions: usize, rounds: usize) ->
     for round in 0..rounds {
         let leader = fleet.leader().await?;
         let (outcome, clients) = drive(OpenAndClose::many(&leader.address, 1)?, COMMITS_LASTING).await?;
+        ensure!(outcome.failed == 0, "{} commits failed", outcome.failed);
         for client in clients {
             client.finish().await?;
         }
