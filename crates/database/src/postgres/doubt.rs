@@ -11,8 +11,10 @@ pub(super) fn is_done(sql: &str, error: &tokio_postgres::Error) -> bool {
     let tokens = statement::tokens(Engine::Postgres, sql);
     let removes = tokens.iter().any(|token| token.is_word("drop") || token.is_word("detach"));
     match error.code() {
-        // It is a partition already.
-        Some(&SqlState::WRONG_OBJECT_TYPE) => tokens.iter().any(|token| token.is_word("attach")),
+        // The code is also that of tables that cannot be attached.
+        Some(&SqlState::WRONG_OBJECT_TYPE) => {
+            error.as_db_error().is_some_and(|error| error.message().ends_with("is already a partition"))
+        }
         Some(
             &(SqlState::DUPLICATE_TABLE
             | SqlState::DUPLICATE_COLUMN

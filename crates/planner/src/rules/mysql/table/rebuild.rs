@@ -432,7 +432,7 @@ impl Names {
     fn gone(&self) -> Draft {
         let why = "Nobody uses the old form; until this is approved, its rows are there as they were when the copy took the name.";
         let drop = format!("DROP TABLE {}, {}", q(&self.old), q(&self.since));
-        self.for_good(&format!("drop the old form of {}", self.table), drop, why).housekeeping()
+        self.for_good(&format!("drop the old form of {}", self.table), drop, why)
     }
 
     fn for_good(&self, name: &str, statement: String, why: &str) -> Draft {
