@@ -83,8 +83,14 @@ async fn disk_full(cluster: &Cluster) {
 async fn drift(cluster: &Cluster) {
     let by_hand = "ALTER TABLE users ADD COLUMN hotfix integer";
     let shard = cluster.shards.connect(&node(2)).await;
-    shard.batch(by_hand).await.expect("anybody may");
-    shard.batch("CREATE INDEX users_hotfix ON users (hotfix)").await.expect("anybody may");
+    shard.batch(&format!("{by_hand}; CREATE INDEX users_hotfix ON users (hotfix)")).await.expect("anybody may");
+    // The screen depends on whether the drift is known before the change comes. This makes the agents look now, unless they have.
+    let _ = cluster.client().await.accept_node(&node(2), "look now").await;
+    cluster
+        .wait_status("the drift is known", |status| {
+            status.members.iter().any(|member| member.node.drift.is_some())
+        })
+        .await;
     apply(cluster, "0007_fax", "ALTER TABLE users ADD COLUMN fax text;").await;
     let node = node(2);
     let more: [&[&str]; 2] = [&["node", "show", &node], &["node", "repair", &node]];
