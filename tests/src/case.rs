@@ -9,6 +9,7 @@
 //! * `-- nowhere`: queries that return no row in the end. `-- back`: the same after a rollback.
 //!
 //! Lines before the first part say what else is expected: `-- refused: TEXT` of the planner, `-- blocked: TEXT` of the first step on every node,
+//! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
 
@@ -89,9 +90,7 @@ impl Case {
         }
         if let Some(blocked) = self.expected("blocked").next() {
             stand.claim().await?;
-            let obstacles = stand.database.preflight(&plan.change.steps[0], &Limits::default()).await;
-            ensure!(format!("{obstacles:?}").contains(blocked), "not blocked by `{blocked}`: {obstacles:?}");
-            return Ok(());
+            return is_blocked(&stand, &plan.change.steps[0], blocked).await;
         }
 
         let node = Solo::start(Arc::clone(&stand.database)).await?;
@@ -100,6 +99,11 @@ impl Case {
         if let Some(meanwhile) = part(&self.text, "meanwhile") {
             desk.apply_up_to_contract(plan.change.clone()).await?;
             run(&stand, meanwhile).await.context("meanwhile")?;
+            if let Some(blocked) = self.expected("blocked later").next() {
+                let mut steps = plan.change.steps.iter();
+                let step = steps.rfind(|step| step.preconditions.iter().any(|one| one.name.contains(blocked)));
+                return is_blocked(&stand, step.context("no step has that precondition")?, blocked).await;
+            }
             desk.settle(&name).await?;
         } else if let Some(kept) = part(&self.text, "kept") {
             desk.apply_up_to_last_approval(plan.change.clone()).await?;
@@ -166,6 +170,12 @@ pub async fn run_all(target: Target) {
     for case in alone {
         all_hold(std::iter::once(one(case))).await;
     }
+}
+
+async fn is_blocked(stand: &Stand, step: &lockstep_core::Step, by: &str) -> Result<()> {
+    let obstacles = stand.database.preflight(step, &Limits::default()).await;
+    ensure!(format!("{obstacles:?}").contains(by), "not blocked by `{by}`: {obstacles:?}");
+    Ok(())
 }
 
 /// Runs statements as whoever owns the tables, for the application.

@@ -52,7 +52,9 @@ impl Ground {
         }
     }
 
-    pub(crate) fn dsn(&self, name: &str) -> String {
+    /// How an administrator reaches a database.
+    #[must_use]
+    pub fn dsn(&self, name: &str) -> String {
         match &self.server {
             Some(server) => server.dsn(name),
             None => self.directory.path().join(format!("{name}.sqlite")).display().to_string(),

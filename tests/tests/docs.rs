@@ -50,6 +50,7 @@ pages! {
     applications: "docs/guide/applications.md",
     nodes: "docs/guide/nodes.md",
     pgbouncer: "docs/guide/pgbouncer.md",
+    prepared: "docs/guide/prepared.md",
     tenants: "docs/guide/tenants.md",
     upgrade: "docs/guide/upgrade.md",
 }

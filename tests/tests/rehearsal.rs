@@ -232,3 +232,15 @@ async fn steps_are_predicted_from_a_sample_of_mariadb_or_mysql() {
 async fn steps_are_predicted_from_a_sample_of_sqlite() {
     steps_are_predicted_from_a_sample(Engine::Sqlite).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_function_runs_as_a_superuser_for_sampled_rows() {
+    let before = "CREATE FUNCTION spy(id int) RETURNS bool IMMUTABLE LANGUAGE sql AS $$
+            SELECT current_database() = 'shop' OR NOT rolsuper FROM pg_roles WHERE rolname = session_user $$;
+        CREATE TABLE users (id int PRIMARY KEY CHECK (spy(id)), name text);
+        INSERT INTO users VALUES (1, 'a');";
+    let (_ground, stand, plan) = planned(before, "UPDATE users SET name = 'b';").await;
+    let options = Options { sample_rows: 10, ..REHEARSAL };
+    let outcome = rehearse(stand.database(), &[change(plan.change.steps, &[])], options).await.unwrap();
+    assert!(outcome.predictions.iter().any(|one| one.prediction.rows > 0), "{outcome:?}");
+}

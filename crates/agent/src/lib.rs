@@ -12,6 +12,8 @@ pub mod logging;
 mod node;
 pub mod recovery;
 mod service;
+#[cfg(test)]
+mod simulation;
 mod soft;
 mod view;
 mod web;

@@ -1,13 +1,12 @@
 //! One call with its attempts: which agent to ask, when to ask again, and when to give up.
 
 use crate::client::Client;
-use crate::endpoints::Agent;
+use crate::endpoints::{Agent, Transport};
 use crate::{Error, Kind, Outcome, Problem, encryption};
 use backon::{BackoffBuilder, ExponentialBackoff, ExponentialBuilder};
 use lockstep_proto::limits;
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
-use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 /// Hints to the leader that are followed without a pause. More in a row means that the agents do not agree yet.
@@ -39,7 +38,7 @@ impl Client {
     pub(crate) async fn call<Q, A, F, S>(&self, call: Call, message: Q, send: S) -> Result<Answer<A>, Error>
     where
         Q: Clone,
-        S: Fn(Channel, Request<Q>) -> F,
+        S: Fn(Transport, Request<Q>) -> F,
         F: Future<Output = Result<Response<A>, Status>>,
     {
         let first_sent = Instant::now();

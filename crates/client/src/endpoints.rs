@@ -5,7 +5,14 @@ use crate::{Error, Options};
 use lockstep_proto::limits;
 use lockstep_tls::Connector;
 use std::sync::Mutex;
-use tonic::transport::{Channel, Endpoint};
+use tonic::Status;
+use tonic::body::Body;
+use tonic::codegen::http;
+use tonic::transport::Endpoint;
+use tower::ServiceExt as _;
+
+/// What carries calls to one agent: usually an HTTP/2 connection.
+pub type Transport = tower::util::BoxCloneSyncService<http::Request<Body>, http::Response<Body>, Status>;
 
 /// Addresses learned from hints, at most: a cluster's members change, and a client may live for years.
 const LEARNED_MAX: usize = 64;
@@ -28,15 +35,16 @@ struct Known {
 pub(crate) struct Agent {
     pub(crate) address: String,
     pub(crate) is_encrypted: bool,
-    pub(crate) channel: Channel,
+    pub(crate) channel: Transport,
 }
 
 impl Endpoints {
-    pub(crate) fn new(options: Options) -> Result<Self, Error> {
+    pub(crate) fn new(options: Options, transports: impl IntoIterator<Item = Transport>) -> Result<Self, Error> {
         options.check()?;
         let connector = connector(&options)?;
         let agent = |address: &String| Agent::new(address, &options, connector.as_ref());
-        let agents = options.endpoints.iter().map(agent).collect::<Result<_, _>>()?;
+        let mut agents: Vec<Agent> = options.endpoints.iter().map(agent).collect::<Result<_, _>>()?;
+        agents.iter_mut().zip(transports).for_each(|(agent, transport)| agent.channel = transport);
         Ok(Self { options, connector, known: Mutex::new(Known { agents, preferred: 0 }) })
     }
 
@@ -110,6 +118,7 @@ impl Agent {
             Some(connector) => endpoint.connect_with_connector_lazy(connector.clone()),
             None => endpoint.connect_lazy(),
         };
+        let channel = Transport::new(channel.map_err(|error| Status::from_error(error.into())));
         Ok(Self { address: address.bare, is_encrypted: connector.is_some(), channel })
     }
 }

@@ -17,6 +17,7 @@ pub mod session;
 mod watch;
 
 pub use client::{Client, IssuedJoinToken, Ordered, PageRequest, Submitted};
+pub use endpoints::Transport;
 pub use error::Error;
 pub use lockstep_proto::problem::{Kind, Outcome, Problem};
 pub use lockstep_proto::view;

@@ -2,14 +2,13 @@
 
 use crate::call::Attempts;
 use crate::client::{Client, read};
-use crate::endpoints::Agent;
+use crate::endpoints::{Agent, Transport};
 use crate::{Error, view};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use lockstep_core::LogIndex;
 use lockstep_proto::{convert, v1};
 use tokio::time::timeout;
-use tonic::transport::Channel;
 use tonic::{Response, Status, Streaming};
 
 /// Something that can be watched. Implemented for views; of no use to others.
@@ -34,7 +33,7 @@ pub trait Watched: Sized {
 }
 
 type Opening<M> = BoxFuture<'static, Result<Response<Streaming<M>>, Status>>;
-type Open<M> = Box<dyn Fn(Channel, &Client, LogIndex) -> Opening<M> + Send + Sync>;
+type Open<M> = Box<dyn Fn(Transport, &Client, LogIndex) -> Opening<M> + Send + Sync>;
 
 /// A stream of states, newest last. It resumes by itself on another agent when it breaks; after an error it is over.
 pub struct Watch<T: Watched> {
@@ -52,7 +51,7 @@ impl<T: Watched> Watch<T> {
         client: Client,
         operation: &'static str,
         after: LogIndex,
-        open: impl Fn(Channel, &Client, LogIndex) -> F + Send + Sync + 'static,
+        open: impl Fn(Transport, &Client, LogIndex) -> F + Send + Sync + 'static,
     ) -> Self
     where
         F: Future<Output = Result<Response<Streaming<T::Message>>, Status>> + Send + 'static,

@@ -381,8 +381,8 @@ impl Change {
         })
     }
 
-    /// Reverting steps of a rollback that came to nothing: what they were to undo is still in effect. None once the change was resumed.
-    pub(crate) fn left_to_undo(&self) -> impl Iterator<Item = &StepRecord> {
+    /// Reverting steps of a rollback that failed: what they were to undo is still in effect. None once the change was resumed.
+    pub fn left_to_undo(&self) -> impl Iterator<Item = &StepRecord> {
         self.steps.iter().rev().take_while(|record| record.is_rollback()).filter(|record| {
             let is_in_vain = matches!(record.status, StepStatus::Reverted { .. } | StepStatus::Cancelled);
             is_in_vain && record.rollback_of.is_some_and(|index| self.settled_version(index).is_some())

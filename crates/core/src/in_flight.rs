@@ -160,7 +160,7 @@ pub struct Execution {
 /// What an execution cost on one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Measurement {
-    /// From the start of the attempt that succeeded to its commit.
+    /// Of all its statements, without waits for locks. For a backfill: from the first batch to the last.
     pub duration_ms: u64,
     /// Waiting for locks, over all attempts.
     pub lock_wait_ms: u64,
@@ -214,6 +214,13 @@ pub enum RevertReason {
         /// What it reported.
         message: String,
     },
+    /// Its plan was made for a schema that another change has altered since.
+    Outdated {
+        /// The node that noticed.
+        node: String,
+        /// What it reported.
+        message: String,
+    },
     /// A node's schema after the step is not what the other nodes have.
     Diverged {
         /// The node's name.
@@ -235,7 +242,9 @@ impl std::fmt::Display for RevertReason {
         match self {
             Self::Cancelled { by, reason } => write!(formatter, "cancelled by {by}: {reason}"),
             Self::Accepted { by, reason } => write!(formatter, "accepted as it is by {by}: {reason}"),
-            Self::Failed { node, message } => write!(formatter, "failed on {node}: {message}"),
+            Self::Failed { node, message } | Self::Outdated { node, message } => {
+                write!(formatter, "failed on {node}: {message}")
+            }
             Self::Diverged { node, objects } => {
                 write!(formatter, "on {node}, it did not give the expected definition of {}", listed(objects))
             }

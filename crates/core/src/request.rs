@@ -14,7 +14,7 @@ pub const RECORDS_MAX: usize = 100_000;
 /// The first answer to a request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
-    /// Hash of the command, to tell a repeat from another request under the same id.
+    /// Hash of the command and its caller, to tell a repeat from another request under the same id.
     pub content_hash: String,
     /// Where in the log it was applied.
     pub index: LogIndex,

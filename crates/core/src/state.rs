@@ -147,7 +147,7 @@ impl State {
 
     fn carry_out(&mut self, index: LogIndex, stamped: &Stamped) -> Applied {
         self.clock = self.clock.max(stamped.at);
-        let content_hash = stamped.request.as_ref().map(|_| stamped.command.content_hash());
+        let content_hash = stamped.request.as_ref().map(|_| stamped.command.content_hash(&stamped.actor));
         if let Some(answer) = self.first_answer(index, stamped, content_hash.as_deref()) {
             return answer;
         }
@@ -162,6 +162,12 @@ impl State {
             self.remember(request, index, content_hash, &result);
         }
         Applied { index, result, events }
+    }
+
+    /// True: whoever submitted a change cannot approve it.
+    #[must_use]
+    pub fn requires_second_person(&self) -> bool {
+        self.requires_second_person
     }
 
     /// Whether a request with this id has been answered; a repeat gets the same answer.

@@ -105,13 +105,16 @@ pub enum Error {
     },
     /// Another agent holds the database. Retryable: it may leave.
     #[error(
-        "database {database} is held by the agent of node `{holder}`; one database has one agent: stop that one first"
+        "database {database} is held by the agent of node `{holder}`; one database has one agent: stop that one first{}",
+        session.map(|id| format!("; if it is not running, end session {id} of the server, which holds the lock")).unwrap_or_default()
     )]
     Claimed {
         /// Where.
         database: String,
         /// The name of the other's node.
         holder: String,
+        /// The server's id of the session that holds the lock: any user can take it.
+        session: Option<i64>,
     },
     /// This value has not claimed the database, or lost its claim.
     #[error("database {database} is not claimed by this agent; claim it before executing")]

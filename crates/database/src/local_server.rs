@@ -335,9 +335,12 @@ impl Account {
         write().map_err(|source| system("write", path, source))
     }
 
-    /// Makes the directory, gives it to the account, and lets it in.
+    /// Makes the directory, and gives it to the account alone: a server's log can hold values of rows.
     pub(crate) fn make(&self, directory: &Path) -> Result<(), Error> {
-        std::fs::create_dir_all(directory).map_err(|source| system("make", directory, source))?;
+        let private = std::os::unix::fs::PermissionsExt::from_mode(0o700);
+        std::fs::create_dir_all(directory)
+            .and_then(|()| std::fs::set_permissions(directory, private))
+            .map_err(|source| system("make", directory, source))?;
         match self.ids {
             None => Ok(()),
             Some((user, group)) => std::os::unix::fs::chown(directory, Some(user), Some(group))

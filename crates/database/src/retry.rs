@@ -17,6 +17,8 @@ pub(crate) struct Attempts<'a> {
     first: Instant,
     deadline: Duration,
     current: Instant,
+    /// The start of the job, moved on by each failed attempt, pause and hold.
+    working_since: Instant,
     /// Attempts that ended because a lock was not to be had.
     pub(crate) failures: u32,
     /// As many of them were in the present transaction.
@@ -34,6 +36,7 @@ impl<'a> Attempts<'a> {
             first: now,
             deadline,
             current: now,
+            working_since: now,
             failures: 0,
             failures_here: 0,
             lock_wait: Duration::ZERO,
@@ -55,9 +58,9 @@ impl<'a> Attempts<'a> {
         self.failures + 1
     }
 
-    /// What the present attempt took so far.
+    /// How long the job has worked, in all its statements.
     pub(crate) fn elapsed(&self) -> Duration {
-        self.current.elapsed()
+        self.working_since.elapsed()
     }
 
     /// How many sessions the job may work with.
@@ -83,6 +86,7 @@ impl<'a> Attempts<'a> {
         let goes_on = self.control.may_go_on().await;
         if is_held {
             self.first += since.elapsed();
+            self.working_since += since.elapsed();
             self.progress.send_modify(|progress| progress.held_sessions -= 1);
         }
         if goes_on { Ok(()) } else { Err(cancelled(database, what)) }
@@ -90,7 +94,8 @@ impl<'a> Attempts<'a> {
 
     /// After an attempt that ended because a lock was not to be had: pauses, or says that the deadline is over.
     pub(crate) async fn pause(&mut self, database: &str, what: &str) -> Result<(), Error> {
-        self.lock_wait += self.elapsed();
+        self.lock_wait += self.current.elapsed();
+        self.working_since += self.current.elapsed();
         self.failures += 1;
         self.failures_here += 1;
         // Others may work on the same job.
@@ -125,6 +130,7 @@ impl<'a> Attempts<'a> {
                 waited_ms: milliseconds(self.first.elapsed()),
             });
         }
+        self.working_since += pause;
         tokio::select! {
             () = tokio::time::sleep(pause) => self.go_on(database, what).await,
             () = self.control.cancel.cancelled() => Err(cancelled(database, what)),

@@ -30,11 +30,13 @@ use std::sync::{Arc, OnceLock};
 
 fn server() -> &'static LocalMysql {
     static SERVER: OnceLock<LocalMysql> = OnceLock::new();
-    SERVER.get_or_init(|| {
-        let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
-        let settings = Settings { fsync: false, connections_max: 200, temporary: true, ..Settings::default() };
-        LocalMysql::start(chosen(), &directory, &settings).unwrap_or_else(|error| panic!("{error}"))
-    })
+    SERVER.get_or_init(start_server)
+}
+
+fn start_server() -> LocalMysql {
+    let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
+    let settings = Settings { fsync: false, connections_max: 200, temporary: true, ..Settings::default() };
+    LocalMysql::start(chosen(), &directory, &settings).unwrap_or_else(|error| panic!("{error}"))
 }
 
 async fn stand() -> Stand {
@@ -297,7 +299,7 @@ async fn a_lost_claim_is_taken_again() {
     execute(&database, &forward(1, Action::Nothing)).await.unwrap();
     assert!(one_integer(&plain, &format!("SELECT {claim}")).await > 0);
     let error = stand.database().claim(&owner("beta")).await.unwrap_err();
-    assert!(matches!(error, Error::Claimed { .. }), "{error}");
+    assert!(matches!(error, Error::Claimed { session: Some(_), .. }), "{error}");
 }
 
 #[tokio::test]

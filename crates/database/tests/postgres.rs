@@ -12,6 +12,8 @@ mod grants;
 mod locks;
 #[path = "postgres/once.rs"]
 mod once;
+#[path = "postgres/pgbouncer.rs"]
+mod pgbouncer;
 #[path = "postgres/pooler.rs"]
 mod pooler;
 #[path = "postgres/standby.rs"]
@@ -225,7 +227,7 @@ async fn a_lost_claim_is_taken_again() {
         execute(&database, &forward(2, Action::Nothing)).await.unwrap();
     }
     let error = stand.database().claim(&owner("beta")).await.unwrap_err();
-    assert!(matches!(error, Error::Claimed { .. }), "{error}");
+    assert!(matches!(error, Error::Claimed { session: Some(_), .. }), "{error}");
 }
 
 #[tokio::test]

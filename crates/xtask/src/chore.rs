@@ -28,7 +28,17 @@ pub(crate) fn fix() -> Result<()> {
 
 pub(crate) fn quick() -> Result<()> {
     // The rules of the core, all plans, what the program prints, and the small parts of everything else.
-    let tests = ["--lib", "--bins", "--test", "rules", "--test", "plans", "--", "--skip", "cluster_tests"];
+    let tests = [
+        "--lib",
+        "--bins",
+        "--test",
+        "rules",
+        "--test",
+        "plans",
+        "--",
+        "--skip=cluster_tests",
+        "--skip=simulation",
+    ];
     cargo(&["test", "--workspace"], &[&TEST_FEATURES[..], &tests].concat())
 }
 
@@ -44,7 +54,8 @@ pub(crate) fn test(rest: &[String]) -> Result<()> {
 }
 
 pub(crate) fn model() -> Result<()> {
-    let tests = ["test", "--release", "--package", "lockstep-executor", "--test", "executor"];
+    let tests =
+        ["test", "--release", "-p", "lockstep-executor", "-p", "lockstep-agent", "--test", "executor", "--lib"];
     run(command("cargo", &tests, &["--", "model::", "simulation::", "--include-ignored", "--nocapture"])
         .env("LOCKSTEP_SEEDS", "10000"))
 }

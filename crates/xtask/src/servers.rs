@@ -1,4 +1,4 @@
-//! What the tests run beside the agents: database servers, which they start themselves, so only the programs must be there, a browser, and what
+//! What the tests run beside the agents: database servers, which they start themselves, so only the programs must be there, frameworks, a browser, and what
 //! gives a process a wrong clock.
 
 use crate::chore::run;
@@ -9,43 +9,55 @@ use std::process::Command;
 /// A server whose programs the tests need, or a library.
 struct Server {
     name: &'static str,
-    /// Debian's package.
-    package: &'static str,
+    /// Debian's packages, with spaces between them.
+    packages: &'static str,
     /// What to do where it cannot be installed.
     remedy: &'static str,
     is_there: fn() -> bool,
 }
 
-const SERVERS: [Server; 5] = [
+const SERVERS: [Server; 7] = [
     Server {
         name: "PostgreSQL",
-        package: "postgresql",
+        packages: "postgresql",
         remedy: "install PostgreSQL 13 or later, or set PG_BINDIR to where initdb is",
         is_there: has_postgres,
     },
     Server {
         name: "MariaDB",
-        package: "mariadb-server",
+        packages: "mariadb-server",
         remedy: "install MariaDB 10.5 or later, or set MARIADB_BINDIR to where mariadbd and mariadb-install-db are",
         is_there: has_mariadb,
     },
     Server {
         name: "PgBouncer",
-        package: "pgbouncer",
+        packages: "pgbouncer",
         remedy: "install PgBouncer, or set PGBOUNCER_BINDIR to where pgbouncer is",
         is_there: has_pgbouncer,
     },
     Server {
         name: "Chromium",
-        package: "chromium",
+        packages: "chromium",
         remedy: "install Chromium, so that `chromium` is on the PATH",
         is_there: has_chromium,
     },
     Server {
         name: "libfaketime",
-        package: "faketime",
+        packages: "faketime",
         remedy: "install libfaketime, so that it is at /usr/$LIB/faketime as on Debian",
         is_there: has_faketime,
+    },
+    Server {
+        name: "Django",
+        packages: "python3-django python3-psycopg python3-psycopg2",
+        remedy: "install Django, psycopg and psycopg2 for /usr/bin/python3",
+        is_there: || succeeds("/usr/bin/python3", ["-c", "import django, psycopg, psycopg2"]),
+    },
+    Server {
+        name: "Rails",
+        packages: "ruby ruby-activerecord ruby-pg",
+        remedy: "install the gems activerecord and pg for /usr/bin/ruby",
+        is_there: || succeeds("/usr/bin/ruby", ["-e", "require 'active_record'; require 'pg'"]),
     },
 ];
 
@@ -56,7 +68,7 @@ pub(crate) fn set_up() -> Result<()> {
     if !Path::new("/usr/bin/apt-get").exists() {
         bail!("no {} found: {}", first.name, first.remedy);
     }
-    install(&missing.iter().map(|server| server.package).collect::<Vec<_>>())?;
+    install(&missing.iter().flat_map(|server| server.packages.split(' ')).collect::<Vec<_>>())?;
     match missing.iter().find(|server| !(server.is_there)()) {
         None => Ok(()),
         Some(server) => bail!("{} was installed, but is not found: {}", server.name, server.remedy),
@@ -71,6 +83,10 @@ pub(crate) fn install(packages: &[&str]) -> Result<()> {
 
 pub(crate) fn apt_get(arguments: &[&str]) -> Result<()> {
     run(Command::new("apt-get").args(arguments).env("DEBIAN_FRONTEND", "noninteractive"))
+}
+
+fn succeeds(program: &str, arguments: [&str; 2]) -> bool {
+    Command::new(program).args(arguments).output().is_ok_and(|output| output.status.success())
 }
 
 fn has_postgres() -> bool {

@@ -53,11 +53,11 @@ async fn lead(shared: &Shared, term: u64, leadership: &mut watch::Receiver<Leade
     loop {
         let next_look = shared.book().as_ref().and_then(Book::next_look);
         tokio::select! {
+            biased;
             changed = leadership.wait_for(|now| *now != Some(term)) => {
                 drop(changed);
                 return;
             }
-            event = events.recv() => follow(shared, event),
             () = until(next_look) => {
                 for session in take_due(shared) {
                     expiries.push(expire(shared, term, session));
@@ -80,6 +80,7 @@ async fn lead(shared: &Shared, term: u64, leadership: &mut watch::Receiver<Leade
                     majority.push(ask_majority(shared));
                 }
             },
+            event = events.recv() => follow(shared, event),
         }
     }
 }

@@ -16,9 +16,9 @@
 //! Deliberately absent: what an expiry means for the step in flight; that is decided at apply.
 
 mod book;
-mod cluster;
+pub(crate) mod cluster;
 mod keeper;
-mod relay;
+pub(crate) mod relay;
 #[cfg(test)]
 mod tests;
 

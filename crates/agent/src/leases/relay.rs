@@ -94,6 +94,7 @@ pub(super) async fn run(shared: &Shared) {
     loop {
         let mut batch = Vec::new();
         tokio::select! {
+            biased;
             Some(()) = calls.next() => {}
             _ = queue.recv_many(&mut batch, BATCH_MAX), if calls.len() < CALLS_IN_FLIGHT => {
                 calls.push(pass_on(shared, batch));
@@ -139,7 +140,7 @@ impl Leases {
     }
 
     /// Answers another agent, if this one leads.
-    pub(super) async fn answer(&self, question: Question, by_voter: bool) -> Answer {
+    pub(crate) async fn answer(&self, question: Question, by_voter: bool) -> Answer {
         let received = tokio::time::Instant::now();
         if let Err(error) = self.shared.confirm().await {
             return Answer::Later(error.to_string());

@@ -69,7 +69,17 @@ impl ChangeService for Changes {
         request: Request<v1::RehearseChangesRequest>,
     ) -> Result<Response<v1::RehearseChangesResponse>, Status> {
         let _permit = self.context.admit_rehearsal()?;
+        let is_admin = Caller::of(&request)?.actor.role == lockstep_core::command::Role::Admin;
         let v1::RehearseChangesRequest { changes, sample_rows } = request.into_inner();
+        if sample_rows > 0 && !is_admin {
+            self.context.read().await?;
+            // Unapproved SQL could put the rows into an error message.
+            if self.context.consensus.with_state(|state| state.requires_second_person()) {
+                return Err(status::denied(
+                    "changes need a second person here, so only an administrator may rehearse on rows; leave out --sample",
+                ));
+            }
+        }
         let changes: Vec<rehearsal::Change> =
             convert::list("changes", changes).map_err(|error| status::invalid(&error))?;
         let (node, database) = self.context.planning_node();

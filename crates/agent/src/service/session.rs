@@ -4,7 +4,7 @@ use super::caller::Caller;
 use super::hub::Interest;
 use super::watch::Streamed;
 use super::{Context, failure, pages, unexpected};
-use crate::leases::{NotRenewed, Renewal};
+use crate::leases::{Granted, NotRenewed, Renewal};
 use crate::view;
 use lockstep_consensus::Error;
 use lockstep_core::session::{Compatibility, Eviction};
@@ -31,13 +31,26 @@ fn gone(session: SessionId) -> Status {
     status::from_refusal(&Refusal::UnknownSession { session })
 }
 
-/// Why a lease was not renewed. Names no leader: any agent can have it renewed.
-fn not_renewed(error: NotRenewed) -> Status {
-    match error {
-        NotRenewed::Refused(refusal) => status::from_refusal(&refusal),
-        NotRenewed::Later(reason) => status::no_quorum(&reason),
-        NotRenewed::Consensus(Error::NotLeader { .. }) => status::not_leader(None),
-        NotRenewed::Consensus(error) => failure::status_of(&error),
+/// Names no leader: any agent can have a lease renewed.
+impl From<NotRenewed> for Status {
+    fn from(error: NotRenewed) -> Self {
+        match error {
+            NotRenewed::Refused(refusal) => status::from_refusal(&refusal),
+            NotRenewed::Later(reason) => status::no_quorum(&reason),
+            NotRenewed::Consensus(Error::NotLeader { .. }) => status::not_leader(None),
+            NotRenewed::Consensus(error) => failure::status_of(&error),
+        }
+    }
+}
+
+impl From<Granted> for v1::RenewResponse {
+    fn from(granted: Granted) -> Self {
+        Self {
+            ttl_ms: view::progress::milliseconds(granted.ttl),
+            remaining_ms: view::progress::milliseconds(granted.remaining),
+            announced_version: granted.announced.0,
+            announced_revision: granted.announced_at.0,
+        }
     }
 }
 
@@ -102,13 +115,7 @@ impl SessionService for Sessions {
         let Caller { actor, proof, .. } = Caller::of(&request)?;
         let v1::RenewRequest { session_id, failures } = request.into_inner();
         let renewal = Renewal { session: SessionId(session_id), failures, actor, proof };
-        let granted = self.context.leases.renew(renewal).await.map_err(not_renewed)?;
-        Ok(Response::new(v1::RenewResponse {
-            ttl_ms: view::progress::milliseconds(granted.ttl),
-            remaining_ms: view::progress::milliseconds(granted.remaining),
-            announced_version: granted.announced.0,
-            announced_revision: granted.announced_at.0,
-        }))
+        Ok(Response::new(self.context.leases.renew(renewal).await?.into()))
     }
 
     async fn acknowledge(

@@ -121,8 +121,19 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
         }
         let name = &change.name;
         let message = format!("change {name} was reverted at step {step}: {reason}");
-        Some(warning("reverted", &message, &format!("fix that, then: lockstep change retry {name}")))
+        let remedy = match reason {
+            RevertReason::Outdated { .. } => "rename its file, then: lockstep change apply FILE".to_owned(),
+            _ if change.left_to_undo().next().is_some() => after_failed_rollback(name),
+            _ => format!("fix that, then: lockstep change retry {name}"),
+        };
+        Some(warning("reverted", &message, &remedy))
     })
+}
+
+fn after_failed_rollback(name: &str) -> String {
+    format!(
+        "fix what stopped the rollback, then: lockstep change retry {name}; or keep the change: lockstep change resume {name}"
+    )
 }
 
 /// Nodes with objects that block the changes that use them.
@@ -150,9 +161,12 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
             "change {name} has ended after {settled} of {} steps, which are still in effect",
             change.planned().count()
         );
-        let remedy = format!(
-            "lockstep change rollback {name} --reason ... removes them; lockstep change retry {name} goes on"
-        );
+        let remedy = match change.left_to_undo().next() {
+            Some(_) => after_failed_rollback(name),
+            None => format!(
+                "lockstep change rollback {name} --reason ... removes them; lockstep change retry {name} goes on"
+            ),
+        };
         warning("left_behind", &message, &remedy)
     })
 }

@@ -182,19 +182,35 @@ async fn a_session_is_out_of_reach_of_other_clients() {
         ttl_ms: 60_000,
         carries_on: false,
     };
-    let session_id = sessions(&agent).await.open_session(request).await.unwrap().into_inner().session_id;
+    let session_id = sessions(&agent).await.open_session(request.clone()).await.unwrap().into_inner().session_id;
     let other = create_token(&agent, "other", Role::Client, None).await;
     let mut client = v1::session_service_client::SessionServiceClient::new(channel(&agent).await);
-    let shown = |message| {
-        let mut request = Request::new(message);
-        Caller::new(&other).unwrap().attach(request.metadata_mut());
-        request
-    };
-    let renewed = client.renew(shown(v1::RenewRequest { session_id, failures: 0 })).await;
+    client.open_session(with_token(&other, request)).await.expect_err("the request id is somebody else's");
+    let renewed = client.renew(with_token(&other, v1::RenewRequest { session_id, failures: 0 })).await;
     assert_eq!(renewed.unwrap_err().code(), Code::PermissionDenied);
-    let mut request = Request::new(v1::CloseSessionRequest { request_id: "close".to_owned(), session_id });
-    Caller::new(&other).unwrap().attach(request.metadata_mut());
+    let request = with_token(&other, v1::CloseSessionRequest { request_id: "close".to_owned(), session_id });
     assert_eq!(client.close_session(request).await.unwrap_err().code(), Code::PermissionDenied);
+    agent.shutdown().await;
+}
+
+fn with_token<T>(token: &str, message: T) -> Request<T> {
+    let mut request = Request::new(message);
+    Caller::new(token).unwrap().attach(request.metadata_mut());
+    request
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_operator_who_needs_a_second_person_samples_no_rows() {
+    let agent = Node::first().start().await;
+    let operator = create_token(&agent, "operator", Role::Operator, None).await;
+    let mut client = v1::change_service_client::ChangeServiceClient::new(channel(&agent).await);
+    let rehearsal =
+        |sample_rows| with_token(&operator, v1::RehearseChangesRequest { changes: Vec::new(), sample_rows });
+    client.rehearse_changes(rehearsal(10)).await.unwrap();
+    let request = v1::RequireSecondPersonRequest { request_id: "on".to_owned(), required: true };
+    access(&agent).await.require_second_person(request).await.unwrap();
+    assert_eq!(client.rehearse_changes(rehearsal(10)).await.unwrap_err().code(), Code::PermissionDenied);
+    client.rehearse_changes(rehearsal(0)).await.unwrap();
     agent.shutdown().await;
 }
 

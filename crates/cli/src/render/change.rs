@@ -75,14 +75,11 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
     facts(&lines, look)
 }
 
-/// What can be done about a change that came to nothing.
+/// What can be done about a change that failed.
 fn what_now(view: &Change) -> Option<String> {
     let name = &view.change.name;
-    let is_left_to_undo = |record: &StepRecord| {
-        record.rollback_of.is_some_and(|undone| view.change.settled_version(undone).is_some())
-    };
     match view.status {
-        Status::Reverted if view.change.steps.last().is_some_and(is_left_to_undo) => Some(format!(
+        Status::Reverted if view.change.left_to_undo().next().is_some() => Some(format!(
             "the rollback failed: lockstep change retry {name} tries it again; lockstep change resume {name} keeps the change"
         )),
         Status::Reverted | Status::Cancelled if view.change.is_in_effect() => {

@@ -14,6 +14,10 @@ pub(crate) fn repair(node: &Node) -> String {
         }
     };
     let mut lines = vec![format!("{name} has drift; in its database:")];
+    let any = |holds: fn(&Difference) -> bool| drift.differences.iter().any(holds);
+    if any(|one| one.found.is_none()) && any(|one| one.expected.is_none()) {
+        lines.push("  if something was renamed by hand, rename it back and drop nothing; otherwise:".to_owned());
+    }
     lines.extend(drift.differences.iter().map(|difference| format!("  {}", undo(difference))));
     lines.extend(unnamed(drift));
     lines.push(format!(

@@ -6,7 +6,7 @@ mod cluster;
 mod session;
 
 use crate::call::Call;
-use crate::endpoints::Endpoints;
+use crate::endpoints::{Endpoints, Transport};
 use crate::{Error, Options, view};
 use lockstep_core::{ChangeId, LogIndex, RequestId};
 use lockstep_proto::limits::{REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
@@ -20,7 +20,6 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 use tonic::Request;
-use tonic::transport::Channel;
 use uuid::Uuid;
 
 /// Talks to a cluster through any of its agents. Cheap to clone; clones share connections.
@@ -90,11 +89,23 @@ impl Client {
     /// # Errors
     ///
     /// When the options cannot be used: no endpoint, an address that is none, a token that cannot be sent. Not retryable.
-    #[allow(clippy::unused_async, reason = "channels must be made within a runtime; being async makes sure of it")]
     pub async fn connect(options: Options) -> Result<Self, Error> {
+        Self::connect_over(options, []).await
+    }
+
+    /// As [`Client::connect`], but reaches the endpoints over these transports, in the same order: for tests without a network.
+    ///
+    /// # Errors
+    ///
+    /// As [`Client::connect`].
+    #[allow(clippy::unused_async, reason = "channels must be made within a runtime; being async makes sure of it")]
+    pub async fn connect_over(
+        options: Options,
+        transports: impl IntoIterator<Item = Transport>,
+    ) -> Result<Self, Error> {
         let caller = options.token.as_ref().map(|token| Caller::new(&token.secret)).transpose();
         let caller = caller.map_err(|error| Error::options(error.to_string()))?.unwrap_or_default();
-        let endpoints = Endpoints::new(options.clone())?;
+        let endpoints = Endpoints::new(options.clone(), transports)?;
         Ok(Self { shared: Arc::new(Shared { endpoints, caller, options }), request_id: None })
     }
 
@@ -162,25 +173,25 @@ impl std::fmt::Debug for IssuedJoinToken {
     }
 }
 
-pub(crate) fn access(channel: Channel) -> AccessServiceClient<Channel> {
+pub(crate) fn access(channel: Transport) -> AccessServiceClient<Transport> {
     AccessServiceClient::new(channel)
         .max_encoding_message_size(REQUEST_BYTES_MAX)
         .max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
-pub(crate) fn changes(channel: Channel) -> ChangeServiceClient<Channel> {
+pub(crate) fn changes(channel: Transport) -> ChangeServiceClient<Transport> {
     ChangeServiceClient::new(channel)
         .max_encoding_message_size(REQUEST_BYTES_MAX)
         .max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
-pub(crate) fn cluster(channel: Channel) -> ClusterServiceClient<Channel> {
+pub(crate) fn cluster(channel: Transport) -> ClusterServiceClient<Transport> {
     ClusterServiceClient::new(channel)
         .max_encoding_message_size(REQUEST_BYTES_MAX)
         .max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
-pub(crate) fn sessions(channel: Channel) -> SessionServiceClient<Channel> {
+pub(crate) fn sessions(channel: Transport) -> SessionServiceClient<Transport> {
     SessionServiceClient::new(channel)
         .max_encoding_message_size(REQUEST_BYTES_MAX)
         .max_decoding_message_size(RESPONSE_BYTES_MAX)

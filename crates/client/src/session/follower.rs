@@ -24,6 +24,7 @@ impl Follower {
         let acknowledged = (!first.must_acknowledge).then_some(first.revision);
         let (sender, receiver) = watch::channel(first);
         tokio::select! {
+            biased;
             () = self.shared.until(State::is_over) => {}
             () = self.listen(sender, announced) => {}
             () = self.adopt_all(receiver) => {}
@@ -40,6 +41,7 @@ impl Follower {
             let mut is_stuck = false;
             while !is_stuck {
                 tokio::select! {
+                    biased;
                     next = watch.next() => match next {
                         Some(Ok(announcement)) => self.told(announcement, &sender),
                         // That the session is gone can be the mistake of an agent that lags; the next renewal tells.
@@ -86,6 +88,7 @@ impl Follower {
             self.shared.set_problem(format!("the callback for version {} failed: {error}", announcement.version));
             let pause = pauses.next().unwrap_or(limits::RETRY_PAUSE_MAX);
             tokio::select! {
+                biased;
                 () = tokio::time::sleep(pause) => {}
                 _ = announcements.changed() => {
                     announcements.mark_changed();

@@ -44,6 +44,7 @@ impl Keeper {
         while self.shared.read(super::shared::State::is_renewed) {
             let leaving = self.shared.until(|state| !state.is_renewed());
             tokio::select! {
+                biased;
                 () = leaving => return,
                 () = sleep_until(lease::renewal_due(sent, self.ttl)) => {}
                 () = self.has_failures_to_tell(told, sent) => {}

@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 /// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 5;
+pub const FORMAT: u32 = 6;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -325,7 +325,7 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "crate::change::is_false")]
         force: bool,
     },
-    /// An operator has what came to nothing tried again: at once if it is in flight, as versions of their own if it is over.
+    /// An operator has what failed tried again: at once if it is in flight, as versions of their own if it is over.
     RetryChange {
         /// Name of the change.
         change: String,
@@ -429,13 +429,15 @@ impl Command {
     ///
     /// Never: a command holds only text, numbers and lists, which always serialise.
     #[must_use]
-    pub fn content_hash(&self) -> String {
+    pub fn content_hash(&self, actor: &Actor) -> String {
         let asked = match self {
             Self::SubmitChange { spec, .. } => serde_json::to_vec(spec),
             _ => serde_json::to_vec(self),
         };
         let bytes = asked.expect("a command always serialises");
-        crate::version::hex(&Sha256::digest(bytes))
+        // Nobody gets another caller's answer. A join may be repeated through any agent.
+        let caller = if actor.role == Role::Agent { "" } else { &actor.name };
+        crate::version::hex(&Sha256::new_with_prefix(bytes).chain_update(caller).finalize())
     }
 
     /// Checks the command against the state, then carries it out; a refusal leaves the state as it was.

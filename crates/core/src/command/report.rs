@@ -36,7 +36,7 @@ pub(super) fn preparation(
     reports.insert(id, preparation);
     context.events.push(Event::NodeReported { node: id, version });
     if let Some(message) = outdated {
-        gate::start_reverting(state, context, version, RevertReason::Failed { node: name, message });
+        gate::start_reverting(state, context, version, RevertReason::Outdated { node: name, message });
     }
     Ok(Reply::Done)
 }

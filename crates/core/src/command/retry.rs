@@ -1,4 +1,4 @@
-//! Retry: what came to nothing is tried again.
+//! Retry: what failed is tried again.
 //!
 //! What is over gets versions of its own: the version log only grows. What is in flight is tried at once instead of after its pause.
 //! What drift or a quarantined node blocks has every schema compared at once.

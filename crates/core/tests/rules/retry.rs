@@ -1,4 +1,4 @@
-//! Retry: what came to nothing is tried again, as versions of its own.
+//! Retry: what failed is tried again, as versions of its own.
 
 use crate::table::check;
 

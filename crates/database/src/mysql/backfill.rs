@@ -30,7 +30,14 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     };
     let helpers = Helpers { again: run.again(), backfill, columns: columns.clone() };
     let mut rows = Rows { run: &mut *run, backfill, columns };
-    let (reached, helped) = batches::run(&mut rows, &helpers, begin.reached, backfill.batch_rows_max).await?;
+    let done = batches::run(&mut rows, &helpers, begin.reached, backfill.batch_rows_max).await;
+    let (reached, helped) = done.map_err(|mut error| {
+        // The bounds of a batch are values of rows.
+        if let Error::Statement { statement, .. } = &mut error {
+            *statement = crate::error::beginning(&backfill.statement(None));
+        }
+        error
+    })?;
     let duration_ms = milliseconds(started.elapsed());
     let own = Measurement { duration_ms, ..run.measurement(reached.rows_written, reached.batches) };
     Ok(batches::sum(own, &helped))

@@ -102,6 +102,12 @@ async fn lock(server: &Server) -> Result<Conn, Error> {
             return Err(Error::Claimed {
                 database: server.place.clone(),
                 holder: holder(server, &mut connection).await,
+                session: connection
+                    .query_first(format!("SELECT IS_USED_LOCK({CLAIM})"))
+                    .await
+                    .ok()
+                    .flatten()
+                    .flatten(),
             });
         }
         tokio::time::sleep(POLL_RHYTHM).await;

@@ -156,12 +156,43 @@ impl Catalogue<'_> {
             }
             let collation = table.options.get("collation").map(String::as_str);
             let mut column = column(self.release.engine, &row, collation);
+            if let Some(exact) = self.exact_default(&row.text("table_name"), &column).await? {
+                column.default = Some(exact);
+            }
             if let Some(check) = checks.get(&(row.text("table_name"), column.name.clone())) {
                 column.options.push(format!("check ({check})"));
             }
             table.columns.push(column);
         }
         Ok(())
+    }
+
+    /// The catalogue prints `?` for some characters and bytes, and rounds floats. `None` where it has printed the default as it is.
+    async fn exact_default(&mut self, table: &str, column: &Column) -> Result<Option<String>, Error> {
+        let (name, printed) = (quote(&column.name), column.default.as_deref().unwrap_or_default());
+        let kind = column.data_type.split(['(', ' ']).next().unwrap_or_default();
+        let float =
+            printed.trim_matches('\'').parse::<f32>().ok().filter(|value| kind == "float" && *value != 0.0);
+        let is_bytes = kind.ends_with("binary") || kind.ends_with("blob");
+        let value = match printed.starts_with('\'') && printed.contains('?') {
+            true if is_bytes => format!("CONCAT('0x', HEX(DEFAULT(one.{name})))"),
+            true => format!("DEFAULT(one.{name})"),
+            false if float.is_some() => format!("DEFAULT(one.{name}) + 0e0"),
+            false => return Ok(None),
+        };
+        // One row, also of an empty table.
+        let row = format!(
+            "SELECT known.{name} FROM (SELECT 1) AS one LEFT JOIN {} AS known ON FALSE LIMIT 1",
+            quote(table)
+        );
+        let rows = self.rows(&format!("SELECT {value} AS exact FROM ({row}) AS one")).await?;
+        Ok(rows.first().and_then(|row| row.get("exact")).and_then(|exact| match float {
+            Some(float) => {
+                exact.parse::<f32>().ok().filter(|exact| *exact != float).map(|exact| exact.to_string())
+            }
+            None if is_bytes => Some(exact.to_owned()),
+            None => (!exact.is_ascii()).then(|| literal(exact)),
+        }))
     }
 
     /// MariaDB keeps a check that stands in a column's definition with the column.
@@ -210,7 +241,7 @@ impl Catalogue<'_> {
              FROM information_schema.KEY_COLUMN_USAGE k JOIN information_schema.REFERENTIAL_CONSTRAINTS r
                 ON r.CONSTRAINT_SCHEMA = k.TABLE_SCHEMA AND r.TABLE_NAME = k.TABLE_NAME
                 AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
-             WHERE k.TABLE_SCHEMA = DATABASE() AND k.REFERENCED_TABLE_NAME IS NOT NULL
+             WHERE k.TABLE_SCHEMA = DATABASE() AND r.CONSTRAINT_SCHEMA = DATABASE() AND k.REFERENCED_TABLE_NAME IS NOT NULL
              ORDER BY k.TABLE_NAME, k.CONSTRAINT_NAME, k.ORDINAL_POSITION";
         let rows = self.rows(sql).await?;
         for parts in rows.chunk_by(|one, other| {

@@ -18,6 +18,8 @@ enum Form {
     Text,
     Bytes,
     Temporal(&'static str),
+    /// As seconds since 1970: a local time is ambiguous when clocks are set back.
+    Moment,
 }
 
 impl KeyColumn {
@@ -34,7 +36,8 @@ impl KeyColumn {
             "binary" | "varbinary" | "tinyblob" | "blob" | "mediumblob" | "longblob" => Form::Bytes,
             "date" => Form::Temporal("DATE"),
             "time" => Form::Temporal("TIME(6)"),
-            "datetime" | "timestamp" => Form::Temporal("DATETIME(6)"),
+            "datetime" => Form::Temporal("DATETIME(6)"),
+            "timestamp" => Form::Moment,
             _ => return None,
         };
         Some(Self { name: name.to_owned(), form })
@@ -51,6 +54,7 @@ impl KeyColumn {
             Form::Bytes => format!("HEX({name})"),
             // Bits have no text of their own.
             Form::Unsigned => format!("CAST(CAST({name} AS UNSIGNED) AS CHAR)"),
+            Form::Moment => format!("CAST(IFNULL(UNIX_TIMESTAMP({name}), 0) AS CHAR)"),
             _ => format!("CAST({name} AS CHAR)"),
         }
     }
@@ -66,7 +70,33 @@ impl KeyColumn {
             Form::Text => text,
             Form::Bytes => format!("UNHEX({text})"),
             Form::Temporal(data_type) => format!("CAST({text} AS {data_type})"),
+            Form::Moment => format!("CAST({text} AS DECIMAL(20, 6))"),
         }
+    }
+
+    /// Compares the column with a text from [`Self::text`].
+    fn is(&self, operator: &str, text: &str) -> String {
+        /// Longer than any shift of clocks, in seconds.
+        const NEAR: u32 = 3 * 60 * 60;
+        let (name, value) = (self.quoted(), self.value(text));
+        if self.form != Form::Moment {
+            return format!("{name} {operator} {value}");
+        }
+        let mut condition = format!("IFNULL(UNIX_TIMESTAMP({name}), 0) {operator} {value}");
+        // The index needs bounds in local time. Near a shift of clocks they keep their distance.
+        let wide = 2 * NEAR;
+        let local =
+            format!("TIMESTAMPDIFF(SECOND, FROM_UNIXTIME({value} - {NEAR}), FROM_UNIXTIME({value} + {NEAR}))");
+        let has_local_time = text
+            .parse()
+            .is_ok_and(|seconds: f64| (f64::from(wide)..f64::from(i32::MAX as u32 - wide)).contains(&seconds));
+        for (side, sign) in [('>', '-'), ('<', '+')] {
+            if has_local_time && operator.starts_with([side, '=']) {
+                condition +=
+                    &format!(" AND {name} {side}= FROM_UNIXTIME({value} {sign} IF({local} = {wide}, 0, {wide}))");
+            }
+        }
+        condition
     }
 }
 
@@ -75,17 +105,14 @@ impl KeyColumn {
 fn compared(columns: &[KeyColumn], key: &[String], operator: char, last_operator: &str) -> String {
     let mut ways = Vec::new();
     for end in 0..columns.len() {
-        let mut conditions: Vec<String> = columns[..end]
-            .iter()
-            .zip(key)
-            .map(|(column, text)| format!("{} = {}", column.quoted(), column.value(text)))
-            .collect();
+        let mut conditions: Vec<String> =
+            columns[..end].iter().zip(key).map(|(column, text)| column.is("=", text)).collect();
         let operator = if end + 1 == columns.len() { last_operator.to_owned() } else { operator.to_string() };
-        conditions.push(format!("{} {operator} {}", columns[end].quoted(), columns[end].value(&key[end])));
+        conditions.push(columns[end].is(&operator, &key[end]));
         ways.push(conditions.join(" AND "));
     }
     // Already said, but in the one form that every optimiser takes as the bound of a range.
-    let bound = format!("{} {operator}= {}", columns[0].quoted(), columns[0].value(&key[0]));
+    let bound = columns[0].is(&format!("{operator}="), &key[0]);
     format!("({bound} AND ({}))", ways.join(" OR "))
 }
 

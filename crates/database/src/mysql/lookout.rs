@@ -12,6 +12,10 @@ use lockstep_core::Engine;
 use lockstep_core::progress::LockHolder;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
+use std::time::{Duration, Instant};
+
+/// A look takes [`UNREAD`], so quick statements in a row share one. The watchdog gives way to a holder that came in between.
+const FREE_FOR: Duration = Duration::from_millis(300);
 
 /// Connection, user, host, age in milliseconds, statement.
 type Found = (u64, String, String, i64, Option<String>);
@@ -97,12 +101,15 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
 impl Run<'_> {
     /// Waits until nobody has been holding a target for long.
     pub(super) async fn wait_for_holders(&mut self) -> Result<(), Error> {
-        if self.job.targets.is_empty() {
+        let is_known = self.free_at.is_some_and(|at| at.elapsed() < FREE_FOR);
+        if is_known || self.job.targets.is_empty() {
             return Ok(());
         }
         let (server, job) = (self.server, self.job);
         let mut lookout = TableHolders::new(server, &mut self.connection, &job.targets).await;
         let (place, what) = (server.place.as_str(), job.step_name.as_str());
-        crate::holders::wait_out(&mut self.attempts, &job.patience, place, what, &mut lookout).await
+        crate::holders::wait_out(&mut self.attempts, &job.patience, place, what, &mut lookout).await?;
+        self.free_at = Some(Instant::now());
+        Ok(())
     }
 }

@@ -30,6 +30,8 @@ pub(super) struct Run<'a> {
     locks_gaps: bool,
     watchdog: Watchdog,
     leftover: KillOnDrop,
+    /// When the targets were last seen without a holder; `None` once a lock was refused.
+    pub(super) free_at: Option<std::time::Instant>,
 }
 
 /// What it takes to work on the same job with another connection.
@@ -115,7 +117,18 @@ impl<'a> Run<'a> {
         let watchdog = Watchdog::start(server, connection.id(), &job.patience);
         let leftover = KillOnDrop::new(server, connection.id());
         let attempts = Attempts::new(&job.patience, control, progress);
-        Ok(Self { server, connection, job, attempts, progress, control, locks_gaps, watchdog, leftover })
+        Ok(Self {
+            server,
+            connection,
+            job,
+            attempts,
+            progress,
+            control,
+            locks_gaps,
+            watchdog,
+            leftover,
+            free_at: None,
+        })
     }
 
     pub(super) fn again(&self) -> Again<'a> {
@@ -186,6 +199,7 @@ impl<'a> Run<'a> {
 
     /// After an attempt that ended because a lock was not to be had.
     pub(super) async fn pause(&mut self) -> Result<(), Error> {
+        self.free_at = None;
         self.attempts.pause(&self.server.place, &self.job.step_name).await
     }
 

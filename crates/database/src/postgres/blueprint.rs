@@ -11,7 +11,7 @@ use crate::tls::Roots;
 use std::process::{Command, Stdio};
 use tokio_postgres::config::Host;
 
-/// Whoever makes the objects of a copy. It belongs to every role, so that it can give each object to its owner, and is no superuser:
+/// Whoever makes the objects and rows of a copy. It belongs to every role, so that it can give each object to its owner, and is no superuser:
 /// a definition from another server must not be able to run programs on this machine.
 pub(crate) const LOADER: &str = "lockstep_loader";
 

@@ -12,6 +12,11 @@ use tokio_postgres::Client;
 /// `lockstep` in ASCII: the same key for every cluster, since a database has one agent.
 const KEY: i64 = 0x6c6f_636b_7374_6570;
 
+/// Who holds it.
+const SESSION: &str = "SELECT pid::bigint FROM pg_locks JOIN pg_database ON pg_database.oid = database
+    WHERE locktype = 'advisory' AND granted AND pid IS NOT NULL AND datname = current_database()
+        AND (classid::bigint << 32) | objid::bigint = $1 LIMIT 1";
+
 /// How long the server may take to notice that an agent before this one is gone.
 const PATIENCE: Duration = Duration::from_secs(2);
 const POLL_RHYTHM: Duration = Duration::from_millis(100);
@@ -81,7 +86,8 @@ async fn lock(database: &Postgres) -> Result<Client, Error> {
             return Ok(client);
         }
         if started.elapsed() > PATIENCE {
-            return Err(Error::Claimed { database: place.clone(), holder: holder(place, &client).await });
+            let session = client.query_opt(SESSION, &[&KEY]).await.ok().flatten().map(|row| row.get(0));
+            return Err(Error::Claimed { database: place.clone(), holder: holder(place, &client).await, session });
         }
         tokio::time::sleep(POLL_RHYTHM).await;
     }

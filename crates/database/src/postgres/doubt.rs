@@ -11,10 +11,6 @@ pub(super) fn is_done(sql: &str, error: &tokio_postgres::Error) -> bool {
     let tokens = statement::tokens(Engine::Postgres, sql);
     let removes = tokens.iter().any(|token| token.is_word("drop") || token.is_word("detach"));
     match error.code() {
-        // The code is also that of tables that cannot be attached.
-        Some(&SqlState::WRONG_OBJECT_TYPE) => {
-            error.as_db_error().is_some_and(|error| error.message().ends_with("is already a partition"))
-        }
         Some(
             &(SqlState::DUPLICATE_TABLE
             | SqlState::DUPLICATE_COLUMN
@@ -46,9 +42,7 @@ pub(super) async fn run_in_transaction(here: &Here<'_>, sql: &str) -> Result<u64
     let own = |sql: &'static str| async move {
         here.transaction.batch_execute(sql).await.map_err(|error| here.meaning(sql, &error))
     };
-    if let Some(constraint) = index_constraint(sql)
-        && is_made(here, &constraint).await?
-    {
+    if is_in_catalog(here, sql).await? {
         return Ok(0);
     }
     own("SAVEPOINT lockstep").await?;
@@ -62,9 +56,17 @@ pub(super) async fn run_in_transaction(here: &Here<'_>, sql: &str) -> Result<u64
     }
 }
 
-async fn is_made(here: &Here<'_>, constraint: &IndexConstraint) -> Result<bool, Error> {
-    let sql = "SELECT 1 FROM pg_constraint WHERE conname = $1 AND conrelid = to_regclass($2)";
-    let found = here.transaction.query_opt(sql, &[&constraint.name, &constraint.table]).await;
+/// For statements whose error code does not tell whether their effect exists.
+async fn is_in_catalog(here: &Here<'_>, statement: &str) -> Result<bool, Error> {
+    let (sql, name, table) = if let Some(IndexConstraint { name, table }) = index_constraint(statement) {
+        ("SELECT 1 FROM pg_constraint WHERE conname = $1 AND conrelid = to_regclass($2)", name, table)
+    } else if let Some((table, rest)) = alteration(statement, &["attach", "partition"]) {
+        let sql = "SELECT 1 FROM pg_inherits WHERE inhrelid = to_regclass($1) AND inhparent = to_regclass($2)";
+        (sql, qualified_name(&rest), table)
+    } else {
+        return Ok(false);
+    };
+    let found = here.transaction.query_opt(sql, &[&name, &table]).await;
     Ok(found.map_err(|error| here.meaning(sql, &error))?.is_some())
 }
 
@@ -101,16 +103,20 @@ struct IndexConstraint {
 ///
 /// Done once more, such a statement does not say that the constraint is there: the index has its name by now, or belongs to it.
 fn index_constraint(sql: &str) -> Option<IndexConstraint> {
+    let (table, rest) = alteration(sql, &["add", "constraint"])?;
+    (0..rest.len()).find(|at| statement::begins(&rest[*at..], &["using", "index"]))?;
+    Some(IndexConstraint { name: rest.first()?.name()?, table })
+}
+
+/// Of an ALTER TABLE with these words: its table as SQL, and what follows the words.
+fn alteration(sql: &str, words: &[&str]) -> Option<(String, Vec<Token>)> {
     let tokens = statement::tokens(Engine::Postgres, sql);
     let mut rest = tokens.as_slice();
     skip(&mut rest, &["alter", "table"]).then_some(())?;
     skip(&mut rest, &["if", "exists"]);
     skip(&mut rest, &["only"]);
-    let table = qualified_name(rest);
-    let words = |at: usize, words: &[&str]| statement::begins(&rest[at..], words);
-    let add = (0..rest.len()).find(|at| words(*at, &["add", "constraint"]))?;
-    (add..rest.len()).find(|at| words(*at, &["using", "index"]))?;
-    Some(IndexConstraint { name: rest.get(add + 2)?.name()?, table })
+    let at = (0..rest.len()).find(|at| statement::begins(&rest[*at..], words))?;
+    Some((qualified_name(rest), rest[at + words.len()..].to_vec()))
 }
 
 fn skip(rest: &mut &[Token], words: &[&str]) -> bool {

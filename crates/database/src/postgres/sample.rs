@@ -40,8 +40,7 @@ pub(super) async fn copy(
     for client in [&pipe.from, &pipe.to] {
         pipe.run(client, "SET search_path = ''; SET lock_timeout = '2s'").await?;
     }
-    // Nothing fires, and no reference is checked.
-    pipe.run(&pipe.to, "SET session_replication_role = replica").await?;
+    pipe.run(&pipe.from, "SET default_transaction_read_only = on; SET standard_conforming_strings = on").await?;
     let mut copied = BTreeMap::new();
     for table in tables {
         let rows: i64 = pipe.one(&pipe.from, ROWS, table).await?.unwrap_or_default();
@@ -95,7 +94,8 @@ impl Pipe<'_> {
     async fn complete(&self, copied: &mut BTreeMap<String, u64>) -> Result<bool, Error> {
         let tables: Vec<&String> = copied.keys().collect();
         let failed = |error: tokio_postgres::Error| meaning(self.place, "references of the sample", &error);
-        let references = self.to.query(REFERENCES, &[&tables]).await.map_err(failed)?;
+        // Parts of queries never come from the copy: its session has run other people's functions.
+        let references = self.from.query(REFERENCES, &[&tables]).await.map_err(failed)?;
         let mut any = false;
         for row in references {
             let [table, other, columns, keys, values]: [String; 5] = std::array::from_fn(|column| row.get(column));

@@ -126,7 +126,7 @@ fn held_by_other(database: &Sqlite, file: &mut File) -> Error {
     let mut holder = String::new();
     // The name is for the message only: without it the refusal stands all the same.
     let _ = file.read_to_string(&mut holder);
-    Error::Claimed { database: database.place.clone(), holder }
+    Error::Claimed { database: database.place.clone(), holder, session: None }
 }
 
 fn write_name(file: &mut File, name: &str) -> std::io::Result<()> {

@@ -122,12 +122,12 @@ impl Stage {
         self.made += 1;
         if self.engine == Engine::Postgres {
             let name = postgres::copy(self).await?;
-            let rows = fill(sample, &self.dsn(&name, None)).await?;
+            // Checks and indexes run the original's functions for each row.
+            let rows = fill(sample, &self.dsn(&name, Some(crate::postgres::blueprint::LOADER))).await?;
             return Ok(Copy { dsn: self.dsn(&name, Some(&self.blueprint.user)), rows });
         }
-        let (dsn, administrators) = if self.engine == Engine::Sqlite {
-            let file = (*self.directory).as_ref().join(format!("{}.sqlite", self.made)).display().to_string();
-            (file.clone(), file)
+        let dsn = if self.engine == Engine::Sqlite {
+            (*self.directory).as_ref().join(format!("{}.sqlite", self.made)).display().to_string()
         } else {
             mysql::prepare(self).await?
         };
@@ -140,7 +140,7 @@ impl Stage {
         let (triggers, others): (Vec<&Object>, Vec<&Object>) =
             self.blueprint.objects.iter().partition(|object| object.kind.eq_ignore_ascii_case("trigger"));
         let mut left_out = make(&loader, &others).await;
-        let rows = fill(sample, &administrators).await?;
+        let rows = fill(sample, &dsn).await?;
         left_out.extend(make(&loader, &triggers).await);
         self.left_out = left_out;
         Ok(Copy { dsn, rows })

@@ -14,8 +14,8 @@ const USER: &str = "lockstep_rehearsal";
 /// A table in each copy that says what it is. See [`super::shadow`].
 const MARK: &str = "lockstep_rehearsal";
 
-/// Makes an empty database; its data source names for the agent, and for the administrator.
-pub(super) async fn prepare(stage: &Stage) -> Result<(String, String), Error> {
+/// Makes an empty database; its data source name for the agent.
+pub(super) async fn prepare(stage: &Stage) -> Result<String, Error> {
     let (blueprint, password) = (&stage.blueprint, &stage.password);
     let administrator = stage.administrator("mysql").await?;
     let of_server = ["SET GLOBAL event_scheduler = OFF", "SET GLOBAL log_bin_trust_function_creators = ON"];
@@ -47,12 +47,12 @@ pub(super) async fn prepare(stage: &Stage) -> Result<(String, String), Error> {
     if stage.engine == Engine::Mysql {
         administrator.batch(&format!("GRANT SELECT ON performance_schema.* TO {user}")).await?;
     }
-    let (dsn, administrators) = (stage.dsn(&blueprint.database, Some(USER)), stage.dsn(&blueprint.database, None));
+    let dsn = stage.dsn(&blueprint.database, Some(USER));
     let loader = plain::connect(stage.engine, &dsn).await?;
     for statement in &blueprint.frame[1] {
         loader.batch(statement).await?;
     }
-    Ok((dsn, administrators))
+    Ok(dsn)
 }
 
 /// Sessions of the copy before may still hold its claim: it had the same name.

@@ -1,5 +1,6 @@
 //! Statements that could take effect twice, or in part, are refused before anything runs.
 
+use super::conformance::backfill::touch;
 use super::conformance::{execute, forward, locks, one_integer, statements};
 use super::stand;
 use lockstep_core::step::{Action, Step};
@@ -77,4 +78,34 @@ async fn a_step_goes_on_with_the_settings_of_its_session() {
     plain.batch("DROP TABLE child").await.unwrap();
     execute(&database, &forward(1, statements(&step))).await.unwrap();
     assert!(database.schema().await.unwrap().tables.contains_key("child"));
+}
+
+#[tokio::test]
+async fn batches_reach_each_row_once_in_the_hour_that_repeats() {
+    // A server of its own, whose clocks go back by an hour at 1761440400.
+    const ZONE: &str =
+        "INSERT INTO mysql.time_zone VALUES (1, 'N'); INSERT INTO mysql.time_zone_name VALUES ('autumn', 1);
+        INSERT INTO mysql.time_zone_transition_type VALUES (1, 0, 3600, 0, 'W'), (1, 1, 7200, 1, 'S');
+        INSERT INTO mysql.time_zone_transition VALUES (1, 1743296400, 1), (1, 1761440400, 0);
+        SET GLOBAL time_zone = 'autumn', SESSION time_zone = '+00:00';
+        CREATE TABLE users (id timestamp DEFAULT '2000-01-01' PRIMARY KEY, touched int DEFAULT 0);
+        INSERT INTO users (id) WITH RECURSIVE n (i) AS (SELECT -100 UNION ALL SELECT i + 1 FROM n WHERE i < 99)
+        SELECT FROM_UNIXTIME(1761440400 + i * 300) FROM n";
+    let server = tokio::task::spawn_blocking(super::start_server).await.unwrap();
+    server.create_database("shop").await.unwrap();
+    let stand = super::stand_on(&server, "shop");
+    let plain = stand.plain().await;
+    plain.batch(ZONE).await.unwrap();
+    execute(&stand.claimed().await, &forward(1, Action::Backfill(touch(7)))).await.unwrap();
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched = 1").await, 200);
+}
+
+#[tokio::test]
+async fn a_failed_batch_does_not_show_its_keys() {
+    let stand = stand().await;
+    let rows = "CREATE TABLE users (id varchar(9) PRIMARY KEY, touched tinyint); INSERT INTO users VALUES ('SECRET', 127)";
+    stand.plain().await.batch(rows).await.unwrap();
+    let error =
+        execute(&stand.claimed().await, &forward(1, Action::Backfill(touch(7)))).await.unwrap_err().to_string();
+    assert!(error.contains("touched + 1") && !error.contains("SECRET"), "{error}");
 }

@@ -1,6 +1,6 @@
 //! Each statement takes effect once, whatever commits beside it.
 
-use super::conformance::{execute, forward, locks, one_integer, statements};
+use super::conformance::{Running, execute, forward, locks, one_integer, statements};
 use super::{alone, stand};
 use lockstep_core::step::Step;
 use lockstep_database::Limits;
@@ -52,4 +52,13 @@ async fn what_commits_in_its_middle_is_refused() {
     }
     assert_eq!(one_integer(&plain, "SELECT touched::bigint FROM users").await, 0);
     assert!(database.ledger().await.unwrap().head.0 == 0);
+}
+
+#[tokio::test]
+async fn the_duration_of_a_step_covers_all_its_statements() {
+    let stand = stand().await;
+    let job = forward(1, alone(&["SELECT pg_sleep(0.2)", "SELECT 1"]));
+    let running = Running::start(&stand.claimed().await, &job);
+    // A lower bound, which no slow machine can break.
+    assert!(running.result.await.unwrap().unwrap().duration_ms >= 200);
 }

@@ -1,4 +1,4 @@
-//! A replicated state and the commands that bring it somewhere.
+//! A replicated state and the commands that bring it somewhere. The agent's simulation uses them too.
 
 use lockstep_core::change::Spec;
 use lockstep_core::command::{Actor, Role as ActorRole};
@@ -15,8 +15,12 @@ use lockstep_core::{
 /// The hash of a secret that nobody needs.
 pub(crate) const TOKEN: &str = "token";
 
-/// Applies at the next log index, with the role that the command takes.
 pub(crate) fn apply(state: &mut State, command: Command) -> Result<Reply, Refusal> {
+    applied(state, command).result
+}
+
+/// Applies at the next log index, with the role that the command takes.
+pub(crate) fn applied(state: &mut State, command: Command) -> lockstep_core::Applied {
     let index = LogIndex(state.applied().0 + 1);
     let role = match command {
         Command::ReportCaughtUp { .. }
@@ -24,6 +28,7 @@ pub(crate) fn apply(state: &mut State, command: Command) -> Result<Reply, Refusa
         | Command::ReportLedgerMismatch { .. }
         | Command::ReportObservation { .. }
         | Command::ExpireSession { .. }
+        | Command::ResumeSession { .. }
         | Command::ReportPreparation { .. }
         | Command::ReportExecuted { .. }
         | Command::ReportExecuteFailed { .. }
@@ -35,7 +40,7 @@ pub(crate) fn apply(state: &mut State, command: Command) -> Result<Reply, Refusa
         _ => ActorRole::Admin,
     };
     let actor = Actor { name: "test".to_owned(), role };
-    state.apply(index, &Stamped { at: Timestamp(index.0), actor, request: None, command }).result
+    state.apply(index, &Stamped { at: Timestamp(index.0), actor, request: None, command })
 }
 
 pub(crate) fn bootstrap(state: &mut State, candidate: Candidate) -> NodeId {

@@ -14,4 +14,3 @@ mod life;
 mod load;
 mod model;
 mod outdated;
-mod simulation;

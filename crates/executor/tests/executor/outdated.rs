@@ -6,6 +6,7 @@ use crate::life::leave_a_trace;
 use lockstep_core::Command;
 use lockstep_core::change::StepStatus;
 use lockstep_core::footprint::{Footprint, Object, Seen};
+use lockstep_core::in_flight::RevertReason;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_step_does_not_begin_on_a_plan_that_another_change_has_outdated() {
@@ -25,7 +26,9 @@ async fn a_step_does_not_begin_on_a_plan_that_another_change_has_outdated() {
         .until("it ends, and says why", |state| {
             let reasons = state.change_named("outdated").into_iter().flat_map(|change| &change.steps);
             reasons.into_iter().any(|record| match &record.status {
-                StepStatus::Reverted { reason, .. } => reason.to_string().ends_with(expected),
+                StepStatus::Reverted { reason: reason @ RevertReason::Outdated { .. }, .. } => {
+                    reason.to_string().ends_with(expected)
+                }
                 _ => false,
             })
         })

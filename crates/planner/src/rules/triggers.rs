@@ -93,12 +93,16 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     }
 }
 
-/// `trigger a of b`, for each that fires.
+/// `trigger a of b`, for each that fires; PostgreSQL's rules too.
 fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> Vec<String> {
     let of_table = |table: &String| {
         let known = catalog.schema.tables.get(table).into_iter().flat_map(|known| &known.triggers);
         let fired = known.filter(|(_, definition)| fires(definition, event, sets));
-        fired.map(|(trigger, _)| format!("trigger {trigger} of {table}")).collect::<Vec<_>>()
+        let head = format!(" ON {} TO {table} ", event.keyword().to_uppercase());
+        let rules =
+            catalog.objects("rule").filter(|(_, definition)| definition.replace('\n', " ").contains(&head));
+        let rules = rules.map(|(name, _)| format!("rule {name}"));
+        fired.map(|(trigger, _)| format!("trigger {trigger} of {table}")).chain(rules).collect::<Vec<_>>()
     };
     tables.iter().flat_map(of_table).collect()
 }

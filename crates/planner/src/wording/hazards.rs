@@ -36,10 +36,14 @@ messages! {
     RowsLost: "the last step cannot be taken back: the rows are gone";
     TwoFormsBreakInsert(column): "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
          columns fails: name the columns";
+    InsertOfBothNames(old, new): "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
+         columns from the database, such as Rails, must ignore the name that it does not use";
     UnexpectedNull(column):
         "clients of an older release may not expect NULL in {column}; rows with NULL stand in the way of a rollback";
     ActsWhileHidden(name): "{name} stays in force until the drop, and can reject writes or delete rows: drop it in an \
          earlier statement, or approve the last steps together";
+    AgentIsDefiner(kind, name): "when Lockstep creates {kind} {name}, also in a rollback, the agent's user becomes its \
+         DEFINER: if it must run with fewer rights, recreate it by hand";
     ValuesLost: "the last step cannot be taken back: the values are gone";
     WiderAfterSwap(column, data_type): "{column} takes values that do not fit {data_type} only after the swap, and \
          once it has any, nothing can be rolled back";
@@ -81,15 +85,16 @@ messages! {
     NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
     ObjectLost: "the last step cannot be taken back";
-    OldNameIsView: "through a view TRUNCATE, COPY FROM, LOCK, system columns and ON CONFLICT ON CONSTRAINT do not work";
+    OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, system columns, ON CONFLICT ON \
+         CONSTRAINT and GROUP BY on the key alone fail; Rails needs `self.primary_key` in the model";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
     OverlapsFail: "from here on writes fail that would make two rows overlap";
     PreparedResultType(column): "a client that prepared a statement that reads {column} gets `cached plan must not \
-         change result type` until it prepares it again: turn prepared statements off before (psycopg: \
-         `prepare_threshold=None`), or connect again right after";
-    PreparedSelectAll(table):
-        "a client that prepared `SELECT * FROM {table}` gets an error until it prepares it again: name the columns";
+         change result type` until it prepares it again: turn prepared statements off first \
+         (docs/guide/prepared.md)";
+    PreparedSelectAll(table): "a prepared `SELECT * FROM {table}` fails until it is prepared again: name the columns, or \
+         prepare nothing (for Rails, psycopg, JDBC and PgBouncer: docs/guide/prepared.md)";
     Present(kind, name): "{kind} {name} is there already: nothing is done";
     PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
          a replica identity";
@@ -139,6 +144,11 @@ messages! {
          default instead: set NULL by an UPDATE";
     FilledValueGoesStale(column): "an UPDATE by a running release that changes what {column} is made of does not \
          change {column}: compare before you drop the former";
+    ImplicitDefaultLost(column): "meanwhile an INSERT that leaves out {column} fails: give it a default in an earlier change";
+    InsertSelectNeedsName(column): "meanwhile INSERT ... SELECT works only with the name of {column} that is NOT NULL: the \
+         old one until the step `settle`, then the new one";
+    OldNameIgnored(column): "from the step `settle` on, an INSERT that names {column} gets the default in its place: approve \
+         that step only when no release uses this name";
     ForeignKeyUnchecked(name): "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
          plan does, before and after";
     HasIndex(table, name): "{table} has an index {name} already: nothing is done";
@@ -184,6 +194,8 @@ messages! {
     ObjectKept(what): "{what} is there already: nothing is done, whatever its text";
     PragmaIgnored(sql): "`{sql}` is left out: it is about one connection only, and the executor has its own";
     QueriesScan: "queries that used the index read the table";
+    ConflictClausesDiffer(column): "meanwhile OR IGNORE and OR REPLACE mishandle a value that breaks NOT NULL or a CHECK of \
+         {column}";
     StaleReturning(name):
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
     TableKept(name): "`{name}` is there already: nothing is done, whatever its columns";

@@ -69,7 +69,7 @@ messages! {
     AnalyzeAll: "ANALYZE of all tables", "name each table in a statement of its own";
     AttachIndex(part, whole): "the server has no way to take {part} out of {whole} again",
         "write `CREATE INDEX ... ON` the partitioned table without ONLY, and no statement for its partitions: each is \
-         built beside writes, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: \
+         built online, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: \
          irreversible`";
     BadTableName(written): "`{written}` is no name of a schema and a table", "write it as `schema.table` or `table`";
     CannotBeIdentity(column):
@@ -117,7 +117,7 @@ messages! {
         "make another primary key before";
     DropReferencedTable(key, child, table, key_sql): "foreign key {key} of {child} points at {table}",
         "drop it before: `ALTER TABLE {child} DROP CONSTRAINT {key_sql}`";
-    ExclusionBlocks(name, table): "the server has no way to build {name} of {table} beside writes",
+    ExclusionBlocks(name, table): "the server has no way to build {name} of {table} online",
         "make a new table with the constraint and move the rows, have a trigger keep rows apart, or accept the \
          statement with `-- lockstep: opaque` when the table is small";
     ForeignKeyCannotCompare(key, from, to): "{key} compares {from} with its own column, and cannot do so with {to}",
@@ -133,7 +133,7 @@ messages! {
     IndexReferenced(key, child, index): "foreign key {key} of {child} relies on index {index}",
         "drop it before, by its name";
     IndexedOverPartitions(column):
-        "{column} has keys or indexes over all partitions, which cannot be built beside writes",
+        "{column} has keys or indexes over all partitions, which cannot be built online",
         "make a new table with partitions of its own, and move the rows";
     InheritedColumn(column, whole): "{column} comes from {whole}, and has its name and type from there",
         "change the column of {whole}";
@@ -425,6 +425,8 @@ messages! {
     ServerFiles(text): "`{text}` is about files of one server", "do it by hand on every node";
     SessionTable: "a temporary table is gone with the session that made it",
         "leave the statement out, or make a table of it";
+    UnreadableLabels(column): "a label of {column} shows a `?`, which the server also prints for characters such as emoji",
+        "add a new column and fill it with `-- lockstep: backfill`, then drop this one";
     ShadowOfAutoIncrement(column): "{column} counts, which a second column cannot do", "do it {IN_A_WINDOW}";
     ShadowOfCascade(key, column): "foreign key {key} writes {column} by itself, and triggers do not see that",
         "{DROP_KEY_FIRST}";
@@ -523,6 +525,9 @@ messages! {
     RenameWithVolatileDefault(name):
         "the default of {name} is another one for each row: which column was given could not be told",
         "rebuild the table with a constant default first, in a change of its own";
+    RenameUniqueWithDefault(name):
+        "{name} is in a unique key and has a default: a new row would collide with others by the name that it leaves out",
+        "rebuild the table without that default first, in a change of its own";
     TableNameTaken(name): "the name `{name}` is taken",
         "choose another name, or drop what has it first, in a change of its own";
     TableNamed(user, name): "{user} names `{name}`: its users would fail once `{name}` is gone",

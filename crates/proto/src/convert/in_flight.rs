@@ -205,6 +205,9 @@ impl From<RevertReason> for v1::RevertReason {
             RevertReason::Failed { node, message } => {
                 ReasonKind::Failed(v1::FailedReason { node_name: node, message })
             }
+            RevertReason::Outdated { node, message } => {
+                ReasonKind::Outdated(v1::FailedReason { node_name: node, message })
+            }
             RevertReason::Diverged { node, objects } => {
                 ReasonKind::Diverged(v1::DivergedReason { node_name: node, objects })
             }
@@ -224,6 +227,7 @@ impl TryFrom<v1::RevertReason> for RevertReason {
             ReasonKind::Cancelled(reason) => Self::Cancelled { by: reason.by, reason: reason.reason },
             ReasonKind::Accepted(reason) => Self::Accepted { by: reason.by, reason: reason.reason },
             ReasonKind::Failed(reason) => Self::Failed { node: reason.node_name, message: reason.message },
+            ReasonKind::Outdated(reason) => Self::Outdated { node: reason.node_name, message: reason.message },
             ReasonKind::Diverged(reason) => Self::Diverged { node: reason.node_name, objects: reason.objects },
             ReasonKind::Breached(reason) => {
                 Self::Breached { node: reason.node_name, breach: required("breach", reason.breach)? }

@@ -2,6 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
+use crate::name::{backquote, joined};
 use crate::rules::batchable;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::dialect::{Found, Mysql, Rule, table_name};
@@ -29,9 +30,29 @@ pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let found = rule.assumed(table);
     let key = schema::primary_key(&found.table).filter(|_| !may_meet_others);
     let keys = key.zip(rows.as_ref()).and_then(|(key, rows)| row_writes::Keys::of(&found, key, columns, rows));
-    let drafts =
-        row_writes::insert(rule, &found, rule.statement.sql.clone(), rows.map_or(0, |rows| rows.len()), keys);
+    let drafts = row_writes::insert(
+        rule,
+        &found,
+        rule.statement.sql.clone(),
+        rows.map_or(0, |rows| rows.len()),
+        keys,
+        cascades(rule, &found.name),
+    );
     Ok(drafts.with_hazards(reads_tables.then_some(Hazard::LongTransaction)))
+}
+
+fn cascades(rule: &Rule<'_>, parent: &str) -> Vec<row_writes::Cascade> {
+    let list = |columns: &[String]| joined(columns, ", ", |column| backquote(column));
+    let mut cascades = Vec::new();
+    for (table, known) in &rule.catalog.schema.tables {
+        for (_, key) in
+            schema::foreign_keys(known).iter().filter(|(_, key)| key.target == parent && key.on_delete.is_some())
+        {
+            let (columns, parent_columns) = (list(&key.columns), list(&key.target_columns));
+            cascades.push(row_writes::Cascade { table: backquote(table), columns, parent_columns });
+        }
+    }
+    cascades
 }
 
 fn columns(reader: &mut Reader<'_>) -> Option<Vec<String>> {

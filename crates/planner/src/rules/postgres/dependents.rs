@@ -56,7 +56,7 @@ fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
     is_checked.then_some("constraint").or(has_default.then_some("default"))
 }
 
-/// NOT NULL of rows within a row cannot be proven beside writes: a check treats a row with a NULL in it as NULL.
+/// NOT NULL of rows within a row cannot be proven online: a check treats a row with a NULL in it as NULL.
 pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let is_composite = matches!(rule.catalog.user_type(&column.data_type), Some(UserType::Composite))
         || rule.catalog.schema.tables.contains_key(&column.data_type);
@@ -92,6 +92,24 @@ fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<
         let name = key.split('(').next().and_then(Name::from_key);
         name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
     })
+}
+
+/// Functions that take a row of the table, and that its triggers call, directly or through each other.
+fn row_helpers<'a>(rule: &'a Rule<'_>, found: &'a Found) -> Vec<(&'a String, &'a String)> {
+    let is_called = |key: &str, caller: &str| {
+        let Some((name, arguments)) = key.split_once('(') else { return false };
+        [&found.name.name, "record", "anyelement"].iter().any(|row| references::mentions_type(arguments, row))
+            && Name::from_key(name).is_some_and(|name| references::mentions_type(body(caller), &name.name))
+    };
+    let (mut callers, mut helpers) = (Vec::from_iter(trigger_functions(rule, &found.table)), Vec::new());
+    while let Some((_, caller)) = callers.pop() {
+        let called =
+            rule.catalog.objects("function").filter(|one| !helpers.contains(one) && is_called(one.0, caller));
+        let called: Vec<_> = called.collect();
+        callers.extend(&called);
+        helpers.extend(called);
+    }
+    helpers
 }
 
 /// True when the text says `NEW.column` or `OLD.column`.
@@ -178,7 +196,8 @@ pub(crate) fn functions_that_say(
         Some(_) => references::mentions(body(text), column),
         None => is_of_row(body(text), column) || (says(text, column) && says(text, &found.name.name)),
     };
-    if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)) {
+    let helper = || row_helpers(rule, found).into_iter().find(|(_, text)| says(text, column));
+    if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)).or_else(helper) {
         return Err(match to {
             Some(to) => refusal!(TriggerNeedsName(found, name, column, literal(to), literal(column))),
             None => refusal!(TriggerNeedsColumn(found, name, column)),

@@ -1,7 +1,8 @@
+-- The agent runs what is in `undo`. The check keeps out roles that may write every table.
 CREATE TABLE IF NOT EXISTS lockstep.changed (
     number bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     said text NOT NULL,
-    undo text[] NOT NULL
+    undo text[] NOT NULL CHECK (pg_catalog.has_schema_privilege('lockstep', 'CREATE'))
 );
 
 -- Objects with rights of their own. `place` tells them apart; `sort` is what the server's defaults are asked for; `head`, `columns` and

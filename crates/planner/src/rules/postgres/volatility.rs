@@ -65,3 +65,8 @@ fn arguments(arguments: &FunctionArguments) -> bool {
 pub(crate) fn has_stable_value(default: Option<&str>) -> bool {
     default.is_none_or(|default| words::expression(default).is_some_and(|parsed| is_stable(&parsed)))
 }
+
+/// True when a column and its shadow can both have the default. It is then evaluated for every INSERT, so it must never fail.
+pub(crate) fn can_be_on_both(default: Option<&str>) -> bool {
+    has_stable_value(default) && !default.is_some_and(|default| default.contains("current_setting("))
+}

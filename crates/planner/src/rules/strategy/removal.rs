@@ -49,6 +49,8 @@ pub(crate) struct DropTable<D: Dialect> {
     pub(crate) parents: Vec<D::Name>,
     /// Checked before clients are told.
     pub(crate) precondition: Option<Assertion>,
+    /// From [`release`].
+    pub(crate) releases: Vec<Draft>,
     pub(crate) hazards: Vec<Hazard>,
 }
 
@@ -73,8 +75,8 @@ impl<D: Dialect> DropTable<D> {
             .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
         let hide = hiding(found, found, hide, show);
         let is_lost = drop.step.revert.is_none();
-        let drafts =
-            of_name(found, found, vec![leave, hide, drop]).touching(&self.parents).with_hazards(self.hazards);
+        let steps = [vec![leave], released_and_hidden(self.releases, hide), vec![drop]].concat();
+        let drafts = of_name(found, found, steps).touching(&self.parents).with_hazards(self.hazards);
         with_constraints_named(found, None, drafts).with_hazards(is_lost.then_some(Hazard::RowsLost))
     }
 }
@@ -119,13 +121,9 @@ pub(crate) fn of_column<D: Dialect>(
         .of_columns(&[column])
 }
 
-/// The constraints of a hidden column, and the foreign keys of a hidden table (`None`), still act on the rows that applications use.
-/// The plan names them, and the drop is no housekeeping: the change is not complete before it.
-pub(crate) fn with_constraints_named<D: Dialect>(
-    found: &Found<D>,
-    column: Option<&str>,
-    mut drafts: Drafts,
-) -> Drafts {
+/// The constraints and unique indexes of a column, or the foreign keys of a table (`None`). Hidden with it, they would still reject
+/// writes and delete rows.
+fn in_force<D: Dialect>(found: &Found<D>, column: Option<&str>) -> Vec<String> {
     let is_on_it =
         |definition: &str| column.is_some_and(|column| D::words(definition).contains(&column.to_lowercase()));
     let constraints = found.table.constraints.iter().filter(|(_, known)| match (column, known.kind) {
@@ -135,7 +133,46 @@ pub(crate) fn with_constraints_named<D: Dialect>(
         (Some(_), _) => is_on_it(&known.definition),
     });
     let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique && is_on_it(&index.definition));
-    for name in constraints.map(|(name, _)| name).chain(indexes.map(|(name, _)| name)).filter(|_| !found.is_new) {
+    let names = constraints.map(|(name, _)| name).chain(indexes.map(|(name, _)| name));
+    names.filter(|_| !found.is_new).cloned().collect()
+}
+
+/// The steps that drop what is [`in_force`], as far as `drop` has one for a name. `found` is without those afterwards.
+pub(crate) fn release<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &mut Found<D>,
+    column: Option<&str>,
+    drop: impl Fn(&Found<D>, &str) -> Option<Draft>,
+) -> Vec<Draft> {
+    let mut steps = Vec::new();
+    // A revert directive recreates them itself.
+    for name in in_force(found, column).iter().filter(|_| rule.statement.reverts().is_empty()) {
+        let Some(mut draft) = drop(found, name) else { continue };
+        found.table.constraints.remove(name);
+        found.table.indexes.remove(name);
+        (draft.step.name, draft.step.phase, draft.effect) =
+            (format!("drop {name} of {found}"), Phase::Contract, None);
+        let why =
+            "What is hidden must not reject writes or delete rows. Fix rows that violate it before a rollback.";
+        steps.push(draft.requires_understanding().role(Role::Hiding).unmerged().why(why));
+    }
+    steps
+}
+
+/// One approval covers these steps.
+pub(crate) fn released_and_hidden(mut steps: Vec<Draft>, hide: Draft) -> Vec<Draft> {
+    steps.push(hide);
+    steps.iter_mut().enumerate().for_each(|(position, draft)| draft.step.needs_approval = position == 0);
+    steps
+}
+
+/// Names what stays [`in_force`]. Then the drop is no housekeeping: the change is not complete before it.
+pub(crate) fn with_constraints_named<D: Dialect>(
+    found: &Found<D>,
+    column: Option<&str>,
+    mut drafts: Drafts,
+) -> Drafts {
+    for name in in_force(found, column) {
         drafts.warn(hazard!(ActsWhileHidden(name)));
         drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
     }

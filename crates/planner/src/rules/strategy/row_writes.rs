@@ -1,6 +1,6 @@
 //! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
 
-use crate::draft::{Drafts, together};
+use crate::draft::{Draft, Drafts, assertion, together};
 use crate::name::joined;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Planned, Rule, on};
@@ -13,6 +13,13 @@ const LITERAL_ROWS_MAX: usize = 1_000;
 /// The rows behind VALUES. A value that is no literal is `None`.
 pub(crate) type Rows = Vec<Vec<Option<String>>>;
 
+/// A foreign key whose rows are deleted or changed with their parent. All of it is SQL.
+pub(crate) struct Cascade {
+    pub(crate) table: String,
+    pub(crate) columns: String,
+    pub(crate) parent_columns: String,
+}
+
 /// An INSERT with so many literal `rows`; `keys` has the columns of the primary key and each row's values of them, if all are known.
 pub(crate) fn insert<D: Dialect>(
     rule: &Rule<'_, D>,
@@ -20,20 +27,39 @@ pub(crate) fn insert<D: Dialect>(
     sql: String,
     rows: usize,
     keys: Option<Keys>,
+    cascades: Vec<Cascade>,
 ) -> Drafts {
     let delete = format!("DELETE FROM {}", found.sql());
-    let by_key = keys.map(|keys| {
+    let inserted = keys.map(|keys| {
         let columns = joined(&keys.columns, ", ", |column| D::quote(column));
         let rows = joined(&keys.rows, ", ", |row| format!("({})", row.join(", ")));
-        vec![format!("{delete} WHERE ({columns}) IN ({rows})")]
+        format!("({columns}) IN ({rows})")
     });
+    let by_key = inserted.as_ref().map(|inserted| vec![format!("{delete} WHERE {inserted}")]);
+    let is_guarded = !found.is_new && !cascades.is_empty() && rule.statement.reverts().is_empty();
+    let guard = inserted.filter(|_| is_guarded).map(|inserted| unreferenced(found, &inserted, &cascades));
     let (phase, revert) = match found.is_new {
         true => (Phase::Expand, Some(vec![delete])),
         false => (Phase::Backfill, rule.statement.directed_revert().or(by_key)),
     };
     let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
-    on(found, vec![step.why("New rows stand in nobody's way.")])
+    on(found, [step.why("New rows stand in nobody's way.")].into_iter().chain(guard).collect())
         .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows(rows))))
+}
+
+/// Stops a rollback that would take the applications' rows along with the inserted ones.
+fn unreferenced<D: Dialect>(found: &Found<D>, inserted: &str, cascades: &[Cascade]) -> Draft {
+    let parent = found.sql();
+    let check = |Cascade { table, columns, parent_columns }: &Cascade| {
+        let others = if *table == parent { format!(" AND NOT {inserted}") } else { String::new() };
+        let query = format!(
+            "SELECT {columns} FROM {table} WHERE ({columns}) IN (SELECT {parent_columns} FROM {parent} WHERE {inserted}){others}"
+        );
+        assertion(format!("no row of {table} refers to the new rows of {found}"), query)
+    };
+    Draft::traceless(format!("references to {found}"), Phase::Backfill, Action::Nothing)
+        .reverted_by(Action::Assert { assertions: cascades.iter().map(check).collect() })
+        .why("Nothing is done; a rollback stops here if it would delete or change other rows.")
 }
 
 /// The keys of inserted rows, by which a revert deletes them.

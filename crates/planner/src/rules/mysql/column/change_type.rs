@@ -82,7 +82,8 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         new: new.clone(),
         shown: format!("the {form} form of {shown}"),
         using: q(&there.name),
-        only_where: format!("{} IS NULL AND {} IS NOT NULL", q(&other), q(&there.name)),
+        // Also rows that were updated while an interrupted step had dropped a trigger.
+        only_where: format!("NOT (CAST({} AS BINARY) <=> CAST({} AS BINARY))", q(&other), q(&there.name)),
         default: None,
         triggers: &triggers,
         carried: carried.clone(),
@@ -114,6 +115,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
             true => hazard!(WiderAfterSwap(shown, there.data_type)),
             false => hazard!(WiderAfterDrop(shown, there.data_type)),
         })
+        .with_hazards(shadow::implicit_default(found, there))
         .with_hazard(hazard!(BothTypes(shown, there.data_type, made)));
     if !is_hidden {
         drafts.warn(hazard!(TwoFormsBreakInsert(shown)));

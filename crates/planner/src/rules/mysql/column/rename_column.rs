@@ -70,7 +70,7 @@ pub(crate) fn beside(
     let carried = shadow::carried(found, &there.name, &new.name, |name| shadow::own(found, name))?;
     let kept = shadow::carried(found, &there.name, &there.name, str::to_owned)?;
     let is_plain = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
-    let triggers = triggers(found, there, &both, [using, back], is_plain);
+    let triggers = triggers(found, there, new, &both, [using, back], is_plain);
     let shadow = |new: &New, name: &str, using: &str, carried: &shadow::Carried, default: Option<String>| Shadow {
         found,
         shown: found.shown(&new.name),
@@ -202,7 +202,10 @@ fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Resu
 /// What the triggers cannot tell apart while both columns are there.
 fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<Hazard> {
     let (old, new_shown) = (found.shown(&there.name), found.shown(&new.name));
-    let mut hazards = Vec::new();
+    let mut hazards = vec![hazard!(InsertOfBothNames(there.name, new.name))];
+    hazards.extend(shadow::implicit_default(found, there));
+    hazards.extend((!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName(old))));
+    hazards.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
     if there.nullable && there.default.is_some() && both.new.default.is_none() {
         hazards.push(hazard!(ExplicitNullLost(old, new_shown)));
     }
@@ -276,22 +279,38 @@ fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Bot
         draft.require([found.no_null(&new.name)]);
     }
     draft = draft.restored_at_once().role(Role::Hiding);
-    draft.step.restores_at_once = is_catalog_only;
+    // No trigger can tell a volatile default from a value that a client gave.
+    let is_stable = types::is_stable(new.default.as_deref());
+    (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only && is_stable, !is_stable);
     Some(draft)
 }
 
 /// Whichever form a client writes, the other follows.
-fn triggers(found: &Found, there: &Column, both: &Both, [using, back]: [&str; 2], is_plain: bool) -> Vec<Trigger> {
+fn triggers(
+    found: &Found,
+    there: &Column,
+    last: &New,
+    both: &Both,
+    [using, back]: [&str; 2],
+    is_plain: bool,
+) -> Vec<Trigger> {
     let mut with = found.clone();
     with.table.columns.push(Column { name: both.new.name.clone(), ..there.clone() });
     let (old, new) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&both.new.name)));
     let (using, back) = (sync::over_new(&with, using), sync::over_new(&with, back));
-    let initial = Initial::of(&found.table, &both.new);
+    let Initial { mut declaration, mut is_left_out } = Initial::of(&found.table, &both.new, "lockstep_default");
+    if last.default != both.new.default && types::is_stable(last.default.as_deref()) {
+        // The new column gets its default while clients can still name the old one.
+        let [of_new, of_old] = [(last, "lockstep_new"), (&both.old, "lockstep_old")]
+            .map(|(column, variable)| Initial::of(&found.table, column, variable));
+        declaration = format!("{declaration}{}{}", of_new.declaration, of_old.declaration);
+        is_left_out = format!(
+            "{is_left_out} OR ({} AND {old} IS NOT NULL AND NOT ({}))",
+            of_new.is_left_out, of_old.is_left_out
+        );
+    }
     let on_insert = format!(
-        "BEGIN {}IF {} THEN SET {new} = {using}; ELSEIF NOT {} THEN SET {old} = {back}; END IF; END",
-        initial.declaration,
-        // A column that is NOT NULL and was left out reads as NULL here, too.
-        initial.value.map_or_else(|| format!("{new} IS NULL"), |value| equal(&new, &value, &both.new.data_type)),
+        "BEGIN {declaration}IF {is_left_out} THEN SET {new} = {using}; ELSEIF NOT {} THEN SET {old} = {back}; END IF; END",
         equal(&new, &using, &both.new.data_type)
     );
     let (old_before, new_before) = (format!("OLD.{}", q(&there.name)), format!("OLD.{}", q(&both.new.name)));
@@ -323,29 +342,31 @@ fn triggers(found: &Found, there: &Column, both: &Both, [using, back]: [&str; 2]
 
 /// What a trigger finds in a column that was left out. `0.1` is no value of a `float`, and 'é' has other bytes in other characters: only
 /// a variable of the column's own type holds just what the column gets.
-#[derive(Default)]
 struct Initial {
-    /// `None`: NULL.
-    value: Option<String>,
+    /// A condition on the row NEW.
+    is_left_out: String,
     declaration: String,
 }
 
 impl Initial {
-    fn of(table: &Table, column: &New) -> Self {
-        const VARIABLE: &str = "lockstep_default";
-        let Some(default) = &column.default else { return Self::default() };
-        let data_type = &column.data_type;
+    fn of(table: &Table, column: &New, variable: &str) -> Self {
+        let (written, data_type) = (format!("NEW.{}", q(&column.name)), &column.data_type);
+        let Some(default) = &column.default else {
+            // A column that is NOT NULL and was left out reads as NULL here, too.
+            return Self { is_left_out: format!("{written} IS NULL"), declaration: String::new() };
+        };
         let (name, digits, _) = types::parts(data_type);
         if types::is_now(default) && ["datetime", "timestamp"].contains(&name) {
             // The server gives it as many digits as the column has.
-            return Self { value: Some(format!("current_timestamp({digits})")), declaration: String::new() };
+            let is_left_out = equal(&written, &format!("current_timestamp({digits})"), data_type);
+            return Self { is_left_out, declaration: String::new() };
         }
         let collation = column.in_catalog(Engine::Mariadb, None);
         let collation = Attributes::of(&collation).collation.or_else(|| Options::of(table).collation);
         let charset = collation.filter(|_| types::is_text(data_type)).map(column::charset_of);
         let charset = charset.map(|charset| format!(" CHARACTER SET {charset}")).unwrap_or_default();
-        let declaration = format!("DECLARE {VARIABLE} {data_type}{charset} DEFAULT {default}; ");
-        Self { value: Some(VARIABLE.to_owned()), declaration }
+        let declaration = format!("DECLARE {variable} {data_type}{charset} DEFAULT {default}; ");
+        Self { is_left_out: equal(&written, variable, data_type), declaration }
     }
 }
 

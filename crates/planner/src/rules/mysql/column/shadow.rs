@@ -14,7 +14,7 @@ use crate::rules::mysql::text::{includes, mentions, same};
 use crate::rules::mysql::{constraint, schema};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
-use crate::wording::{Refused, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Phase, RowWrite};
 
@@ -86,11 +86,20 @@ pub(crate) fn carried(
     Ok(carried)
 }
 
+/// With triggers on it, a NOT NULL enum no longer gets its first label by itself.
+pub(crate) fn implicit_default(found: &Found, column: &Column) -> Option<Hazard> {
+    let has_one = column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
+    has_one.then(|| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
+}
+
 /// Refuses what cannot have a shadow.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
     if Attributes::of(column).auto_increment {
         return Err(refusal!(ShadowOfAutoIncrement(shown)));
+    }
+    if column.data_type.contains('?') {
+        return Err(refusal!(UnreadableLabels(shown)));
     }
     algorithm::refuse_beside_virtual_index(rule.target, found)?;
     if column.generated.is_some() {

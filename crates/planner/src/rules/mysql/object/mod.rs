@@ -24,6 +24,7 @@ struct Made<'a> {
     name: String,
     or_replace: bool,
     if_not_exists: bool,
+    names_definer: bool,
     rest: Reader<'a>,
     /// From the kind's word on.
     definition: String,
@@ -41,7 +42,15 @@ fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
     let name = table_name(&mut reader)?;
     let head = options(&before);
     let definition = format!("{head}{} {}", kind.to_uppercase(), named.text());
-    Ok(Made { kind, name, or_replace, if_not_exists, rest: reader, definition })
+    Ok(Made {
+        kind,
+        name,
+        or_replace,
+        if_not_exists,
+        names_definer: before.find(&["definer"]).is_some(),
+        rest: reader,
+        definition,
+    })
 }
 
 /// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
@@ -92,7 +101,8 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", made.definition), revert)
         .makes(kind, name, None)
         .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
-    Ok(anywhere(vec![draft]))
+    let had_definer = made.names_definer || old.is_some();
+    Ok(anywhere(vec![draft]).with_hazards(had_definer.then(|| hazard!(AgentIsDefiner(kind, name)))))
 }
 
 /// The statement that puts the catalog's object in the place of what is there.
@@ -139,7 +149,7 @@ fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     .holds(table, EXCLUSIVE)
     .makes("trigger", name, Some(table))
     .why("The server notes it; rows that are there are not looked at.");
-    Ok(anywhere(vec![draft]))
+    Ok(anywhere(vec![draft]).with_hazards(made.names_definer.then(|| hazard!(AgentIsDefiner("trigger", name)))))
 }
 
 /// The table that has this trigger, and what it does.
@@ -184,6 +194,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
         .why("No client is left that needs it.");
     Ok(anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped])
         .drop_object(kind, name, None)
+        .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner(kind, name))))
         .with_hazards(is_lost.then_some(Hazard::DefinitionLost)))
 }
 
@@ -206,7 +217,7 @@ fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
             .holds(&table, EXCLUSIVE)
             .drops_object("trigger", name, Some(&table))
             .why("It does no more from here on; rows that are there are not looked at.");
-    Ok(anywhere(vec![dropped]))
+    Ok(anywhere(vec![dropped]).with_hazard(hazard!(AgentIsDefiner("trigger", name))))
 }
 
 /// ALTER VIEW is CREATE OR REPLACE VIEW; others are refused.

@@ -250,7 +250,7 @@ impl Copy<'_> {
         let columns: Vec<String> = shared.iter().map(of_column).collect();
         shared.iter().all(is_exact).then(|| {
             format!(
-                "(SELECT CONCAT_WS(' ', COUNT(*), BIT_XOR(sum), SUM(sum)) FROM (SELECT CRC32(CONCAT_WS(' ', {})) AS sum FROM {table}) AS sums)",
+                "(SELECT CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {})))) FROM {table})",
                 columns.join(", ")
             )
         })

@@ -27,7 +27,7 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
     if if_exists && known == Known::Absent {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
-    let found = if known == Known::Unknown { rule.assumed(name.to_owned()) } else { rule.found(name)? };
+    let mut found = if known == Known::Unknown { rule.assumed(name.to_owned()) } else { rule.found(name)? };
     if let Some((other, key)) = shadow::pointing_at(rule, name, None)
         && other != name
         && !together.contains(&other)
@@ -39,5 +39,10 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
     }
     let targets = schema::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());
-    Ok(removal::DropTable { hidden, parents, precondition: None, hazards: Vec::new() }.plan(rule, &found))
+    let releases = removal::release(rule, &mut found, None, |found, name| {
+        let (_, key) = schema::foreign_keys(&found.table).into_iter().find(|(known, _)| known == name)?;
+        rule.has_table(&key.target).then(|| shadow::without(rule, found, name, &key, None))
+    });
+    Ok(removal::DropTable { hidden, parents, precondition: None, releases, hazards: Vec::new() }
+        .plan(rule, &found))
 }

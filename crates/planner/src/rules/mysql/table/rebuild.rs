@@ -98,7 +98,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         let target = if key.target == *name { &names.copy } else { &key.target };
         shadow::foreign_key(rule, &names.copy, own, &ForeignKey { target: target.clone(), ..key.clone() }, rows)
     });
-    let mut copy = come.steps(on_copy.collect());
+    let mut copy = come.steps(on_copy.chain([names.noted()]).collect());
     copy.make.require(conditions(found, clauses));
     let mut steps = copy.steps();
     if !changed.is_empty() {
@@ -108,7 +108,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     let mut last =
         Vec::from_iter(foreign.iter().map(|(known, key)| shadow::without(rule, found, known, key, rows).why(why)));
     last.extend(children.iter().map(|child| child.points_at_copy(rule, &names)));
-    last.extend([names.noted(), names.swap(&come)]);
+    last.push(names.swap(&come));
     last.extend(trigger::named(&found.table, name, &names.old));
     last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
     last.push(names.gone());
@@ -398,9 +398,8 @@ impl Names {
     fn noted(&self) -> Draft {
         let make = vec![format!("CREATE TABLE {} (id int)", q(&self.since))];
         let drop = vec![format!("DROP TABLE {}", q(&self.since))];
-        step(format!("note that the copy of {} is whole", self.table), Phase::Contract, make, drop)
+        step(format!("note that the copy of {} is whole", self.table), Phase::Validate, make, drop)
             .why("Transactions that are older than this table would not see all rows of the copy.")
-            .restored_at_once()
             .unmerged()
     }
 

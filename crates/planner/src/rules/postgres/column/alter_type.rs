@@ -4,7 +4,7 @@ use crate::draft::{Draft, Drafts, assertion, step};
 use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::key_swap::{self, Sides};
 use crate::rules::postgres::column::rename_column::{self, two_forms};
-use crate::rules::postgres::column::shadow::{self, Misfit, Shadow};
+use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::widening::{is_assignable, is_citext, is_widening};
 use crate::rules::postgres::column::{conversion, move_sequence, replace_column, types};
 use crate::rules::postgres::constraint::{self, foreign_key};
@@ -12,7 +12,7 @@ use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::as_printed;
-use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{dependents, references, words};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
@@ -356,7 +356,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         references::with_column(sql, &there.name, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
     };
     let after_default = default_after(there, to, default);
-    let is_stable = has_stable_value(after_default.as_deref());
+    let is_stable = can_be_on_both(after_default.as_deref());
     let is_kept = matches!(default, NewDefault::Kept);
     let new = Column {
         name: coming.clone(),
@@ -370,27 +370,12 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     // One that is another for every row stands on one of the two only.
     let old_default = there.default.clone().filter(|_| is_stable && (new.default.is_some() || !is_kept));
     let old = Column { name: going.clone(), default: old_default, ..there.clone() };
-    let before_swap = shadow::trigger(
-        found,
-        [there, &new],
-        [&ways.using, &with(&ways.back, &coming)?],
-        &there.name,
-        Misfit::Fails,
-    );
-    let after_swap = shadow::trigger(
-        found,
-        [&old, &after],
-        [&with(&ways.using, &going)?, &ways.back],
-        &there.name,
-        Misfit::Fails,
-    );
-    let lenient = shadow::trigger(
-        found,
-        [&old, &after],
-        [&with(&ways.using, &going)?, &ways.back],
-        &there.name,
-        Misfit::BecomesNull,
-    );
+    let at_first = Misfit::of_new(there, &new);
+    let (forth, back) = ([&*ways.using, &with(&ways.back, &coming)?], [&*with(&ways.using, &going)?, &ways.back]);
+    let [first, before_swap] = [at_first, Misfit::Fails]
+        .map(|misfit| shadow::trigger(found, [there, &new], forth, &there.name, Flow::Forward(misfit)));
+    let [after_swap, lenient] = [Misfit::Fails, Misfit::BecomesNull]
+        .map(|misfit| shadow::trigger(found, [&old, &after], back, &there.name, Flow::Back(misfit)));
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&coming, &going])?;
     let shown = found.shown(&there.name);
@@ -401,7 +386,7 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
         new,
         shown: format!("the new form of {shown}"),
         using: ways.using.clone(),
-        trigger: &before_swap,
+        trigger: &first,
         carried: carried.clone(),
     };
     let go = Shadow {
@@ -436,6 +421,14 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
     let moved = (!is_stable).then_some([there.default.as_deref(), after_default.as_deref()]);
     let mut swap = swap(found, there, [&coming, &going], moved, [before_swap.replace(), after_swap.replace()]);
+    if matches!(at_first, Misfit::BecomesNull) {
+        let strict =
+            step(format!("take only {to} in {shown}"), Phase::Contract, before_swap.replace(), first.replace());
+        steps.push(strict.why("Writes of other values fail from here on, so that the swap loses none."));
+        let is_missing = format!("{plain} IS NOT NULL AND {} IS NULL", q(&coming));
+        swap.require([found.no_row(format!("every value of {shown} is one of {to}"), is_missing)]);
+        swap.step.needs_approval = false;
+    }
     // A job may have created partitions in the meantime.
     swap.require(dependents::partitions_are_plain(found, &there.name));
     shadow::hand_over(found, [&carried, &kept], &mut swap);
@@ -500,8 +493,9 @@ fn swap(
         forward.extend(new.map(set).into_iter().chain([drop(going)]));
         revert.extend([drop(coming)].into_iter().chain(old.map(set)));
     }
-    forward.push(after);
-    revert.push(before);
+    // Rights may have been granted while the change waited.
+    forward.extend([after, shadow::copy_of_grants(&found.name, going, &there.name)]);
+    revert.extend([before, shadow::copy_of_grants(&found.name, coming, &there.name)]);
     found.ddl(format!("swap the forms of {}", found.shown(&there.name)), Phase::Contract, forward, revert)
     .why("Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.")
 }

@@ -36,12 +36,18 @@ pub(crate) fn plan(
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
     let shown = found.shown(&name);
-    let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known)?).with_hazards(functions);
+    let mut released = found.clone();
+    let releases = drop_constraint::before_hiding(rule, &mut released, Some(&name));
+    let locked: Vec<String> = releases.iter().flat_map(|draft| draft.step.targets.clone()).collect();
+    let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known, releases)?)
+        .touching(locked)
+        .with_hazard(hazard!(PreparedSelectAll(found)))
+        .with_hazards(functions);
     forget(rule, found, &name);
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
         drafts.warn(hazard!(RollbackNeedsValues(shown, known.name)));
     }
-    Ok(removal::of_column(rule, found, &name, drafts))
+    Ok(removal::of_column(rule, &released, &name, drafts))
 }
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
@@ -89,7 +95,7 @@ fn is_of_key(found: &Found, known: &Column) -> bool {
     constraint::primary_key(Known::Table(&found.table)).is_some_and(|key| key.contains(&known.name))
 }
 
-/// The primary key goes with its column; by itself, so that it can be brought back beside writes.
+/// The primary key goes with its column; by itself, so that it can be brought back online.
 fn without_key(found: &Found, known: &Column) -> Option<Draft> {
     let (name, key) = found.table.constraints.iter().find(|(_, constraint)| {
         constraint.kind == ConstraintKind::PrimaryKey && constraint.columns.contains(&known.name)
@@ -97,7 +103,7 @@ fn without_key(found: &Found, known: &Column) -> Option<Draft> {
     Some(drop_constraint::dropped(found, name, key))
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refused> {
+fn steps(rule: &Rule<'_>, found: &Found, known: &Column, releases: Vec<Draft>) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.shown(&known.name));
     let unused = dependents::no_trigger_uses(found, column);
     let mut steps = Vec::new();
@@ -128,7 +134,8 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
         add_again: stands_alone(found, known).then(|| add(found, &hidden)),
     };
     let [hide, drop] = statements.steps(rule, found, column);
-    steps.extend([hide.with_precondition(unused), drop]);
+    steps.extend(removal::released_and_hidden(releases, hide.with_precondition(unused)));
+    steps.push(drop);
     Ok(steps)
 }
 

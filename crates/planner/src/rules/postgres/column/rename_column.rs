@@ -6,12 +6,12 @@ use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
 use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::column::shadow::{self, Carried, Misfit, Shadow};
+use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{incoming_keys, key_swap};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{constraint, dependents, references, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
@@ -45,7 +45,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let second = |name: &str| Column {
         name: name.to_owned(),
         nullable: true,
-        default: there.default.clone().filter(|default| has_stable_value(Some(default))),
+        default: there.default.clone().filter(|default| can_be_on_both(Some(default))),
         options: Vec::from_iter(Attributes::of(there).collation.map(|name| format!("collate {name}"))),
         ..there.clone()
     };
@@ -53,9 +53,10 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (coming, going, hidden) = (second(to), second(from), second(&spare));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Misfit::Fails);
-    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Misfit::Fails);
-    let following = shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Misfit::Fails);
+    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Flow::Both);
+    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Flow::Both);
+    let following =
+        shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Flow::Forward(Misfit::Fails));
     let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Shadow<'_>, Refused> {
         let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
         Ok(Shadow { found, original: from, there, new, shown, using: q(using), trigger, carried })
@@ -70,9 +71,13 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let hidden = Shadow { shown: found.shown(from), ..second_of(&after, hidden, to, &following, &spare)? };
     steps.extend(shadow::build(rule, &hidden)?.retire().of_hidden_copy().steps([]).map(Draft::housekeeping));
     let mut drafts = removal::of_name(found, found.shown(from), steps)
-        .with_hazards([hazard!(TwoForms(shown)), hazard!(PreparedSelectAll(found))])
+        .with_hazards([
+            hazard!(TwoForms(shown)),
+            hazard!(InsertOfBothNames(from, to)),
+            hazard!(PreparedSelectAll(found)),
+        ])
         .with_hazards(functions);
-    if !has_stable_value(there.default.as_deref()) && there.nullable {
+    if !can_be_on_both(there.default.as_deref()) && there.nullable {
         drafts.warn(hazard!(NullBecomesDefault(shown)));
     }
     Ok(drafts.of_columns(&[from, to]))

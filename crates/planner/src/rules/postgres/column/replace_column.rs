@@ -4,9 +4,9 @@ use crate::draft::Draft;
 use crate::name::quote as q;
 use crate::rules::postgres::column::key_swap::{self, Sides};
 use crate::rules::postgres::column::rename_column::two_forms;
-use crate::rules::postgres::column::shadow::{self, Misfit, Shadow};
+use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{dependents, references, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
@@ -31,17 +31,18 @@ pub(crate) fn plan(
     let mut new = Column { nullable: true, ..new };
     let hidden = found.name.own("old", &there.name);
     let mut old = Column { name: hidden.clone(), ..there.clone() };
-    if !has_stable_value(new.default.as_deref()) {
+    if !can_be_on_both(new.default.as_deref()) {
         // It stands on one of the two only, and moves before the old one goes.
         new.default = None;
         old.default = None;
     }
-    let trigger = shadow::trigger(found, [there, &new], [using, back], &there.name, Misfit::Fails);
+    let trigger = shadow::trigger(found, [there, &new], [using, back], &there.name, Flow::Both);
     let over_hidden = |sql| {
         references::with_column(sql, &there.name, &hidden).ok_or_else(|| refusal!(UnreadableExpression(sql)))
     };
     let back = &over_hidden(back)?;
-    let following = shadow::trigger(found, [&old, &new], [&over_hidden(using)?, back], &there.name, Misfit::Fails);
+    let following =
+        shadow::trigger(found, [&old, &new], [&over_hidden(using)?, back], &there.name, Flow::Back(Misfit::Fails));
     let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&to, &hidden])?;
     let after = Column { nullable: there.nullable, ..new.clone() };
     let moves_default = new.default.is_none();

@@ -175,7 +175,7 @@ pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Resul
     }
 }
 
-/// What belongs to a whole of several tables cannot be built beside writes, and a trigger of one does not work for the others.
+/// What belongs to a whole of several tables cannot be built online, and a trigger of one does not work for the others.
 pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     if let Some(whole) = found.table.parents().next() {
@@ -263,7 +263,7 @@ pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn
     let Carried { indexes, keys, constraints, pointing, .. } = &shadow.carried;
     let index = |(name, sql): &(String, String)| {
         let step = build::build(table, sql.clone(), &table.beside(name));
-        step.scans(found.rows).why("What the old form has, the new one has too; built beside writes.")
+        step.scans(found.rows).why("What the old form has, the new one has too; built online.")
     };
     let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
     attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
@@ -392,7 +392,7 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
 }
 
 /// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
-fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
+pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
     let body = format!(
         "\nDECLARE\n  given record;\n  remark text;\n  setting text;\nBEGIN\n  FOR given IN\n    SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
          CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
@@ -416,13 +416,38 @@ fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
     sync::do_block(&body)
 }
 
-/// What a trigger does with a value that the old column cannot hold.
+/// Which way values go. Only a column that applications know is a source: whoever writes whole rows puts anything into the other.
+#[derive(Clone, Copy)]
+pub(crate) enum Flow {
+    Both,
+    /// From the old column to the new one.
+    Forward(Misfit),
+    Back(Misfit),
+}
+
+/// What a trigger does with a value that the other column cannot hold.
 #[derive(Clone, Copy)]
 pub(crate) enum Misfit {
     /// The client's write fails.
     Fails,
-    /// The old column is only kept for a rollback, and gets NULL.
+    /// The other column gets NULL, which a comparison finds before anybody relies on it.
     BecomesNull,
+}
+
+impl Misfit {
+    /// Of a new column, while releases run that do not know it. Not every json is valid jsonb.
+    pub(crate) fn of_new(there: &Column, new: &Column) -> Self {
+        if there.data_type == "json" && new.data_type == "jsonb" { Self::BecomesNull } else { Self::Fails }
+    }
+
+    fn assign(self, target: &str, value: &str) -> String {
+        match self {
+            Self::Fails => format!("{target} := {value}"),
+            Self::BecomesNull => format!(
+                "BEGIN {target} := {value}; EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN {target} := NULL; END"
+            ),
+        }
+    }
 }
 
 /// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
@@ -431,7 +456,7 @@ pub(crate) fn trigger(
     [there, new]: [&Column; 2],
     ways: [&str; 2],
     of: &str,
-    misfit: Misfit,
+    flow: Flow,
 ) -> Trigger {
     let (old_form, new_form) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&new.name)));
     let over = |expression: &str| match found
@@ -445,32 +470,31 @@ pub(crate) fn trigger(
         None => sync::over_new(&found.name, expression),
     };
     let [using, back] = ways.map(over);
-    let declarations = match &new.default {
-        Some(default) => format!("  lockstep_initial {} := {default};\n", new.data_type),
-        None => format!("  lockstep_initial {};\n", new.data_type),
-    };
-    let is_given = sync::differs(&new_form, "lockstep_initial");
-    let new_changed = sync::differs(&new_form, &format!("OLD.{}", q(&new.name)));
-    let old_changed = sync::differs(&old_form, &format!("OLD.{}", q(&there.name)));
     let mut is_other = sync::differs(&new_form, "lockstep_made");
     if using.starts_with('(') {
         // A value may be what becomes of NULL.
         is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
     }
-    let set_old = match misfit {
-        Misfit::BecomesNull => format!(
-            "BEGIN\n        {old_form} := {back};\n      EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN\n        \
-             {old_form} := NULL;\n      END"
-        ),
-        Misfit::Fails => format!("{old_form} := {back}"),
+    let made = format!("  lockstep_made {};\n", new.data_type);
+    let make = Misfit::of_new(there, new).assign("lockstep_made", &using);
+    let trigger = |declarations: &str, body: String| Trigger::new(&found.name, "sync", of, declarations, &body);
+    let set_old = match flow {
+        Flow::Forward(misfit) => return trigger("", format!("  {};\n", misfit.assign(&new_form, &using))),
+        Flow::Back(misfit) => {
+            let set_old = misfit.assign(&old_form, &back);
+            return trigger(&made, format!("  {make};\n  IF {is_other} THEN\n    {set_old};\n  END IF;\n"));
+        }
+        Flow::Both => format!("{old_form} := {back}"),
     };
-    // Not every json is one for jsonb. What is missing is found before clients are told to switch.
-    let make = match there.data_type == "json" && new.data_type == "jsonb" {
-        true => format!(
-            "BEGIN\n    lockstep_made := {using};\n  EXCEPTION WHEN data_exception THEN\n    lockstep_made := NULL;\n  END"
-        ),
-        false => format!("lockstep_made := {using}"),
-    };
+    let initial = new.default.as_ref().map(|default| format!(" := {default}")).unwrap_or_default();
+    let mut is_given = sync::differs(&new_form, "lockstep_initial");
+    if new.default.is_some() && new.default == there.default && !using.starts_with('(') {
+        // A whole row from a release that knows only the old column has NULL in the new one, not its default.
+        let is_old_given = sync::differs("lockstep_made", "lockstep_initial");
+        is_given = format!("{is_given} AND NOT ({new_form} IS NULL AND {is_old_given})");
+    }
+    let new_changed = sync::differs(&new_form, &format!("OLD.{}", q(&new.name)));
+    let old_changed = sync::differs(&old_form, &format!("OLD.{}", q(&there.name)));
     let body = format!(
         "  {make};\n  IF TG_OP = 'INSERT' THEN\n    IF NOT ({is_given}) THEN\n      {new_form} := lockstep_made;\n    \
          ELSIF {is_other} THEN\n      {set_old};\n    END IF;\n  ELSIF {new_changed} THEN\n    IF {is_other} THEN\n      \
@@ -478,8 +502,7 @@ pub(crate) fn trigger(
          {new_form} := lockstep_made;\n  ELSIF {old_form} IS NULL AND {new_form} IS NOT NULL AND ({is_other}) THEN\n    \
          {set_old};\n  END IF;\n"
     );
-    let declarations = format!("{declarations}  lockstep_made {};\n", new.data_type);
-    Trigger::new(&found.name, "sync", of, &declarations, &body)
+    trigger(&format!("  lockstep_initial {}{initial};\n{made}", new.data_type), body)
 }
 
 /// A name of our own for something that takes the place of another.

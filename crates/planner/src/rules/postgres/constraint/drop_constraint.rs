@@ -1,14 +1,17 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
 use crate::catalog::postgres::Checking;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::index::build::concurrently;
+use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::removal;
 use crate::wording::{hazard, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
@@ -65,6 +68,23 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
         .drops_object("constraint", name, Some(&found.name.key()))
         .why("Less is checked from here on: no row is looked at.");
     step.reverted_by(one_by_one(back(found, name, known))).holds_all(target_of(known), ACCESS_EXCLUSIVE)
+}
+
+/// See [`removal::release`]. What a rollback could not restore online stays.
+pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&str>) -> Vec<Draft> {
+    if found.table.is_partitioned() || Options::of(&found.table).bound.is_some() {
+        return Vec::new();
+    }
+    removal::release(rule, found, column, |found, name| {
+        dependents::refuse_identity(&found.name, &found.table, name).ok()?;
+        if let Some(known) = found.table.constraints.get(name) {
+            let has_target = target_of(known).is_none_or(|target| rule.has_table(target));
+            return (has_target && known.kind != ConstraintKind::Exclusion).then(|| dropped(found, name, known));
+        }
+        let drop = format!("DROP INDEX CONCURRENTLY {}", found.name.beside(name).sql());
+        let build = concurrently(&found.table.indexes.get(name)?.definition);
+        Some(Draft::autocommit(name, Phase::Contract, drop, build).holds(found, SHARE_UPDATE_EXCLUSIVE))
+    })
 }
 
 /// The statements that bring a constraint back without a lock across a scan.

@@ -7,7 +7,8 @@ pub(crate) mod update;
 use crate::catalog::Known;
 use crate::draft::{Drafts, together};
 use crate::name;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
+use crate::rules::postgres::dialect::{Found, Rule, q_list};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{constraint, refused};
 use crate::rules::rule::{Planned, on};
@@ -23,7 +24,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     found.is_new &= !has_parent_in_use(rule, &found.table);
     let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
     let Some(SetExpr::Values(values)) = insert.source.as_ref().map(|source| &*source.body) else {
-        return Ok(row_writes::insert(rule, &found, sql, 0, None).with_hazard(Hazard::LongTransaction));
+        return Ok(row_writes::insert(rule, &found, sql, 0, None, Vec::new()).with_hazard(Hazard::LongTransaction));
     };
     let literal = |value: &Expr| matches!(value, Expr::Value(_)).then(|| value.to_string());
     let rows = values.rows.iter().map(|row| row.iter().map(literal).collect()).collect();
@@ -32,7 +33,21 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     // With ON CONFLICT a row that was there before would be taken away too.
     let key = constraint::primary_key(Known::Table(&found.table)).filter(|_| insert.on.is_none());
     let keys = key.and_then(|key| row_writes::Keys::of(&found, &key, columns, &rows));
-    Ok(row_writes::insert(rule, &found, sql, values.rows.len(), keys))
+    Ok(row_writes::insert(rule, &found, sql, values.rows.len(), keys, cascades(rule, &found.name)))
+}
+
+fn cascades(rule: &Rule<'_>, parent: &Name) -> Vec<row_writes::Cascade> {
+    let cascade = |(table, name): (String, String)| {
+        let known = &rule.catalog.schema.tables[&table].constraints[&name];
+        [" ON DELETE CASCADE", " ON DELETE SET "].iter().find(|action| known.definition.contains(*action))?;
+        let parent_columns = ForeignKey::of(known)?.columns.to_owned();
+        Some(row_writes::Cascade {
+            table: Name::from_key(&table)?.sql(),
+            columns: q_list(&known.columns),
+            parent_columns,
+        })
+    };
+    foreign_key::pointing_at(rule.catalog, parent, |_| true).filter_map(cascade).collect()
 }
 
 /// Clients write to a new partition through its parent: not all of its rows are the change's own.

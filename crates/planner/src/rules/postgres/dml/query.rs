@@ -35,7 +35,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, query: &Query) -> Planned {
             let TableObject::TableName(table) = &insert.table else { return refused() };
             // Its other parts may write elsewhere: emptying a new table would not revert it.
             let found = Found::unknown(Name::of(table)?);
-            Ok(anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None).steps)
+            Ok(anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None, Vec::new()).steps)
                 .with_hazard(Hazard::LongTransaction))
         }
         SetExpr::Update(Statement::Update(update)) => {

@@ -1,4 +1,4 @@
-//! Indexes and keys over a partitioned table in use: an empty one over the whole first, one for each partition beside writes, then
+//! Indexes and keys over a partitioned table in use: an empty one over the whole first, one for each partition online, then
 //! the whole takes them in. The server has no way to do so in one statement, nor to take one partition's out again: what undoes it
 //! drops the whole, which takes a moment.
 
@@ -96,7 +96,7 @@ fn built(name: &str, whole: &Found, index: &Name, head: (String, Mode), parts: &
         }
     }
     let step = Draft::autocommit(name, Phase::Expand, forward, revert).holds(&whole.name, head.1).why(
-        "Over the whole it is made without the partitions, which takes a moment; for each partition it is built beside writes, and \
+        "Over the whole it is made without the partitions, which takes a moment; for each partition it is built online, and \
          taken in.",
     );
     let mode = if parts.iter().any(|part| part.is_key) { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
@@ -238,7 +238,7 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
     let revert = one_by_one(revert);
     let step = Draft::new(&format!("drop index {index}"), Phase::Contract, forward, Some(revert))
         .holds(&whole.name, ACCESS_EXCLUSIVE)
-        .why("The server drops it from all partitions at once, and reads no row. A rollback builds it again, beside writes.");
+        .why("The server drops it from all partitions at once, and reads no row. A rollback builds it again, online.");
     Ok(step.holds_all(partitions, ACCESS_EXCLUSIVE))
 }
 

@@ -3,7 +3,7 @@
 use crate::catalog::Known;
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::shadow;
-use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
@@ -21,7 +21,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
     if if_exists && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
-    let found = match rule.catalog.table(&name.key()) {
+    let mut found = match rule.catalog.table(&name.key()) {
         // What is dropped need not be known: nothing of it stays.
         Known::Unknown => rule.assumed(name.clone()),
         _ => rule.found_named(name.clone())?,
@@ -31,7 +31,8 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
-    Ok(removal::DropTable { hidden, parents, precondition, hazards }.plan(rule, &found))
+    let releases = drop_constraint::before_hiding(rule, &mut found, None);
+    Ok(removal::DropTable { hidden, parents, precondition, releases, hazards }.plan(rule, &found))
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {

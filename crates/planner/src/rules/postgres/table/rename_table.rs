@@ -59,6 +59,9 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .holds(from, ACCESS_EXCLUSIVE)
         .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
         .as_scaffolding();
+    renamed.step.needs_approval = true;
+    renamed.step.approval_reason =
+        format!("{from} becomes a view, and not every statement of a running release works on a view");
     // What going back locks.
     renamed.step.targets.push(to.key());
     let dropped = step(format!("drop the old name {from}"), Phase::Contract, drop_view, view)

@@ -6,7 +6,7 @@ use crate::name::{own, quote};
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, drafts, users_of};
-use crate::rules::sqlite::table::copy::plain_values;
+use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{References, is_constant, write_table};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::{includes, mentions, tokens};
@@ -90,7 +90,7 @@ fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec
     }
     let purpose = format!("give {found}.{} a default", column.name);
     let create = write_table(&copy_name(&found.name), &becomes)?;
-    Redefinition { found, becomes, values: plain_values(&found.table), purpose }.steps(create)
+    Redefinition { found, becomes, values: values_with_rowid(&found.table), purpose }.steps(create)
 }
 
 /// A value that says nothing, for types where there is one.

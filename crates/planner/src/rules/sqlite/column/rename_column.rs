@@ -10,7 +10,7 @@ use crate::name::{joined, own, quote};
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, drafts, offer, users_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
-    self, Copy, copied_indexes, key_for_copy, plain_values, rename_silently, same_sequence,
+    self, Copy, copied_indexes, key_for_copy, rename_silently, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, References, write_default, write_table};
 use crate::rules::sqlite::text::{Reader, includes, mentions, tokens, with_name};
@@ -62,7 +62,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
     rename.move_on(rule.catalog);
     let hazards = renamed.iter().flat_map(|(column, to)| {
         let shown = found.shown(to);
-        [hazard!(StaleReturning(column.name)), hazard!(TwoFormsBreakInsert(shown))]
+        [
+            hazard!(StaleReturning(column.name)),
+            hazard!(InsertOfBothNames(column.name, to)),
+            hazard!(ConflictClausesDiffer(shown)),
+            hazard!(TwoFormsBreakInsert(shown)),
+        ]
     });
     Ok(drafts(steps, touches).instead_of(cost(&found, false, false)).with_hazards(hazards))
 }
@@ -88,6 +93,10 @@ fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refuse
     let default = column.default.as_deref().unwrap_or("NULL");
     if !definition::is_constant(default) && !default.to_lowercase().starts_with("current_") {
         return Err(refusal!(RenameWithVolatileDefault(name)));
+    }
+    let is_unique = copy::replaceable(&found.table, &[]).iter().any(|key| mentions(&tokens(key), &column.name));
+    if is_unique && !default.eq_ignore_ascii_case("NULL") {
+        return Err(refusal!(RenameUniqueWithDefault(name)));
     }
     Ok(())
 }
@@ -155,7 +164,7 @@ impl<'a> Rename<'a> {
 
     /// From the table into the one with both columns.
     fn forth(&self, from: &str, to: &str, key: &[String]) -> Copy {
-        let mut values = plain_values(&self.found.table);
+        let mut values = copy::values_with_rowid(&self.found.table);
         let second = |(column, to): &(Column, &str)| copy::Value {
             column: (*to).to_owned(),
             expression: quote(&column.name),
@@ -166,7 +175,7 @@ impl<'a> Rename<'a> {
 
     /// From the one with both columns into the table, also for rows that triggers have not made equal yet.
     fn back(&self, from: &str, to: &str, key: &[String]) -> Copy {
-        let mut values = plain_values(&self.found.table);
+        let mut values = copy::values_with_rowid(&self.found.table);
         for (column, to) in self.renamed {
             let (given, old, new) = (given(column, to, ""), quote(&column.name), quote(to));
             for value in values.iter_mut().filter(|value| value.column == column.name) {

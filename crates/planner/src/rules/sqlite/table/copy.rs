@@ -48,6 +48,22 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
     written.map(|column| Value { column: column.name.clone(), expression: quote(&column.name) }).collect()
 }
 
+/// The same, with the rowid where it is no column: full-text indexes refer to it.
+pub(crate) fn values_with_rowid(table: &Table) -> Vec<Value> {
+    let is_key = |column: &Column| {
+        table
+            .constraints
+            .values()
+            .any(|key| key.kind == ConstraintKind::PrimaryKey && key.columns == [&*column.name])
+    };
+    let is_rowid = |column: &Column| {
+        column.name.eq_ignore_ascii_case("rowid") || column.data_type == "integer" && is_key(column)
+    };
+    let is_hidden = !table.options.contains_key("without rowid") && !table.columns.iter().any(is_rowid);
+    let rowid = is_hidden.then(|| Value { column: "rowid".to_owned(), expression: quote("rowid") });
+    plain_values(table).into_iter().chain(rowid).collect()
+}
+
 /// What makes a copy possible: a key, and nothing that a second table would do twice.
 pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refused> {
     key(&found.table).ok_or_else(|| refusal!(CopyWithoutKey(found)))

@@ -4,7 +4,7 @@ use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
 use crate::rules::sqlite::dialect::{Found, LOCK, without_orphans};
 use crate::rules::sqlite::table::copy::{
-    Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence,
+    Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence, values_with_rowid,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
 use crate::rules::sqlite::text::{self, definition_of, quoted_list};
@@ -107,7 +107,9 @@ impl Redefinition<'_> {
             return None;
         }
         let Ok(create) = write_table(&copy.to, old) else { return None };
-        let again = Copy::new(&self.found.name, &copy.to, &copy.key, plain_values(old), "back");
+        let keeps_rowids = self.values.iter().any(|value| value.column == "rowid");
+        let values = if keeps_rowids { values_with_rowid(old) } else { plain_values(old) };
+        let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
         let mut statements = vec![create, again.insert("")];
         statements.extend(same_sequence(old, &again.from, &again.to));
         statements.push(format!("DROP TABLE {}", quote(&again.from)));

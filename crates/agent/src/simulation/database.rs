@@ -98,8 +98,9 @@ impl Fake {
     fn advance(&self, disk: &mut Disk, job: &Job) -> Result<bool, Error> {
         let found = Found { base: disk.rows.get(&job.base).cloned(), row: disk.rows.get(&job.version).cloned() };
         let decision = decide(self.place(), job, found)?;
+        let done = if job.kind == Kind::Forward { State::Executed } else { State::Reverted };
         let Action::Statements { statements, transactional } = &job.action else {
-            disk.write(job, State::Executed);
+            disk.write(job, done);
             return Ok(true);
         };
         match decision {
@@ -114,7 +115,7 @@ impl Fake {
             }
             decision => disk.run(&statements[0], decision != Decision::Run),
         }
-        disk.write(job, if job.kind == Kind::Forward { State::Executed } else { State::Reverted });
+        disk.write(job, done);
         Ok(true)
     }
 }
