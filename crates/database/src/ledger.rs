@@ -70,6 +70,12 @@ impl Row {
     pub fn is_untouched(&self) -> bool {
         self.kind == Kind::Forward && self.batches == 0 && self.cursor.as_deref() == Some("0")
     }
+
+    /// The same, or its first statement is in doubt and the job's objects still have the fingerprint that was noted before it.
+    #[must_use]
+    pub fn is_untouched_at(&self, fingerprint: &str) -> bool {
+        self.is_untouched() || self.kind == Kind::Forward && self.cursor == Some(format!("0 {fingerprint}"))
+    }
 }
 
 /// How far the work on a version is.

@@ -35,9 +35,7 @@ impl Copies {
         let is_update = first == Some("update");
         let is_copy = match first {
             Some("insert" | "replace" | "create" | "with") => says("select") && !says("view") && !says("function"),
-            // What one column is filled from, a trigger of PostgreSQL follows.
-            Some("update") => target.engine != Engine::Postgres || says("from") || says("select"),
-            _ => false,
+            _ => is_update,
         };
         if !is_copy {
             return;

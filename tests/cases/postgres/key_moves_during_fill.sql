@@ -4,9 +4,9 @@ CREATE TABLE visits (id int PRIMARY KEY, hits int);
 INSERT INTO visits VALUES (1, 7), (2, 7);
 -- change
 ALTER TABLE visits ALTER COLUMN hits TYPE bigint;
--- meanwhile
+-- kept
 ALTER TABLE visits DISABLE TRIGGER USER;
-UPDATE visits SET hits = NULL WHERE id = 2;
+INSERT INTO visits (id, hits) VALUES (3, 7);
 ALTER TABLE visits ENABLE ALWAYS TRIGGER "~lockstep_sync_public_visits_hits_41335978";
-UPDATE visits SET id = 1002 WHERE id = 2;
-DO $$ BEGIN ASSERT (SELECT hits FROM visits WHERE id = 1002) = 7; END $$;
+UPDATE visits SET id = 1003 WHERE id = 3;
+DO $$ BEGIN ASSERT (SELECT visits::text FROM visits WHERE id = 1003) = '(1003,7,7)'; END $$;

@@ -167,31 +167,24 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    /// The catalogue prints `?` for some characters and bytes, and rounds floats. `None` where it has printed the default as it is.
+    /// The catalogue prints `?` for some characters and bytes. `None` where it has printed the default as it is.
     async fn exact_default(&mut self, table: &str, column: &Column) -> Result<Option<String>, Error> {
         let (name, printed) = (quote(&column.name), column.default.as_deref().unwrap_or_default());
-        let kind = column.data_type.split(['(', ' ']).next().unwrap_or_default();
-        let float =
-            printed.trim_matches('\'').parse::<f32>().ok().filter(|value| kind == "float" && *value != 0.0);
+        if !printed.starts_with('\'') || !printed.contains('?') {
+            return Ok(None);
+        }
+        let kind = column.data_type.split('(').next().unwrap_or_default();
         let is_bytes = kind.ends_with("binary") || kind.ends_with("blob");
-        let value = match printed.starts_with('\'') && printed.contains('?') {
-            true if is_bytes => format!("CONCAT('0x', HEX(DEFAULT(one.{name})))"),
-            true => format!("DEFAULT(one.{name})"),
-            false if float.is_some() => format!("DEFAULT(one.{name}) + 0e0"),
-            false => return Ok(None),
-        };
+        let value = if is_bytes { format!("HEX(DEFAULT(one.{name}))") } else { format!("DEFAULT(one.{name})") };
         // One row, also of an empty table.
         let row = format!(
             "SELECT known.{name} FROM (SELECT 1) AS one LEFT JOIN {} AS known ON FALSE LIMIT 1",
             quote(table)
         );
         let rows = self.rows(&format!("SELECT {value} AS exact FROM ({row}) AS one")).await?;
-        Ok(rows.first().and_then(|row| row.get("exact")).and_then(|exact| match float {
-            Some(float) => {
-                exact.parse::<f32>().ok().filter(|exact| *exact != float).map(|exact| exact.to_string())
-            }
-            None if is_bytes => Some(exact.to_owned()),
-            None => (!exact.is_ascii()).then(|| literal(exact)),
+        Ok(rows.first().and_then(|row| row.get("exact")).and_then(|exact| match is_bytes {
+            true => Some(format!("0x{exact}")),
+            false => (!exact.is_ascii()).then(|| literal(exact)),
         }))
     }
 

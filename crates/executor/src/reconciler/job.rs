@@ -138,7 +138,11 @@ async fn finish_if_half_done(
     control: &Control,
 ) -> Result<(), Error> {
     let rows = database.ledger_rows(Version(job.version.0 - 1), 1).await?;
-    if rows.iter().any(|row| row.version == job.version && row.kind == Kind::Forward && !row.is_untouched())
+    let Some(row) = rows.iter().find(|row| row.version == job.version && row.kind == Kind::Forward) else {
+        return Ok(());
+    };
+    // What has not begun must not: it may drop values.
+    if !row.is_untouched_at(&database.schema().await?.hashed().within(&job.scope).fingerprint().0)
         && let Err(error) = database.execute(job, progress, control).await
         && error.retryable()
     {

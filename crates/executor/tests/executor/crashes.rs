@@ -185,3 +185,28 @@ async fn half_a_step_of_a_rollback_is_finished_before_it_is_reverted() {
     cluster.until("it is reverted", |state| is_reverted(state, "tables", 1)).await;
     assert_eq!(cluster.schema(0).await, before);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cancelled_rollback_whose_first_statement_never_arrived_does_not_run() {
+    let mut cluster = Cluster::running(1).await;
+    // It fails for as long as that user exists.
+    let insert = "INSERT INTO users VALUES (1, 'again')";
+    let revert = Action::Statements { statements: vec![insert.to_owned()], transactional: false };
+    cluster.submit(
+        "users",
+        vec![step("look", Phase::Expand, crate::commands::statements(&["SELECT 1"]), Some(revert))],
+    );
+    cluster.settled(1).await;
+    cluster.swallow(|report| matches!(report, Command::ReportExecuteFailed { .. }));
+    cluster.apply(Command::RollbackChange { change: "users".into(), reason: "no".into(), force: false });
+    cluster.swallowed().await;
+    cluster.stop(0).await;
+    // What the ledger of MariaDB says when the connection is lost at that moment.
+    let fingerprint = cluster.schema(0).await.hashed().fingerprint().0;
+    cluster.sql(0, &format!("UPDATE lockstep_ledger SET cursor = '0 {fingerprint}' WHERE version = 2")).await;
+    cluster.sql(0, "DELETE FROM users WHERE id = 1").await;
+    cluster.cancel("users");
+    cluster.start(0);
+    cluster.until("it is reverted", |state| is_reverted(state, "users", 1)).await;
+    cluster.sql(0, insert).await;
+}

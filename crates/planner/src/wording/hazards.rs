@@ -122,6 +122,8 @@ messages! {
     TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";
     TwoFormsMoveColumn(column): "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
          column, where an INSERT without a list of columns writes its values elsewhere: name the columns";
+    UpsertsRace(column): "meanwhile {column} has a second unique index: of two upserts of one new key at the same moment, \
+         one can fail with a duplicate key and must be retried";
     ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";
     ViolationsFail(name): "from here on writes fail that break {name}";
 

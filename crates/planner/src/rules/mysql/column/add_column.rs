@@ -3,7 +3,7 @@
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
 use crate::rules::mysql::algorithm::{self, Algorithm, dropped};
-use crate::rules::mysql::column::{self, New, fill, types};
+use crate::rules::mysql::column::{self, New, fill, shadow, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
@@ -138,6 +138,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         }
     } else if new.not_null {
         hazards.push(hazard!(FilledValueGoesStale(shown)));
+        hazards.extend(shadow::implicit_defaults(found));
         steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
     } else {
         steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));

@@ -115,7 +115,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
             true => hazard!(WiderAfterSwap(shown, there.data_type)),
             false => hazard!(WiderAfterDrop(shown, there.data_type)),
         })
-        .with_hazards(shadow::implicit_default(found, there))
+        .with_hazards(shadow::implicit_defaults(found))
         .with_hazard(hazard!(BothTypes(shown, there.data_type, made)));
     if !is_hidden {
         drafts.warn(hazard!(TwoFormsBreakInsert(shown)));

@@ -203,7 +203,7 @@ fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Resu
 fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<Hazard> {
     let (old, new_shown) = (found.shown(&there.name), found.shown(&new.name));
     let mut hazards = vec![hazard!(InsertOfBothNames(there.name, new.name))];
-    hazards.extend(shadow::implicit_default(found, there));
+    hazards.extend(shadow::implicit_defaults(found));
     hazards.extend((!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName(old))));
     hazards.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
     if there.nullable && there.default.is_some() && both.new.default.is_none() {

@@ -86,10 +86,16 @@ pub(crate) fn carried(
     Ok(carried)
 }
 
-/// With triggers on it, a NOT NULL enum no longer gets its first label by itself.
-pub(crate) fn implicit_default(found: &Found, column: &Column) -> Option<Hazard> {
-    let has_one = column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
-    has_one.then(|| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
+/// With triggers on its table, a NOT NULL enum no longer gets its first label by itself.
+pub(crate) fn implicit_defaults(found: &Found) -> impl Iterator<Item = Hazard> {
+    let has_one =
+        |column: &&Column| column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
+    found
+        .table
+        .columns
+        .iter()
+        .filter(has_one)
+        .map(|column| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
 }
 
 /// Refuses what cannot have a shadow.

@@ -460,7 +460,9 @@ fn swapped(rule: &mut Rule<'_>, change: Retyping<'_>, ways: &Ways) -> Planned {
     if there.data_type == "json" && to == "jsonb" {
         drafts.warn(hazard!(JsonbNormalizes(shown)));
     }
-    drafts = drafts.with_hazards(move_sequence::hazard(found, there, to));
+    drafts = drafts
+        .with_hazards(move_sequence::hazard(found, there, to))
+        .with_hazards(shadow::racing_upserts(found, &there.name));
     drafts.warn(two_forms(found, there, &shown));
     drafts.warn(hazard!(PreparedSelectAll(found)));
     drafts.warn(hazard!(PreparedResultType(shown)));

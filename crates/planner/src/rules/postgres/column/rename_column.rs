@@ -76,6 +76,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
             hazard!(InsertOfBothNames(from, to)),
             hazard!(PreparedSelectAll(found)),
         ])
+        .with_hazards(shadow::racing_upserts(found, from))
         .with_hazards(functions);
     if !can_be_on_both(there.default.as_deref()) && there.nullable {
         drafts.warn(hazard!(NullBecomesDefault(shown)));

@@ -81,6 +81,7 @@ pub(crate) fn plan(
     steps.extend(shadow::retire_owner(rule, &go)?.steps(renamed).map(Draft::housekeeping));
     let mut drafts = removal::of_name(found, found.shown(&there.name), steps)
         .with_hazards([two_forms(found, there, &shown), hazard!(PreparedSelectAll(found))])
+        .with_hazards(shadow::racing_upserts(found, &there.name))
         .with_hazards(functions);
     if moves_default && there.default.is_some() && there.nullable {
         drafts.warn(hazard!(NullBecomesDefault(shown)));

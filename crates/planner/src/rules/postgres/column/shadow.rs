@@ -21,7 +21,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references};
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use crate::rules::strategy::{backfill, removal};
-use crate::wording::{Refused, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Phase, RowWrite};
 use std::collections::BTreeSet;
@@ -123,6 +123,16 @@ pub(crate) fn both(
         kept.keys.push(key.going(found, column, old)?);
     }
     Ok([come, kept])
+}
+
+/// ON CONFLICT waits for a concurrent insert on the one index that it names, and a shadow has a second one.
+pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
+    let is_key = |kind| matches!(kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey);
+    let keys = found.table.constraints.values().filter(|key| is_key(key.kind)).map(|key| &key.definition);
+    let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
+    keys.chain(indexes)
+        .any(|key| references::mentions(key, column))
+        .then(|| hazard!(UpsertsRace(found.shown(column))))
 }
 
 /// Refuses what cannot have a shadow of the type `to`.

@@ -1,0 +1,8 @@
+-- Nothing follows what a running release writes to a column that an UPDATE has copied.
+-- hazard: line 2
+-- one way
+CREATE TABLE notes (id int PRIMARY KEY, body text);
+-- change
+ALTER TABLE notes ADD content text;
+UPDATE notes SET content = body;
+ALTER TABLE notes DROP body;
