@@ -201,7 +201,8 @@ fn with_token<T>(token: &str, message: T) -> Request<T> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_operator_who_needs_a_second_person_samples_no_rows() {
-    let agent = Node::first().start().await;
+    let node = Node::first();
+    let agent = node.start().await;
     let operator = create_token(&agent, "operator", Role::Operator, None).await;
     let mut client = v1::change_service_client::ChangeServiceClient::new(channel(&agent).await);
     let rehearsal =
