@@ -177,7 +177,7 @@ impl Client {
         Ok(ordered(answer.revision, answer.unchanged))
     }
 
-    /// Has what failed tried again: at once if it is in flight, as versions of their own if it is over.
+    /// Retries what failed: at once if it is in flight, as versions of their own if it is over.
     ///
     /// # Errors
     ///

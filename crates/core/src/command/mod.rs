@@ -325,7 +325,7 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "crate::change::is_false")]
         force: bool,
     },
-    /// An operator has what failed tried again: at once if it is in flight, as versions of their own if it is over.
+    /// An operator retries what failed: at once if it is in flight, as versions of their own if it is over.
     RetryChange {
         /// Name of the change.
         change: String,

@@ -167,10 +167,10 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    /// The catalogue prints `?` for some characters and bytes. `None` where it has printed the default as it is.
+    /// MariaDB's catalogue prints `?` for some characters and bytes. `None` where it has printed the default as it is.
     async fn exact_default(&mut self, table: &str, column: &Column) -> Result<Option<String>, Error> {
         let (name, printed) = (quote(&column.name), column.default.as_deref().unwrap_or_default());
-        if !printed.starts_with('\'') || !printed.contains('?') {
+        if self.release.engine != Engine::Mariadb || !printed.starts_with('\'') || !printed.contains('?') {
             return Ok(None);
         }
         let kind = column.data_type.split('(').next().unwrap_or_default();

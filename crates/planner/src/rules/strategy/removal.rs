@@ -49,8 +49,8 @@ pub(crate) struct DropTable<D: Dialect> {
     pub(crate) parents: Vec<D::Name>,
     /// Checked before clients are told.
     pub(crate) precondition: Option<Assertion>,
-    /// From [`release`].
-    pub(crate) releases: Vec<Draft>,
+    /// From [`detach`].
+    pub(crate) detach: Vec<Draft>,
     pub(crate) hazards: Vec<Hazard>,
 }
 
@@ -75,7 +75,7 @@ impl<D: Dialect> DropTable<D> {
             .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
         let hide = hiding(found, found, hide, show);
         let is_lost = drop.step.revert.is_none();
-        let steps = [vec![leave], released_and_hidden(self.releases, hide), vec![drop]].concat();
+        let steps = [vec![leave], detached_and_hidden(self.detach, hide), vec![drop]].concat();
         let drafts = of_name(found, found, steps).touching(&self.parents).with_hazards(self.hazards);
         with_constraints_named(found, None, drafts).with_hazards(is_lost.then_some(Hazard::RowsLost))
     }
@@ -138,7 +138,7 @@ fn in_force<D: Dialect>(found: &Found<D>, column: Option<&str>) -> Vec<String> {
 }
 
 /// The steps that drop what is [`in_force`], as far as `drop` has one for a name. `found` is without those afterwards.
-pub(crate) fn release<D: Dialect>(
+pub(crate) fn detach<D: Dialect>(
     rule: &Rule<'_, D>,
     found: &mut Found<D>,
     column: Option<&str>,
@@ -160,7 +160,7 @@ pub(crate) fn release<D: Dialect>(
 }
 
 /// One approval covers these steps.
-pub(crate) fn released_and_hidden(mut steps: Vec<Draft>, hide: Draft) -> Vec<Draft> {
+pub(crate) fn detached_and_hidden(mut steps: Vec<Draft>, hide: Draft) -> Vec<Draft> {
     steps.push(hide);
     steps.iter_mut().enumerate().for_each(|(position, draft)| draft.step.needs_approval = position == 0);
     steps

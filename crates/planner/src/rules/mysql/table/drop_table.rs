@@ -39,10 +39,9 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
     }
     let targets = schema::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());
-    let releases = removal::release(rule, &mut found, None, |found, name| {
+    let detach = removal::detach(rule, &mut found, None, |found, name| {
         let (_, key) = schema::foreign_keys(&found.table).into_iter().find(|(known, _)| known == name)?;
         rule.has_table(&key.target).then(|| shadow::without(rule, found, name, &key, None))
     });
-    Ok(removal::DropTable { hidden, parents, precondition: None, releases, hazards: Vec::new() }
-        .plan(rule, &found))
+    Ok(removal::DropTable { hidden, parents, precondition: None, detach, hazards: Vec::new() }.plan(rule, &found))
 }

@@ -13,7 +13,7 @@ use crate::rules::postgres::{dependents, references};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Column, ConstraintKind};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::Ident;
 
@@ -36,10 +36,12 @@ pub(crate) fn plan(
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
     let shown = found.shown(&name);
-    let mut released = found.clone();
-    let releases = drop_constraint::before_hiding(rule, &mut released, Some(&name));
-    let locked: Vec<String> = releases.iter().flat_map(|draft| draft.step.targets.clone()).collect();
-    let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known, releases)?)
+    let mut attached = found.clone();
+    attached.table.constraints.retain(|_, constraint| constraint_uses(constraint, &name));
+    attached.table.indexes.retain(|_, index| index_uses(index, &name));
+    let detach = drop_constraint::before_hiding(rule, &mut attached, Some(&name));
+    let locked: Vec<String> = detach.iter().flat_map(|draft| draft.step.targets.clone()).collect();
+    let mut drafts = removal::of_name(found, &shown, steps(rule, found, &known, detach)?)
         .touching(locked)
         .with_hazard(hazard!(PreparedSelectAll(found)))
         .with_hazards(functions);
@@ -47,7 +49,7 @@ pub(crate) fn plan(
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
         drafts.warn(hazard!(RollbackNeedsValues(shown, known.name)));
     }
-    Ok(removal::of_column(rule, &released, &name, drafts))
+    Ok(removal::of_column(rule, &attached, &name, drafts))
 }
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
@@ -103,7 +105,7 @@ fn without_key(found: &Found, known: &Column) -> Option<Draft> {
     Some(drop_constraint::dropped(found, name, key))
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, known: &Column, releases: Vec<Draft>) -> Result<Vec<Draft>, Refused> {
+fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.shown(&known.name));
     let unused = dependents::no_trigger_uses(found, column);
     let mut steps = Vec::new();
@@ -134,7 +136,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, releases: Vec<Draft>) -
         add_again: stands_alone(found, known).then(|| add(found, &hidden)),
     };
     let [hide, drop] = statements.steps(rule, found, column);
-    steps.extend(removal::released_and_hidden(releases, hide.with_precondition(unused)));
+    steps.extend(removal::detached_and_hidden(detach, hide.with_precondition(unused)));
     steps.push(drop);
     Ok(steps)
 }
@@ -143,11 +145,16 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, releases: Vec<Draft>) -
 fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
     let table = rule.table_mut(found);
     table.columns.retain(|known| known.name != column);
-    table.constraints.retain(|_, constraint| {
-        let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);
-        !constraint.columns.iter().any(|known| known == column) && !references::mentions(own, column)
-    });
-    let goes = |index: IndexDefinition| !index.is_only && references::mentions(&index.body, column);
-    table.indexes.retain(|_, index| !IndexDefinition::of(index).is_some_and(goes));
+    table.constraints.retain(|_, constraint| !constraint_uses(constraint, column));
+    table.indexes.retain(|_, index| !index_uses(index, column));
     rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
+}
+
+fn constraint_uses(constraint: &Constraint, column: &str) -> bool {
+    let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);
+    constraint.columns.iter().any(|known| known == column) || references::mentions(own, column)
+}
+
+fn index_uses(index: &Index, column: &str) -> bool {
+    IndexDefinition::of(index).is_some_and(|index| !index.is_only && references::mentions(&index.body, column))
 }

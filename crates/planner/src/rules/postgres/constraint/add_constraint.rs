@@ -198,7 +198,7 @@ fn by_index(found: &Found, new: &New) -> Result<Draft, Refused> {
         .holds(found, ACCESS_EXCLUSIVE)
         .with_precondition(proof_of_key(found, new)?)
         .makes("constraint", &new.name, Some(&found.name.key()))
-        .why("The index is built concurrently, online; then the constraint takes it over, which looks at no row."))
+        .why("The index is built concurrently; then the constraint takes it over, which looks at no row."))
 }
 
 /// Asserts that no two rows are equal.

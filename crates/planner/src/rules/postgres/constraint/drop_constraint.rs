@@ -70,12 +70,12 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
     step.reverted_by(one_by_one(back(found, name, known))).holds_all(target_of(known), ACCESS_EXCLUSIVE)
 }
 
-/// See [`removal::release`]. What a rollback could not restore online stays.
+/// See [`removal::detach`]. What a rollback could not restore online stays.
 pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&str>) -> Vec<Draft> {
     if found.table.is_partitioned() || Options::of(&found.table).bound.is_some() {
         return Vec::new();
     }
-    removal::release(rule, found, column, |found, name| {
+    removal::detach(rule, found, column, |found, name| {
         dependents::refuse_identity(&found.name, &found.table, name).ok()?;
         if let Some(known) = found.table.constraints.get(name) {
             let has_target = target_of(known).is_none_or(|target| rule.has_table(target));

@@ -31,8 +31,8 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
-    let releases = drop_constraint::before_hiding(rule, &mut found, None);
-    Ok(removal::DropTable { hidden, parents, precondition, releases, hazards }.plan(rule, &found))
+    let detach = drop_constraint::before_hiding(rule, &mut found, None);
+    Ok(removal::DropTable { hidden, parents, precondition, detach, hazards }.plan(rule, &found))
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
