@@ -20,6 +20,9 @@ pub(super) type Streamed<Message> = Pin<Box<dyn Stream<Item = Result<Message, St
 /// What each node adds to [`Look::parts`].
 pub(super) const PARTS_OF_A_NODE: usize = 4;
 
+/// Between two looks for the sake of progress alone. Each batch of a backfill makes some, and a message holds the whole change.
+const PROGRESS_PAUSE: Duration = Duration::from_millis(250);
+
 /// What one look gives.
 pub(super) struct Look<View> {
     pub(super) view: View,
@@ -61,11 +64,12 @@ where
         show: Show,
     ) -> Result<Streamed<Message>, Status> {
         let permit = context.admit_watch()?;
-        let mut soft = context.consensus.soft_state_changes();
-        soft.mark_unchanged();
+        let mut applied = context.consensus.applied();
+        // The first look waits for nothing.
+        applied.mark_changed();
         let watch = Self {
-            applied: context.consensus.applied(),
-            soft,
+            applied,
+            soft: context.consensus.soft_state_changes(),
             context: Arc::clone(context),
             _permit: permit,
             after,
@@ -99,6 +103,14 @@ where
     /// Waits for something that was not sent yet.
     async fn find(&mut self) -> Result<Look<View>, Status> {
         loop {
+            let progress = async {
+                sleep_until(self.not_before + PROGRESS_PAUSE).await;
+                self.soft.changed().await
+            };
+            tokio::select! {
+                changed = self.applied.changed() => changed.map_err(|_| status::stopping())?,
+                changed = progress => changed.map_err(|_| status::stopping())?,
+            }
             sleep_until(self.not_before).await;
             self.applied.mark_unchanged();
             self.soft.mark_unchanged();
@@ -107,10 +119,6 @@ where
             if let Some(look) = look.filter(|look| self.is_news(look)) {
                 self.last = Some(look.view.clone());
                 return Ok(look);
-            }
-            tokio::select! {
-                changed = self.applied.changed() => changed.map_err(|_| status::stopping())?,
-                changed = self.soft.changed() => changed.map_err(|_| status::stopping())?,
             }
         }
     }
