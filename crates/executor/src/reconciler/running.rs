@@ -310,7 +310,7 @@ impl Running {
 
     async fn still_out_of_reach(&mut self) -> Option<Next> {
         let (obstacle, until) = self.out_of_reach.clone()?;
-        let rest = until.checked_duration_since(Instant::now())?;
+        let rest = until.checked_duration_since(Instant::now()).filter(|rest| !rest.is_zero())?;
         self.tell_unreachable(obstacle).await;
         Some(Next::After(rest))
     }
