@@ -262,6 +262,25 @@ async fn a_release_that_connects_after_the_confirmation_is_not_broken() {
     story.cluster.finish().await;
 }
 
+/// The pipeline would wait for the old release to leave, which leaves only when the pipeline has deployed the new one.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
+    let story = Story::start(Engine::Postgres, false, "1h").await;
+    story.run("release add shop 1").await;
+    story.run("release deployed shop 1").await;
+    let folder = tempfile::tempdir().unwrap();
+    for (name, sql) in
+        [(CHANGE, "RENAME COLUMN mail TO email"), ("0002_key", "ALTER COLUMN email TYPE varchar(500)")]
+    {
+        std::fs::write(folder.path().join(format!("{name}.sql")), format!("ALTER TABLE users {sql};")).unwrap();
+    }
+    let apply = format!("change apply {} --yes --no-rehearsal", folder.path().display());
+    let said = story.exits(4, &format!("{apply} --until-usable")).await;
+    assert!(said.contains("0002_key waits until 0001_email has settled, because both touch column"), "{said}");
+    story.run(&format!("{apply} --until-usable --skip 0002_key")).await;
+    story.cluster.finish().await;
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn idle_clients_of_pgbouncer_are_seen_and_a_console_that_is_down_blocks() {
     let mut story = Story::start(Engine::Postgres, false, "500ms").await;

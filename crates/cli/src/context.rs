@@ -7,6 +7,7 @@ use lockstep_client::{Client, Options, PageRequest, view};
 use lockstep_core::{RequestId, Timestamp};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use tokio::time::Instant;
 
 /// Items that are asked for at once.
 const PAGE_SIZE: u32 = 1_000;
@@ -15,6 +16,7 @@ const PAGE_SIZE: u32 = 1_000;
 #[derive(Debug)]
 pub(crate) struct Context {
     global: Global,
+    started: Instant,
     /// Where output goes.
     pub(crate) output: Output,
 }
@@ -22,12 +24,20 @@ pub(crate) struct Context {
 impl Context {
     pub(crate) fn new(global: Global) -> Self {
         let output = Output::new(global.output, global.quiet);
-        Self { global, output }
+        Self { global, started: Instant::now(), output }
     }
 
     /// How long a command that waits may wait; `None`: for ever.
     pub(crate) fn patience(&self) -> Option<Duration> {
         self.global.timeout
+    }
+
+    /// Returns when `--timeout` has passed since the command started, and never without that flag.
+    pub(crate) async fn timed_out(&self) {
+        match self.global.timeout {
+            Some(timeout) => tokio::time::sleep(timeout.saturating_sub(self.started.elapsed())).await,
+            None => std::future::pending().await,
+        }
     }
 
     /// True when the command line names the request id of the one mutating call.

@@ -44,6 +44,8 @@ pub(crate) async fn serve(inner: Arc<Inner>, listener: TcpListener) {
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     let server = tonic::transport::Server::builder()
         .max_concurrent_streams(STREAMS_MAX)
+        // On a busy machine, calls time out before they are read. By default, twenty of them end the connection.
+        .http2_max_pending_accept_reset_streams(Some(STREAMS_MAX as usize))
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .add_service(service);

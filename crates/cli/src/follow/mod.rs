@@ -4,7 +4,7 @@ mod screen;
 mod snapshot;
 mod target;
 
-pub(crate) use target::{Target, Verdict};
+pub(crate) use target::{Target, Verdict, awaits_clients};
 
 use crate::context::{Context, now};
 use crate::exit::Exit;
@@ -58,20 +58,13 @@ impl Follow<'_> {
     /// Follows the change, and says how it ended.
     pub(crate) async fn run(&self, context: &Context) -> Result<Exit, Failure> {
         let client = context.watching_client().await?;
-        let deadline = context.patience().map(|patience| Instant::now() + patience);
         let mut screen = Screen::new(context.output.is_quiet() || !self.shows_progress(context));
-        let result = self.watch(context, &client, deadline, &mut screen).await;
+        let result = self.watch(context, &client, &mut screen).await;
         screen.clear();
         result
     }
 
-    async fn watch(
-        &self,
-        context: &Context,
-        client: &Client,
-        deadline: Option<Instant>,
-        screen: &mut Screen,
-    ) -> Result<Exit, Failure> {
+    async fn watch(&self, context: &Context, client: &Client, screen: &mut Screen) -> Result<Exit, Failure> {
         let mut views = views(client, self.name);
         let mut newest: Option<Change> = None;
         let appears_until = Instant::now() + APPEARANCE_TIMEOUT;
@@ -98,7 +91,7 @@ impl Follow<'_> {
                     None => return Err(self.ended()),
                 },
                 _ = redraw.tick() => newest.iter().for_each(|view| screen.show(&Snapshot::of(view, now()))),
-                () = until(deadline) => return Ok(self.out_of_time(context, newest.as_ref(), screen)),
+                () = context.timed_out() => return Ok(self.out_of_time(context, newest.as_ref(), screen)),
                 _ = &mut interrupted => return Ok(self.detach(context, screen)),
             }
         }
@@ -172,13 +165,6 @@ impl Follow<'_> {
 
 fn views(client: &Client, name: &str) -> Views {
     Box::pin(client.watch_change(name, LogIndex(0)).into_stream())
-}
-
-async fn until(deadline: Option<Instant>) {
-    match deadline {
-        Some(deadline) => tokio::time::sleep_until(deadline).await,
-        None => std::future::pending().await,
-    }
 }
 
 #[cfg(test)]

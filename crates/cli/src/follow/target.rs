@@ -70,17 +70,19 @@ impl Target {
 
 /// True when no step is confirmed, and the change waits for a person, a time, or the end of an older release.
 fn only_waits(view: &Change) -> bool {
-    let blockers = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
+    let is_on_purpose = |blocker: &Blocker| matches!(blocker.subject, Subject::Operator(_) | Subject::Time(_));
+    let is_parked = view.gate.as_ref().is_some_and(|gate| gate.gate.blockers.iter().all(is_on_purpose));
+    (view.in_flight.is_none() && is_parked) || awaits_clients(view)
+}
+
+/// True when the next step cannot be confirmed until a release, a connection or a session is gone.
+pub(crate) fn awaits_clients(view: &Change) -> bool {
     let is_client = |blocker: &Blocker| {
         matches!(blocker.subject, Subject::Release | Subject::Connection | Subject::Session(_))
     };
-    let is_on_purpose = |blocker: &Blocker| matches!(blocker.subject, Subject::Operator(_) | Subject::Time(_));
-    match &view.in_flight {
-        None => view.gate.is_some() && blockers.into_iter().all(is_on_purpose),
-        Some(flight) => {
-            !flight.stage.is_confirmed() && view.status != Status::Reverting && blockers.into_iter().any(is_client)
-        }
-    }
+    view.in_flight.as_ref().is_some_and(|flight| !flight.stage.is_confirmed())
+        && view.status != Status::Reverting
+        && view.gate.iter().flat_map(|gate| &gate.gate.blockers).any(is_client)
 }
 
 impl fmt::Display for Target {

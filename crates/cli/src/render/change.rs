@@ -5,6 +5,7 @@ use super::{at_work, facts, gate, impact, step, text, time};
 use lockstep_core::Timestamp;
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{Measurement, Stage};
+use lockstep_core::progress::Activity;
 use lockstep_core::step::Prediction;
 use lockstep_proto::view::{Change, ChangeSummary};
 
@@ -30,9 +31,12 @@ pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
             gate::blockers(&waiting.gate.blockers, look, now),
         ]);
     }
-    if !view.progress.is_empty() {
+    // A node repeats its preflight after it has reported, and the blockers name those that have not.
+    let working: Vec<_> =
+        view.progress.iter().filter(|report| report.work.activity != Activity::Preflight).collect();
+    if !working.is_empty() {
         parts.push(String::new());
-        parts.extend(view.progress.iter().map(at_work));
+        parts.extend(working.into_iter().map(at_work));
     }
     parts.join("\n")
 }

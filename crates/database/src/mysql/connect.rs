@@ -307,6 +307,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn error_4031_is_a_lost_connection_only_on_mysql() {
+        let error = |message: &str| {
+            let (message, state) = (message.to_owned(), "HY000".to_owned());
+            mysql_async::Error::Server(mysql_async::ServerError { code: 4031, message, state })
+        };
+        assert!(is_lost(&error("The client was disconnected because of inactivity. See wait_timeout")));
+        assert!(!is_lost(&error("Referenced trigger 'audit' does not exist")));
+    }
+
+    #[test]
     fn releases_are_read() {
         let release = |engine, version| Some(Release { engine, version });
         for (text, wanted) in [

@@ -8,7 +8,7 @@ use super::{confirm, files, housekeeping, plan};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::follow::{Follow, Shows, Target};
+use crate::follow::{Follow, Shows, Target, awaits_clients};
 use crate::output::stderr_look;
 use crate::render::{self, Detail};
 use crate::view::{Basis, Plan};
@@ -159,7 +159,7 @@ async fn apply(
     plan::verdict(&plans)?;
     refuse_conflicts(&plans, arguments.urgent)?;
     if !arguments.no_rehearsal {
-        rehearse(client, &mut plans, arguments.sample).await;
+        rehearse(context, client, &mut plans, arguments.sample).await?;
     }
     show(&plans, context);
     plan::verdict(&plans)?;
@@ -243,7 +243,20 @@ async fn submit_all(
             |(_, before): &(String, Option<Footprint>)| Footprint::are_apart(before.as_ref(), footprint.as_ref());
         let (free, conflicting): (Vec<_>, Vec<_>) = waiting.into_iter().partition(is_free);
         waiting = free;
-        for (before, _) in conflicting {
+        for (before, touched) in conflicting {
+            let shared = touched.as_ref().zip(footprint.as_ref()).and_then(|(one, other)| one.meets(other));
+            let shared =
+                shared.map_or_else(|| "may touch the same objects".to_owned(), |one| format!("touch {one}"));
+            let conflict = format!("{name} waits until {before} has settled, because both {shared}");
+            // The older release would leave only after the new one has started.
+            if arguments.until_usable && awaits_clients(&client.change(&before).await?) {
+                return Err(Failure::new(
+                    Exit::Blocked,
+                    format!("{conflict}, and {before} waits for an older release"),
+                )
+                .hint(format!("move {name} to a later release; until then, pass --skip {name}")));
+            }
+            context.output.say(&conflict);
             let exit = housekeeping::await_end(context, client, &before, &name).await?;
             if exit != Exit::Ok {
                 names.insert(0, name);

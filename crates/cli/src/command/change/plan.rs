@@ -101,7 +101,7 @@ async fn look(
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
     let mut plans = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?.plan(&sorted.pending)?;
     if (arguments.rehearse || arguments.sample > 0) && !plans.is_empty() {
-        rehearse(client, &mut plans, arguments.sample).await;
+        rehearse(context, client, &mut plans, arguments.sample).await?;
     }
     Ok(plans)
 }

@@ -1,5 +1,8 @@
 //! Has plans run on an empty copy of the schema, before anything is submitted.
 
+use crate::context::Context;
+use crate::exit::Exit;
+use crate::failure::Failure;
 use crate::view::{Basis, Plan, Rehearsal};
 use lockstep_client::Client;
 use lockstep_core::change::Spec;
@@ -7,9 +10,22 @@ use lockstep_core::rehearsal::{Change, Outcome, Problem};
 use lockstep_core::step::Prediction;
 use std::collections::BTreeMap;
 
+/// Rehearses the plans. Fails only when `--timeout` passes first.
+pub(super) async fn rehearse(
+    context: &Context,
+    client: &Client,
+    plans: &mut [Plan],
+    sample_rows: u64,
+) -> Result<(), Failure> {
+    tokio::select! {
+        () = add_outcome(client, plans, sample_rows) => Ok(()),
+        () = context.timed_out() => Err(Failure::new(Exit::NotYet, "the rehearsal did not end within --timeout; nothing was submitted")),
+    }
+}
+
 /// Adds to each plan what its rehearsal showed, and to each step what it will take if rows are to be copied. That a cluster cannot rehearse says
 /// nothing against a plan.
-pub(super) async fn rehearse(client: &Client, plans: &mut [Plan], sample_rows: u64) {
+async fn add_outcome(client: &Client, plans: &mut [Plan], sample_rows: u64) {
     let changes = plans.iter().map(|plan| Change {
         name: plan.planned.change.name.clone(),
         steps: plan.planned.change.steps.clone(),
