@@ -38,7 +38,7 @@ const KINDS: [(&str, &str, Option<usize>, usize); 7] = [
     ("VIEW", "TABLE_NAME, '' FROM information_schema.VIEWS WHERE TABLE_SCHEMA", None, 1),
     (
         "TRIGGER",
-        "TRIGGER_NAME, EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA",
+        "TRIGGER_NAME, EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA",
         Some(1),
         2,
     ),

@@ -116,7 +116,7 @@ async fn wanted(
 async fn existing(server: &Server, connection: &mut Conn, name: &str) -> Result<Option<(String, String)>, Error> {
     let sql = format!(
         "SELECT DEFINER, ACTION_STATEMENT FROM information_schema.TRIGGERS
-         WHERE TRIGGER_SCHEMA = DATABASE() AND CAST(TRIGGER_NAME AS BINARY) = CAST({name} AS BINARY)"
+         WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND CAST(TRIGGER_NAME AS BINARY) = CAST({name} AS BINARY)"
     );
     connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))
 }

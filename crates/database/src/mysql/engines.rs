@@ -14,7 +14,7 @@ const TABLES: &str = "SELECT LOWER(t.TABLE_NAME), t.TABLE_NAME FROM information_
 
 /// What runs with a statement that names a table or calls a function.
 const BODIES: &str = "SELECT LOWER(EVENT_OBJECT_TABLE), ACTION_STATEMENT FROM information_schema.TRIGGERS
-        WHERE TRIGGER_SCHEMA = DATABASE()
+        WHERE EVENT_OBJECT_SCHEMA = DATABASE()
     UNION ALL SELECT LOWER(ROUTINE_NAME), COALESCE(ROUTINE_DEFINITION, '') FROM information_schema.ROUTINES
         WHERE ROUTINE_SCHEMA = DATABASE()";
 

@@ -228,12 +228,12 @@ impl Catalogue<'_> {
     }
 
     async fn foreign_keys(&mut self, schema: &mut Schema) -> Result<(), Error> {
+        // With the two schemas compared in the join, MariaDB would open the tables of all databases.
         let sql = "SELECT k.TABLE_NAME, k.CONSTRAINT_NAME, k.COLUMN_NAME, k.REFERENCED_TABLE_NAME, k.REFERENCED_COLUMN_NAME,
                 IF(k.REFERENCED_TABLE_SCHEMA = DATABASE(), NULL, k.REFERENCED_TABLE_SCHEMA) AS ELSEWHERE,
                 r.UPDATE_RULE, r.DELETE_RULE
              FROM information_schema.KEY_COLUMN_USAGE k JOIN information_schema.REFERENTIAL_CONSTRAINTS r
-                ON r.CONSTRAINT_SCHEMA = k.TABLE_SCHEMA AND r.TABLE_NAME = k.TABLE_NAME
-                AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
+                ON r.TABLE_NAME = k.TABLE_NAME AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
              WHERE k.TABLE_SCHEMA = DATABASE() AND r.CONSTRAINT_SCHEMA = DATABASE() AND k.REFERENCED_TABLE_NAME IS NOT NULL
              ORDER BY k.TABLE_NAME, k.CONSTRAINT_NAME, k.ORDINAL_POSITION";
         let rows = self.rows(sql).await?;
@@ -300,7 +300,7 @@ impl Catalogue<'_> {
         let sql = "SELECT TRIGGER_NAME, EVENT_OBJECT_TABLE, ACTION_TIMING, EVENT_MANIPULATION, ACTION_STATEMENT, SQL_MODE,
                 IF(TRIGGER_NAME LIKE 'lockstep\\_%', 1, ROW_NUMBER() OVER (PARTITION BY EVENT_OBJECT_TABLE, ACTION_TIMING,
                     EVENT_MANIPULATION, TRIGGER_NAME LIKE 'lockstep\\_%' ORDER BY ACTION_ORDER)) AS PLACE
-                FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE()";
+                FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE()";
         for row in self.rows(sql).await? {
             let Some(table) = schema.tables.get_mut(row.get("event_object_table").unwrap_or_default()) else {
                 continue;

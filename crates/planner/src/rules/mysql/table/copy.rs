@@ -245,20 +245,21 @@ impl Copy<'_> {
     /// Of all rows of one side; `None` where equal values need not be equal as texts.
     fn checksum(&self, table: &str, side: usize) -> Option<String> {
         let shared = self.shared();
+        let is_integer = |column: &Column| {
+            let (kind, _, behind) = types::parts(&column.data_type);
+            types::is_number(kind) && kind.ends_with("int") && !behind.contains("zerofill")
+        };
         let is_exact = |(from, to): &(&Column, &Column)| {
             let is_float = from.data_type.starts_with("float") || from.data_type.starts_with("double");
             let collations =
                 [(&self.from.table, from), (self.becomes, to)].map(|(table, one)| collation(table, one));
-            let is_integer = |column: &&Column| {
-                let (kind, _, behind) = types::parts(&column.data_type);
-                types::is_number(kind) && kind.ends_with("int") && !behind.contains("zerofill")
-            };
             (is_integer(from) && is_integer(to))
                 || (from.data_type == to.data_type && !is_float && collations[0] == collations[1])
         };
         let of_column = |pair: &(&Column, &Column)| {
             let column = q(&[pair.0, pair.1][side].name);
-            format!("IFNULL(CRC32({column}), '')")
+            let value = if is_integer(pair.0) { column } else { format!("CRC32({column})") };
+            if pair.0.nullable || pair.1.nullable { format!("IFNULL({value}, '')") } else { value }
         };
         let columns: Vec<String> = shared.iter().map(of_column).collect();
         shared.iter().all(is_exact).then(|| {
