@@ -45,37 +45,31 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     let File { shown, text, .. } = &change.file;
     let mut script = plan::read(target, shown, text)?;
-    let remark = match &change.down {
-        None => None,
+    let mut remarks = Vec::new();
+    match &change.down {
+        None => {}
         Some(down) if lacks_revert(&script) => {
-            let reverts =
-                plan::read(target, &down.shown, &down.text)?.statements.into_iter().map(|statement| statement.sql);
-            script.statements[0].directives.extend(reverts.map(|statement| Directive::Revert { statement }));
-            Some(format!("what undoes the statement was taken from {}", down.shown))
+            for revert in plan::read(target, &down.shown, &down.text)?.statements {
+                script.statements[0].directives.push(Directive::Revert { statement: revert.sql });
+            }
+            remarks.push(format!("what undoes the statement was taken from {}", down.shown));
         }
-        Some(down) if down.shown == *shown => {
-            Some("the section that undoes the change is not run: every step has a revert of its own".to_owned())
+        Some(down) => {
+            let what = if down.shown == *shown { "the section that undoes the change" } else { &down.shown };
+            remarks.push(format!("{what} is not run: every step has a revert of its own"));
         }
-        Some(down) => Some(format!("{} is not run: every step has a revert of its own", down.shown)),
-    };
-    let mut plan = plan::plan_script(target, shown, &change.name, &script, catalog)?;
-    plan.remarks.extend(remark);
-    if !change.file.path.contains(&change.name) {
-        let called =
-            format!("the change is called {}: a name has letters, digits, `_`, `-` and `.` only", change.name);
-        plan.remarks.push(called);
     }
-    Ok(plan)
+    let name = &change.name;
+    if !change.file.path.contains(name) {
+        remarks.push(format!("the change is called {name}: a name has letters, digits, `_`, `-` and `.` only"));
+    }
+    Ok(Plan { remarks, ..plan::plan_script(target, shown, name, &script, catalog)? })
 }
 
-/// True for a single statement that is run as it stands and does not say what undoes it.
+/// True for a single opaque statement that has no revert and is not marked irreversible.
 fn lacks_revert(script: &Script) -> bool {
-    match &script.statements[..] {
-        [only] => {
-            only.says(&Directive::Opaque) && only.reverts().is_empty() && !only.says(&Directive::Irreversible)
-        }
-        _ => false,
-    }
+    let [only] = &script.statements[..] else { return false };
+    only.says(&Directive::Opaque) && only.reverts().is_empty() && !only.says(&Directive::Irreversible)
 }
 
 #[cfg(test)]
@@ -90,10 +84,10 @@ mod tests {
     const TARGET: Target = Target { engine: Engine::Sqlite, version: 3 };
 
     fn files(files: &[(&str, &str)]) -> Vec<Change> {
-        let read = |(path, text): &(&str, &str)| File {
-            path: (*path).to_owned(),
+        let read = |&(path, text): &(&str, &str)| File {
+            path: path.into(),
             shown: format!("m/{path}"),
-            text: (*text).to_owned(),
+            text: text.into(),
         };
         source::folder("m", files.iter().map(read).collect()).unwrap()
     }
@@ -102,21 +96,16 @@ mod tests {
         plan_change(TARGET, &files(texts)[0], &mut Catalog::of(Default::default(), Default::default()))
     }
 
-    fn revert(plan: &Plan) -> Option<Vec<String>> {
-        match &plan.change.steps[0].revert {
-            Some(Action::Statements { statements, .. }) => Some(statements.clone()),
-            _ => None,
-        }
-    }
-
     const OPAQUE: &str = "-- lockstep: opaque\nPRAGMA user_version = 1";
 
     #[test]
     fn what_undoes_a_single_opaque_statement_is_taken_from_beside_it() {
         let down = ("1_a.down.sql", "-- back\nPRAGMA user_version = 0; PRAGMA application_id = 0;");
         let plan = planned(&[("1_a.up.sql", OPAQUE), down]).unwrap();
-        let expected = ["PRAGMA user_version = 0".to_owned(), "PRAGMA application_id = 0".to_owned()];
-        assert_eq!(revert(&plan), Some(expected.to_vec()));
+        let Some(Action::Statements { statements, .. }) = &plan.change.steps[0].revert else {
+            panic!("no revert")
+        };
+        assert_eq!(statements, &["PRAGMA user_version = 0", "PRAGMA application_id = 0"]);
         assert_eq!(plan.remarks, ["what undoes the statement was taken from m/1_a.down.sql"]);
     }
 
@@ -128,9 +117,8 @@ mod tests {
             format!("{OPAQUE};\n-- lockstep: opaque\n-- lockstep: irreversible\nSELECT 1"),
             format!("-- lockstep: revert PRAGMA user_version = 7\n{OPAQUE}"),
         ] {
-            let planned = planned(&[("1_a.up.sql", &up), down]);
-            let Ok(plan) = planned else { continue };
-            assert!(revert(&plan).is_none_or(|revert| revert.iter().all(|sql| !sql.contains("TABLE b"))), "{up}");
+            let Ok(plan) = planned(&[("1_a.up.sql", &up), down]) else { continue };
+            assert!(!format!("{:?}", plan.change.steps[0].revert).contains("TABLE b"), "{up}");
             assert_eq!(plan.remarks, ["m/1_a.down.sql is not run: every step has a revert of its own"], "{up}");
         }
         let sections = "-- +goose Up\nCREATE TABLE a (b INTEGER);\n-- +goose Down\nDROP TABLE b;";

@@ -57,7 +57,7 @@ pub(crate) enum Role {
     Hiding,
 }
 
-/// What stands for every table, where nobody knows which ones a statement touches.
+/// Stands for every table, when it is unknown which ones a statement touches.
 pub(crate) const EVERYTHING: &str = "*";
 
 /// A step that only tells clients something.
@@ -149,7 +149,7 @@ pub struct Draft {
     pub why: String,
     /// True: its statements are quick, run one by one, and may share a step with others that do.
     pub joins: bool,
-    /// True: what it takes away is what the same change made, so that nobody need be asked.
+    /// True: it only removes what the same change created, so it needs no approval.
     pub is_of_own: bool,
     /// The table that it makes.
     pub creates: Option<String>,
@@ -157,15 +157,15 @@ pub struct Draft {
     pub drops: Option<String>,
     /// What it does to an object that holds no rows.
     pub effect: Option<Effect>,
-    /// Lines of other statements that it is for, too.
+    /// Lines of the statements that it is for. Rules leave it empty.
     pub lines: BTreeSet<usize>,
-    /// Of the first step of a part of a statement: how the part stands to those before it.
+    /// Set on the first step of each later part of a statement, such as a second clause of ALTER TABLE.
     pub begins: Option<Begins>,
     /// What it is for.
     pub(crate) role: Option<Role>,
 }
 
-/// How a part of a statement stands to those before it.
+/// When a part of a statement may begin, relative to the parts before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begins {
     /// Behind all of them.
@@ -284,9 +284,8 @@ impl Draft {
 
     /// Says why.
     #[must_use]
-    pub fn why(mut self, why: &str) -> Self {
-        why.clone_into(&mut self.why);
-        self
+    pub fn why(self, why: &str) -> Self {
+        Self { why: why.to_owned(), ..self }
     }
 
     /// Says that it loses nothing: it needs no approval, and no time to think it over.
@@ -385,9 +384,8 @@ impl Draft {
 
     /// Says that it takes away only what the same change made.
     #[must_use]
-    pub fn of_own(mut self) -> Self {
-        self.is_of_own = true;
-        self
+    pub fn of_own(self) -> Self {
+        Self { is_of_own: true, ..self }
     }
 
     /// Says that it makes something for later steps only. What follows belongs to it, until clients are told to use it.
@@ -399,9 +397,8 @@ impl Draft {
 
     /// Says which table it makes.
     #[must_use]
-    pub fn creates(mut self, table: &str) -> Self {
-        self.creates = Some(table.to_owned());
-        self
+    pub fn creates(self, table: &str) -> Self {
+        Self { creates: Some(table.to_owned()), ..self }
     }
 
     /// The same the other way round, once clients have left the old form.
@@ -415,38 +412,32 @@ impl Draft {
         step.requires = ClientRequirement::Understands;
         step.needs_approval = false;
         self.impact.scans = false;
-        match (&step.forward, &step.revert) {
-            (Action::Nothing, Some(Action::Assert { .. })) => {
-                self.why("Nothing is done; a rollback compares here.")
-            }
-            (Action::Nothing, _) => self.why("Nothing is done; a rollback fills the column here."),
-            _ => self.why(
-                "The old form goes piece by piece, in the reverse order of how a rollback would bring it back.",
-            ),
-        }
+        let why = match (&step.forward, &step.revert) {
+            (Action::Nothing, Some(Action::Assert { .. })) => "Nothing is done; a rollback compares here.",
+            (Action::Nothing, _) => "Nothing is done; a rollback fills the column here.",
+            _ => "The old form goes piece by piece, in the reverse order of how a rollback would bring it back.",
+        };
+        self.why(why)
     }
 
     /// Says which table of the same change it drops.
     #[must_use]
-    pub fn drops(mut self, table: &str) -> Self {
-        self.drops = Some(table.to_owned());
-        self.of_own()
+    pub fn drops(self, table: &str) -> Self {
+        Self { drops: Some(table.to_owned()), ..self.of_own() }
     }
 
     /// Says which object it makes.
     #[must_use]
-    pub fn makes(mut self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
+    pub fn makes(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
-        self.effect = Some(Effect::Makes(object));
-        self
+        Self { effect: Some(Effect::Makes(object)), ..self }
     }
 
     /// Says which object it drops.
     #[must_use]
-    pub fn drops_object(mut self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
+    pub fn drops_object(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
-        self.effect = Some(Effect::Drops(object));
-        self
+        Self { effect: Some(Effect::Drops(object)), ..self }
     }
 
     /// Says that clients must know the change from this step on.
@@ -520,14 +511,14 @@ impl Drafts {
         self
     }
 
-    /// True when neither says a column that the other changes: both can be done at the same time, though of one table.
+    /// True when neither mentions a column that the other changes: they can run side by side, even on one table.
     pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
         let (Some(own), Some(others)) = (&self.columns, &other.columns) else { return false };
-        !own.iter().any(|column| other.says(column)) && !others.iter().any(|column| self.says(column))
+        !own.iter().any(|column| other.mentions(column)) && !others.iter().any(|column| self.mentions(column))
     }
 
     /// True when a statement has the word, in whatever case.
-    fn says(&self, word: &str) -> bool {
+    fn mentions(&self, word: &str) -> bool {
         let is_part = |byte: Option<&u8>| {
             byte.is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii())
         };
@@ -566,14 +557,8 @@ impl Drafts {
             _ => None,
         };
         self.steps.extend(more.steps);
-        let is_new = |hazard: &String| !self.hazards.contains(hazard);
-        let hazards: Vec<String> = more.hazards.into_iter().filter(is_new).collect();
-        self.hazards.extend(hazards);
-        for table in more.touches {
-            if !self.touches.contains(&table) {
-                self.touches.push(table);
-            }
-        }
+        add_missing(&mut self.hazards, more.hazards);
+        more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));
         self.as_written = match (self.as_written.take(), more.as_written) {
             (Some(one), Some(other)) => Some(one.and(other)),
             (one, other) => one.or(other),
@@ -583,11 +568,16 @@ impl Drafts {
 
 impl Impact {
     fn and(mut self, other: Self) -> Self {
-        let locks: Vec<Lock> = other.locks.into_iter().filter(|lock| !self.locks.contains(lock)).collect();
-        self.locks.extend(locks);
+        add_missing(&mut self.locks, other.locks);
         self.scans |= other.scans;
         self.rewrites |= other.rewrites;
         self.rows_estimate = self.rows_estimate.max(other.rows_estimate);
         self
     }
+}
+
+/// Appends the items that the list did not have before.
+pub(crate) fn add_missing<T: PartialEq>(list: &mut Vec<T>, more: impl IntoIterator<Item = T>) {
+    let missing: Vec<T> = more.into_iter().filter(|item| !list.contains(item)).collect();
+    list.extend(missing);
 }

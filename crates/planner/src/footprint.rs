@@ -4,12 +4,13 @@
 //! file and those that are run for them. A name that two tables have counts for both: too much is only slower, too little would be wrong.
 
 use crate::catalog::Catalog;
+use crate::catalog::postgres::outside_quotes;
 use crate::draft::{Draft, Drafts};
-use crate::name;
-use crate::script::{self, Directive, Statement};
+use crate::name::{self, bare, first_word};
+use crate::script::{Directive, Statement};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
-use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, RowWrite};
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Schema};
 use lockstep_sql::Kind;
 use sqlparser::ast::{self, AssignmentTarget};
@@ -24,20 +25,18 @@ pub(crate) fn of(
     after: &Catalog,
     created: BTreeSet<Object>,
 ) -> Option<Footprint> {
-    let mut claims = Claims { engine, before, after, writes: created, reads: BTreeSet::new() };
-    claims.write_differences();
+    let (definitions, left) = (&before.schema.definitions(), after.schema.definitions());
+    let mut claims = Claims { engine, before, after, definitions, writes: created, reads: BTreeSet::new() };
+    claims.write_differences(&left);
     for (statement, drafts) in drafted {
         claims.add(statement, drafts)?;
     }
-    claims.read_triggers();
-    claims.read_carried();
+    claims.read_around_altered_columns();
     claims.widen_to_families();
-    let definitions = before.schema.definitions();
-    claims.add_dependents(&definitions);
-    claims.add_sequences(&definitions);
-    claims.read_types(&definitions);
+    claims.add_dependents();
+    claims.add_sequences();
+    claims.read_types();
     let mut footprint = Footprint::of(claims.writes, claims.reads);
-    let left = after.schema.definitions();
     for claim in &mut footprint.claims {
         claim.removes = definitions.contains_key(&claim.object) && !left.contains_key(&claim.object);
     }
@@ -53,10 +52,8 @@ pub(crate) fn created(before: &Catalog, now: &Catalog) -> Vec<Object> {
     let tables = now.tables.keys().chain(made).filter(|name| !before.tables.contains_key(*name));
     let is_new =
         |object: &Object| before.objects.get(&object.kind).is_none_or(|known| !known.contains_key(&object.name));
-    tables
-        .map(|name| Object::whole("table", name))
-        .chain(others(now).map(|(object, _)| object).filter(is_new))
-        .collect()
+    let objects = others(now).map(|(object, _)| object).filter(is_new);
+    tables.map(|name| Object::whole("table", name)).chain(objects).collect()
 }
 
 /// The footprint of what a person says it has to do with.
@@ -76,21 +73,19 @@ struct Claims<'a> {
     engine: Engine,
     before: &'a Catalog,
     after: &'a Catalog,
+    /// The definition of each object before the change.
+    definitions: &'a BTreeMap<Object, String>,
     writes: BTreeSet<Object>,
     reads: BTreeSet<Object>,
 }
 
 impl Claims<'_> {
-    fn write_differences(&mut self) {
-        let (mut gone, mut made) = (self.before.schema.definitions(), self.after.schema.definitions());
-        gone.retain(|object, definition| match made.get(object) == Some(&*definition) {
-            true => made.remove(object).is_none(),
-            false => true,
-        });
-        for object in gone.keys().chain(made.keys()) {
-            let is_altered = gone.contains_key(object) && made.contains_key(object);
+    fn write_differences(&mut self, after: &BTreeMap<Object, String>) {
+        let before = self.definitions;
+        for object in before.keys().chain(after.keys()).filter(|object| before.get(object) != after.get(object)) {
+            let is_altered = before.contains_key(object) && after.contains_key(object);
             let written = match &object.table {
-                // The options of a table that stays are a matter of their own.
+                // An altered table that stays: only its options have changed here, its parts are objects of their own.
                 None if is_altered && object.kind == "table" => Object::part("options", &object.name, ""),
                 _ => object.clone(),
             };
@@ -99,7 +94,7 @@ impl Claims<'_> {
         }
     }
 
-    /// Indexes share their names with tables, where they are no matter of one table.
+    /// In PostgreSQL and SQLite, indexes share one namespace with tables.
     fn shared_name(&self, object: &Object) -> Option<Object> {
         let has_shared_names = matches!(self.engine, Engine::Postgres | Engine::Sqlite);
         let is_index = ["index", "constraint"].contains(&object.kind.as_str()) && has_shared_names;
@@ -143,7 +138,7 @@ impl Claims<'_> {
         self.add_helpers(&words, tables.keys());
         // A copy holds the columns that the table had when it was planned.
         let copies = makes_table && verb == "alter";
-        // Among them are those that keep the copies of other changes equal.
+        // That includes the triggers by which other changes keep their copies in sync.
         let switches_all_triggers =
             verb == "alter" && words.has("trigger") && (words.has("user") || words.has("all"));
         let subject = self.subject(&statement.sql, &tables);
@@ -159,26 +154,14 @@ impl Claims<'_> {
             if words.has_star || makes_table && verb == "create" && words.has("like") {
                 self.reads.insert(Object::whole("table", name));
             }
-            for column in columns.iter().filter(|column| words.has(column)) {
-                self.reads.insert(Object::part("column", name, column));
-                if writes_rows {
-                    let is_assigned =
-                        assigned.as_ref().is_none_or(|assigned| assigned.contains(&column.to_lowercase()));
-                    let data = Object::part("data", name, column);
-                    if is_subject && is_assigned {
-                        self.writes.insert(data)
-                    } else {
-                        self.reads.insert(data)
-                    };
-                }
-            }
+            let columns = columns.iter().filter(|column| words.has(column));
+            self.reads.extend(columns.clone().map(|column| Object::part("column", name, column)));
             if writes_rows {
-                let rows = Object::part("rows", name, "");
-                if is_subject && verb != "update" {
-                    self.writes.insert(rows)
-                } else {
-                    self.reads.insert(rows)
-                };
+                self.claim(Object::part("rows", name, ""), is_subject && verb != "update");
+                for column in columns {
+                    let is_assigned = assigned.as_ref().is_none_or(|all| all.contains(&column.to_lowercase()));
+                    self.claim(Object::part("data", name, column), is_subject && is_assigned);
+                }
             }
         }
         if words.has("references") {
@@ -188,7 +171,7 @@ impl Claims<'_> {
         if self.engine == Engine::Sqlite && (words.has("rename") || words.has("drop")) {
             self.reads.extend(self.definitions_that_sqlite_checks());
         }
-        // Of what leaves no trace in a schema, such as an owner, the last one counts.
+        // Changes that leave no trace in the schema, such as a new owner, still conflict: the last one wins.
         let leaves_no_trace = |name: &String| {
             verb == "alter" && !self.writes.iter().any(|object| object.table.as_ref() == Some(name))
         };
@@ -198,19 +181,19 @@ impl Claims<'_> {
         Some(())
     }
 
+    fn claim(&mut self, object: Object, is_written: bool) {
+        let claims = if is_written { &mut self.writes } else { &mut self.reads };
+        claims.insert(object);
+    }
+
     /// A trigger function uses the columns of tables that it does not name.
     fn name_triggered_tables(&self, words: &mut Words) {
         for function in self.writes.iter().filter(|object| object.kind == "function") {
-            let calls = |trigger: &String| {
-                let mut definition = Words::default();
-                definition.add(trigger);
-                definition.has(bare(&function.name))
-            };
-            if words.has(bare(&function.name)) {
+            let calls = |trigger: &String| Words::of([trigger]).mentions(&function.name);
+            if words.mentions(&function.name) {
                 let tables = self.before.schema.tables.iter();
-                tables
-                    .filter(|(_, table)| table.triggers.values().any(calls))
-                    .for_each(|(name, _)| words.add(name));
+                let triggered = tables.filter(|(_, table)| table.triggers.values().any(calls));
+                triggered.for_each(|(name, _)| words.add(name));
             }
         }
     }
@@ -227,10 +210,9 @@ impl Claims<'_> {
             }
             words.add(&statement.sql);
             for (table, columns) in self.mentioned_tables(&mut words) {
-                let columns = columns.iter().filter(|column| words.has_star || words.has(column));
-                self.reads.extend(
-                    columns.flat_map(|column| ["column", "data"].map(|kind| Object::part(kind, &table, column))),
-                );
+                for column in columns.iter().filter(|column| words.has_star || words.has(column)) {
+                    self.reads.extend(["column", "data"].map(|kind| Object::part(kind, &table, column)));
+                }
                 self.reads.insert(Object::part("rows", &table, ""));
             }
         }
@@ -241,18 +223,11 @@ impl Claims<'_> {
         let (tables, mut reached) = (&self.before.schema.tables, BTreeSet::from([table.to_owned()]));
         let mut open = vec![table.to_owned()];
         while let Some(name) = open.pop() {
-            let triggers = tables.get(&name).into_iter().flat_map(|known| &known.triggers);
-            let mut words = Words::default();
-            triggers
-                .filter(|(trigger, _)| !name::is_helper(trigger))
-                .for_each(|(_, definition)| words.add(definition));
-            let follows = |known: &Table| {
-                known
-                    .constraints
-                    .values()
-                    .any(|key| cascades_from(&key.definition, &name, keeps_rows && name == table))
-            };
-            tables.iter().filter(|(_, known)| follows(known)).for_each(|(child, _)| words.add(child));
+            let triggers = tables.get(&name).into_iter().flat_map(application_triggers);
+            let mut words = Words::of(triggers.map(|(_, definition)| definition));
+            let cascades = |key: &Constraint| cascades_from(&key.definition, &name, keeps_rows && name == table);
+            let children = tables.iter().filter(|(_, known)| known.constraints.values().any(cascades));
+            children.for_each(|(child, _)| words.add(child));
             for (other, columns) in self.mentioned_tables(&mut words) {
                 let columns = columns.iter().filter(|column| other != table || words.has(column));
                 self.writes.extend(columns.map(|column| Object::part("data", &other, column)));
@@ -274,50 +249,42 @@ impl Claims<'_> {
             [.., "rename", "to", name] => Some(name),
             _ => None,
         };
-        let objects = others(&self.before.schema).map(|(object, _)| object);
-        for object in objects.filter(|object| object.kind != "schema" && statement.has(bare(&object.name))) {
-            self.reads
-                .extend(new_name.map(|name| Object::side_effect(&format!("{}{name}", prefix(&object.name)))));
+        for object in statement.objects_of(&self.before.schema).filter(|object| object.kind != "schema") {
+            let renamed = new_name.map(|name| format!("{}{name}", prefix(&object.name)));
+            self.reads.extend(renamed.as_deref().map(Object::side_effect));
             self.writes.insert(object);
         }
         Some(())
     }
 
     /// An old column needs its type and the functions of its default until it is dropped.
-    fn read_types(&mut self, definitions: &BTreeMap<Object, String>) {
-        let mut words = Words::default();
+    fn read_types(&mut self) {
         let columns = self.writes.iter().filter(|object| object.kind == "column");
-        columns.filter_map(|column| definitions.get(column)).for_each(|definition| words.add(definition));
-        self.reads.extend(
-            others(&self.before.schema).map(|(object, _)| object).filter(|object| words.has(bare(&object.name))),
-        );
+        let words = Words::of(columns.filter_map(|column| self.definitions.get(column)));
+        self.reads.extend(words.objects_of(&self.before.schema));
     }
 
     /// PostgreSQL creates, alters and drops the sequence of a serial or identity column together with the column.
-    fn add_sequences(&mut self, definitions: &BTreeMap<Object, String>) {
+    fn add_sequences(&mut self) {
         let sequences: Vec<&String> = self.before.objects("sequence").map(|(name, _)| name).collect();
         for column in self.writes.iter().filter(|object| object.kind == "column") {
-            let Some(definition) = definitions.get(column) else { continue };
-            let mut words = Words::default();
-            words.add(definition);
+            let Some(definition) = self.definitions.get(column) else { continue };
+            let words = Words::of([definition]);
             let usual = format!("{}_{}_seq", bare(column.owner()), column.name);
             // An identity does not name its sequence, which keeps its name when the table or column is renamed.
             let may_be_any = words.has("identity") && !sequences.iter().any(|sequence| bare(sequence) == usual);
-            let is_its = |sequence: &&&String| may_be_any || bare(sequence) == usual || words.has(bare(sequence));
+            let is_its = |sequence: &&&String| may_be_any || bare(sequence) == usual || words.mentions(sequence);
             self.reads.extend(sequences.iter().filter(is_its).map(|sequence| Object::side_effect(sequence)));
         }
     }
 
-    /// Tables that the words name, with their columns. What functions and views mention that are named counts as well.
+    /// The tables that the words mention, directly or through functions and views, with their columns.
     fn mentioned_tables(&mut self, words: &mut Words) -> BTreeMap<String, BTreeSet<String>> {
         let (before, after) = (&self.before.schema, &self.after.schema);
         let mut known = BTreeSet::new();
         loop {
-            let named: Vec<_> = [before, after]
-                .into_iter()
-                .flat_map(others)
-                .filter(|(object, _)| words.has(bare(&object.name)) && !known.contains(object))
-                .collect();
+            let is_new = |object: &Object| words.mentions(&object.name) && !known.contains(object);
+            let named: Vec<_> = others(before).chain(others(after)).filter(|(object, _)| is_new(object)).collect();
             if named.is_empty() {
                 break;
             }
@@ -327,66 +294,47 @@ impl Claims<'_> {
             }
         }
         self.reads.extend(known);
-        let coming = self.before.coming.iter();
-        let (tables, columns): (Vec<_>, Vec<_>) = coming.partition(|object| object.table.is_none());
-        let schemas = [before, after].into_iter().flat_map(|schema| &schema.tables);
         let mut mentioned: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for (name, table) in schemas.filter(|(name, _)| words.has(bare(name))) {
+        for (name, table) in before.tables.iter().chain(&after.tables).filter(|(name, _)| words.mentions(name)) {
             let columns = table.columns.iter().map(|column| column.name.clone());
             mentioned.entry(name.clone()).or_default().extend(columns);
         }
-        for column in columns.into_iter().filter(|object| object.kind == "column") {
-            if let Some(columns) = column.table.as_ref().and_then(|table| mentioned.get_mut(table)) {
-                columns.insert(column.name.clone());
+        for object in &self.before.coming {
+            if object.table.is_none() && words.mentions(&object.name) {
+                self.reads.insert(object.clone());
+            } else if let Some(columns) = object.table.as_ref().and_then(|table| mentioned.get_mut(table)) {
+                columns.extend((object.kind == "column").then(|| object.name.clone()));
             }
         }
-        self.reads.extend(tables.into_iter().filter(|object| words.has(bare(&object.name))).cloned());
         mentioned
     }
 
-    /// Triggers of tables of which the change alters or drops a column, and their functions: whether they use it was looked at.
-    fn read_triggers(&mut self) {
-        let (schema, mut read) = (&self.before.schema, BTreeSet::new());
-        for (name, table) in schema.tables.iter().filter(|(name, _)| self.is_altered(name)) {
-            for (trigger, definition) in table.triggers.iter().filter(|(trigger, _)| !name::is_helper(trigger)) {
-                let mut words = Words::default();
-                words.add(definition);
-                let functions = others(schema).filter(|(object, _)| words.has(bare(&object.name)));
-                read.extend(functions.map(|(object, _)| object));
-                read.insert(Object::part("trigger", name, trigger));
+    /// What the plan for an altered or dropped column relies on.
+    fn read_around_altered_columns(&mut self) {
+        let schema = &self.before.schema;
+        for (name, table) in &schema.tables {
+            let mut altered: Vec<&String> = table.columns.iter().map(|column| &column.name).collect();
+            altered.retain(|column| self.writes.contains(&Object::part("column", name, column)));
+            if altered.is_empty() {
+                continue;
             }
-        }
-        self.reads.append(&mut read);
-    }
-
-    /// What else an index or a constraint is about that is over an altered column: it may be made again.
-    fn read_carried(&mut self) {
-        let (schema, mut read) = (&self.before.schema, BTreeSet::new());
-        for (name, table) in schema.tables.iter().filter(|(name, _)| self.is_altered(name)) {
-            let indexes = table.indexes.values().map(|index| &index.definition);
-            for definition in indexes.chain(table.constraints.values().map(|constraint| &constraint.definition)) {
-                let mut words = Words::default();
-                words.add(definition);
-                let is_altered =
-                    |column: &&Column| self.writes.contains(&Object::part("column", name, &column.name));
-                if !table.columns.iter().filter(is_altered).any(|column| words.has(&column.name)) {
-                    continue;
-                }
-                for (other, known) in
-                    schema.tables.iter().filter(|(other, _)| *other == name || words.has(bare(other)))
-                {
+            // The planner has checked whether the table's triggers and their functions use the column.
+            for (trigger, definition) in application_triggers(table) {
+                self.reads.extend(Words::of([definition]).objects_of(schema));
+                self.reads.insert(Object::part("trigger", name, trigger));
+            }
+            // An index or constraint on the column may be rebuilt, which needs its other columns.
+            let indexes = table.indexes.values().map(|index| Words::of([&index.definition]));
+            let constraints = table.constraints.values().map(|constraint| Words::of([&constraint.definition]));
+            let is_rebuilt = |words: &Words| altered.iter().any(|column| words.has(column));
+            for words in indexes.chain(constraints).filter(is_rebuilt) {
+                let tables = schema.tables.iter().filter(|(other, _)| *other == name || words.mentions(other));
+                for (other, known) in tables {
                     let columns = known.columns.iter().filter(|column| words.has(&column.name));
-                    read.extend(columns.map(|column| Object::part("column", other, &column.name)));
+                    self.reads.extend(columns.map(|column| Object::part("column", other, &column.name)));
                 }
             }
         }
-        self.reads.append(&mut read);
-    }
-
-    /// True when the change alters or drops a column that the table has.
-    fn is_altered(&self, table: &str) -> bool {
-        let columns = self.before.schema.tables.get(table).map(|table| &table.columns[..]).unwrap_or_default();
-        columns.iter().any(|column| self.writes.contains(&Object::part("column", table, &column.name)))
     }
 
     /// The table that a statement is about: the first one that it names.
@@ -412,12 +360,11 @@ impl Claims<'_> {
 
     /// SQLite reads all views and triggers when a column or table gets another name, or goes.
     fn definitions_that_sqlite_checks(&self) -> Vec<Object> {
-        let schema = &self.before.schema;
-        let views = schema.objects.get("view").into_iter().flat_map(|views| views.keys());
-        let triggers = schema.tables.iter().flat_map(|(table, known)| {
+        let views = self.before.objects("view").map(|(view, _)| Object::whole("view", view));
+        let triggers = self.before.schema.tables.iter().flat_map(|(table, known)| {
             known.triggers.keys().map(move |trigger| Object::part("trigger", table, trigger))
         });
-        views.map(|view| Object::whole("view", view)).chain(triggers).collect()
+        views.chain(triggers).collect()
     }
 
     /// Copies of tables and the like, which exist for some steps only. They are made beside the tables that they serve.
@@ -433,15 +380,13 @@ impl Claims<'_> {
     }
 
     /// Objects whose definition names something that the change alters: the engine rewrites a view or a foreign key by itself.
-    fn add_dependents(&mut self, definitions: &BTreeMap<Object, String>) {
-        let is_altered = |object: &&Object| {
-            definitions.contains_key(object) && (object.table.is_none() || object.kind == "column")
-        };
-        let altered: Vec<&Object> = self.writes.iter().filter(is_altered).collect();
-        for (object, definition) in definitions.iter().filter(|_| !altered.is_empty()) {
-            let mut words = Words::default();
-            words.add(definition);
-            if altered.iter().any(|altered| words.has(bare(altered.owner())) && words.has(bare(&altered.name))) {
+    fn add_dependents(&mut self) {
+        let mut altered: Vec<&Object> =
+            self.writes.iter().filter(|object| self.definitions.contains_key(object)).collect();
+        altered.retain(|object| object.table.is_none() || object.kind == "column");
+        for (object, definition) in self.definitions.iter().filter(|_| !altered.is_empty()) {
+            let words = Words::of([definition]);
+            if altered.iter().any(|altered| words.mentions(altered.owner()) && words.mentions(&altered.name)) {
                 self.reads.insert(Object::side_effect(object.owner()));
             }
         }
@@ -449,23 +394,19 @@ impl Claims<'_> {
 
     /// Tables that inherit share their columns, and partitions their indexes.
     fn widen_to_families(&mut self) {
-        let tables = || [self.before, self.after].into_iter().flat_map(|catalog| &catalog.schema.tables);
-        let pairs: Vec<(&str, &str)> = tables()
-            .flat_map(|(name, table): (&String, &Table)| {
-                table.parents().map(move |parent| (parent, name.as_str()))
-            })
-            .collect();
+        let mut pairs: Vec<(&str, &str)> = Vec::new();
+        for (name, table) in self.before.schema.tables.iter().chain(&self.after.schema.tables) {
+            pairs.extend(table.parents().map(|parent| (parent, name.as_str())));
+        }
         let mut family: BTreeSet<&str> = self.writes.iter().filter_map(|object| object.table.as_deref()).collect();
         family.retain(|name| pairs.iter().any(|(parent, child)| parent == name || child == name));
-        loop {
-            let found = family.len();
+        let mut found = 0;
+        while found < family.len() {
+            found = family.len();
             for (parent, child) in &pairs {
                 if family.contains(parent) || family.contains(child) {
                     family.extend([parent, child]);
                 }
-            }
-            if family.len() == found {
-                break;
             }
         }
         let family: Vec<Object> = family.into_iter().map(|name| Object::whole("table", name)).collect();
@@ -475,10 +416,14 @@ impl Claims<'_> {
 
 /// True for the definition of a foreign key that passes writes to `parent` on. `keeps_rows`: none of them is a delete.
 fn cascades_from(definition: &str, parent: &str, keeps_rows: bool) -> bool {
-    let mut words = Words::default();
-    words.add(definition);
+    let words = Words::of([definition]);
     let acts_on = |event| words.has(&format!("on {event} cascade")) || words.has(&format!("on {event} set"));
-    words.has(bare(parent)) && (acts_on("update") || !keeps_rows && acts_on("delete"))
+    words.mentions(parent) && (acts_on("update") || !keeps_rows && acts_on("delete"))
+}
+
+/// A table's triggers and their definitions, without those of Lockstep.
+fn application_triggers(table: &Table) -> impl Iterator<Item = (&String, &String)> {
+    table.triggers.iter().filter(|(trigger, _)| !name::is_helper(trigger))
 }
 
 /// Views, functions and whatever else is no table, with their definitions.
@@ -498,6 +443,12 @@ struct Words {
 }
 
 impl Words {
+    fn of(texts: impl IntoIterator<Item: AsRef<str>>) -> Self {
+        let mut words = Self::default();
+        texts.into_iter().for_each(|text| words.add(text.as_ref()));
+        words
+    }
+
     fn add(&mut self, sql: &str) {
         let sql = sql.to_lowercase();
         self.words.extend(sql.split(is_between).filter(|word| !word.is_empty()).map(str::to_owned));
@@ -533,6 +484,16 @@ impl Words {
         let name = name.to_lowercase();
         if name.contains(is_between) { self.text.contains(&name) } else { self.words.contains(&name) }
     }
+
+    /// As [`Self::has`], for a name as the catalog has it.
+    fn mentions(&self, name: &str) -> bool {
+        self.has(bare(name))
+    }
+
+    /// The views, functions and the like that are mentioned.
+    fn objects_of(&self, schema: &Schema) -> impl Iterator<Item = Object> {
+        others(schema).map(|(object, _)| object).filter(|object| self.mentions(&object.name))
+    }
 }
 
 /// What stands between the quotes of a text, also between `$tag$`.
@@ -546,8 +507,7 @@ fn within(text: &str) -> &str {
 
 /// The columns to which an UPDATE gives values; `None` where it does not say.
 fn assigned(statement: &Statement) -> Option<BTreeSet<String>> {
-    let script::Kind::Parsed(parsed) = &statement.kind else { return None };
-    let ast::Statement::Update(update) = &**parsed else { return None };
+    let ast::Statement::Update(update) = statement.parsed()? else { return None };
     let names = update.assignments.iter().flat_map(|assignment| match &assignment.target {
         AssignmentTarget::ColumnName(name) => vec![name],
         AssignmentTarget::Tuple(names) => names.iter().collect(),
@@ -559,40 +519,27 @@ fn is_between(character: char) -> bool {
     !(character.is_alphanumeric() || character == '_' || character == '$')
 }
 
-fn first_word(sql: &str) -> String {
-    sql.split_whitespace().next().unwrap_or_default().to_lowercase()
-}
-
-/// The last part of a name, as statements mention it: `public.users`, `public."Users"`, `public.touch(integer)`.
-fn bare(name: &str) -> &str {
-    let name = name.split('(').next().unwrap_or(name);
-    name.rsplit('.').next().unwrap_or(name).trim_matches('"')
-}
-
 /// The namespace of a name with its dot, if it has one.
 fn prefix(name: &str) -> &str {
-    let is_unquoted = |dot: &usize| name[..*dot].matches('"').count().is_multiple_of(2);
-    name.match_indices('.').map(|(dot, _)| dot).find(is_unquoted).map_or("", |dot| &name[..=dot])
+    outside_quotes(name, ".").map_or("", |dot| &name[..=dot])
 }
 
 /// What a step runs, forward and back, as far as it says which columns and tables it needs.
 fn texts(draft: &Draft) -> Vec<String> {
-    let of = |action: &Action| match action {
-        Action::Nothing | Action::Assert { .. } => Vec::new(),
-        // What Lockstep keeps in a schema of its own has names of its own.
-        Action::Statements { statements, .. } => statements
-            .iter()
-            .filter(|one| !one.starts_with("CREATE OR REPLACE FUNCTION lockstep."))
-            .cloned()
-            .collect(),
-        Action::Backfill(backfill) => {
-            let (RowWrite::Set(set) | RowWrite::Copy(set) | RowWrite::Insert { select: set, .. }) =
-                &backfill.write
-            else {
-                return vec![backfill.table.clone()];
-            };
-            vec![format!("{} {set} {}", backfill.table, backfill.only_where.as_deref().unwrap_or_default())]
+    let mut texts = Vec::new();
+    for action in [&draft.step.forward].into_iter().chain(&draft.step.revert) {
+        match action {
+            Action::Nothing | Action::Assert { .. } => {}
+            Action::Statements { statements, .. } => texts.extend_from_slice(statements),
+            Action::Backfill(Backfill { table, write, only_where, .. }) => texts.push(match write {
+                RowWrite::Set(set) | RowWrite::Copy(set) | RowWrite::Insert { select: set, .. } => {
+                    format!("{table} {set} {}", only_where.as_deref().unwrap_or_default())
+                }
+                _ => table.clone(),
+            }),
         }
-    };
-    [Some(&draft.step.forward), draft.step.revert.as_ref()].into_iter().flatten().flat_map(of).collect()
+    }
+    // Functions in Lockstep's own schema cannot conflict with the application's names.
+    texts.retain(|text| !text.starts_with("CREATE OR REPLACE FUNCTION lockstep."));
+    texts
 }

@@ -69,27 +69,19 @@ pub fn own(purpose: &str, parts: &[&str]) -> String {
     let plain = format!("lockstep_{purpose}_{}", parts.join("_"));
     let hash = Sha256::digest(parts.join("\0"));
     let hash: String = hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
-    let mut end = plain.len().min(BYTES_MAX - hash.len() - 1);
-    while !plain.is_char_boundary(end) {
-        end -= 1;
-    }
+    let end = plain.floor_char_boundary(BYTES_MAX - hash.len() - 1);
     format!("{}_{hash}", &plain[..end])
 }
 
 /// One of our own names ([`own`]), changed so that it comes after all usual names in the engine's order.
 #[must_use]
 pub fn own_last(own: &str) -> String {
-    let mut end = own.len();
-    // What is cut stands in the middle: the hash at the end tells two names apart.
-    let hash = own.rfind('_').unwrap_or(0);
-    if own.len() + 1 > BYTES_MAX {
-        end = hash - 1;
-        while !own.is_char_boundary(end) {
-            end -= 1;
-        }
-        return format!("~{}{}", &own[..end], &own[hash..]);
+    if own.len() < BYTES_MAX {
+        return format!("~{own}");
     }
-    format!("~{}", &own[..end])
+    // Cut from the middle: the hash at the end tells two names apart.
+    let hash = own.rfind('_').unwrap_or(0);
+    format!("~{}{}", &own[..own.floor_char_boundary(hash - 1)], &own[hash..])
 }
 
 /// True for names that Lockstep gives to what keeps two columns or tables equal: `lockstep_sync_...`, `public."~lockstep_sync_..."`.
@@ -116,6 +108,16 @@ pub(crate) fn bare(name: &str) -> &str {
 /// Every run of letters, digits and underscores in a text, even within quotes and comments.
 pub(crate) fn words_in(text: &str) -> Vec<&str> {
     text.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect()
+}
+
+/// True when the word is in a list of words that are separated by white space.
+pub(crate) fn is_listed(list: &str, word: &str) -> bool {
+    list.split_whitespace().any(|listed| listed == word)
+}
+
+/// The first word of a statement, in lower case.
+pub(crate) fn first_word(sql: &str) -> String {
+    sql.split_whitespace().next().unwrap_or_default().to_lowercase()
 }
 
 #[cfg(test)]

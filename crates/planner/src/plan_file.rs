@@ -22,9 +22,10 @@
 //! probe_p99 = "200ms"
 //! ```
 
+use crate::draft::{Draft, assertion};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
-use lockstep_core::limits::{Kind, Limits, Table};
+use lockstep_core::limits::{Limits, Table, read_setting};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite, Step};
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -93,8 +94,7 @@ struct StepTable {
     revert: Option<Vec<String>>,
     #[serde(default)]
     irreversible: bool,
-    #[serde(default = "yes")]
-    transactional: bool,
+    transactional: Option<bool>,
     backfill: Option<BackfillTable>,
     assert: Option<Vec<AssertionTable>>,
     #[serde(default)]
@@ -103,10 +103,6 @@ struct StepTable {
     targets: Vec<String>,
     requires: Option<ClientRequirement>,
     approval: Option<bool>,
-}
-
-fn yes() -> bool {
-    true
 }
 
 #[derive(Deserialize)]
@@ -145,19 +141,15 @@ pub fn name(text: &str) -> Option<String> {
 pub fn parse(file: &str, stem: &str, text: &str) -> Result<Spec, Error> {
     let plan: PlanFile = toml::from_str(text)
         .map_err(|source| Error::Syntax { file: file.to_owned(), source: Box::new(source) })?;
-    let steps = plan
-        .steps
-        .into_iter()
-        .enumerate()
-        .map(|(index, table)| {
-            let name = table.name.clone();
-            let number = index + 1;
-            step(table).map_err(|problem| Error::Step { file: file.to_owned(), number, name, problem })
-        })
-        .collect::<Result<_, _>>()?;
+    let invalid = |problem| Error::Plan { file: file.to_owned(), problem };
+    let mut steps = Vec::new();
+    for (table, number) in plan.steps.into_iter().zip(1..) {
+        let name = table.name.clone();
+        steps.push(step(table).map_err(|problem| Error::Step { file: file.to_owned(), number, name, problem })?);
+    }
     let block_deadline_ms = plan.block_deadline_minutes.map_or(Spec::BLOCK_DEADLINE_DEFAULT_MS, |m| m * 60_000);
-    let limits = limits(&plan.throttle, &plan.thresholds)
-        .map_err(|problem| Error::Plan { file: file.to_owned(), problem })?;
+    let throttle = limits("throttle", &plan.throttle).map_err(invalid)?;
+    let thresholds = limits("thresholds", &plan.thresholds).map_err(invalid)?;
     let spec = Spec {
         name: plan.name.unwrap_or_else(|| stem.to_owned()),
         engine: plan.engine,
@@ -166,97 +158,56 @@ pub fn parse(file: &str, stem: &str, text: &str) -> Result<Spec, Error> {
         block_deadline_ms,
         retention_ms: plan.retention_minutes.map(|minutes| minutes * 60_000),
         source: None,
-        limits,
+        limits: Limits { throttle, thresholds },
         footprint: plan.touches.as_deref().map(|names| crate::footprint::of_names(plan.engine, names)),
         is_urgent: false,
         canary: None,
     };
-    match spec.problem() {
-        Some(problem) => Err(Error::Plan { file: file.to_owned(), problem: problem.to_string() }),
-        None => Ok(spec),
-    }
+    spec.problem().map_or(Ok(spec), |problem| Err(invalid(problem.to_string())))
 }
 
-fn limits(
-    throttle: &BTreeMap<String, toml::Value>,
-    thresholds: &BTreeMap<String, toml::Value>,
-) -> Result<Limits, String> {
-    Ok(Limits { throttle: table("throttle", throttle)?, thresholds: table("thresholds", thresholds)? })
-}
-
-fn table(name: &str, values: &BTreeMap<String, toml::Value>) -> Result<Table, String> {
-    values
-        .iter()
-        .map(|(reading, value)| limit(reading, value))
-        .collect::<Result<_, _>>()
-        .map_err(|problem| format!("[{name}]: {problem}"))
-}
-
-/// A count may stand without quotation marks.
-fn limit(reading: &str, value: &toml::Value) -> Result<(Kind, Option<u64>), String> {
-    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    lockstep_core::limits::read_setting(&format!("{reading}={text}"))
+/// Reads one table of limits. A count needs no quotes.
+fn limits(table: &str, values: &BTreeMap<String, toml::Value>) -> Result<Table, String> {
+    let limit = |(reading, value): (&String, &toml::Value)| {
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        read_setting(&format!("{reading}={text}")).map_err(|problem| format!("[{table}]: {problem}"))
+    };
+    values.iter().map(limit).collect()
 }
 
 fn step(table: StepTable) -> Result<Step, String> {
-    let is_contract = table.phase == Phase::Contract;
-    let requires = table.requires.unwrap_or(if is_contract {
-        ClientRequirement::Understands
-    } else {
-        ClientRequirement::Nothing
-    });
-    let (forward, revert) =
-        actions(table.execute, table.backfill, table.assert, table.revert, table.transactional)?;
+    let transactional = table.transactional.unwrap_or(true);
+    let run = |statements| Action::Statements { statements, transactional };
+    let forward = match (table.execute, table.backfill, table.assert) {
+        (Some(statements), None, None) => run(statements),
+        (None, Some(backfill), None) => Action::Backfill(backfill.try_into()?),
+        (None, None, Some(tables)) => Action::Assert { assertions: assertions(tables) },
+        (None, None, None) => Action::Nothing,
+        _ => return Err("it has more than one of `execute`, `backfill` and `assert`: make a step of each".into()),
+    };
+    // Only statements and deletes leave something to revert.
+    let needs_revert =
+        matches!(forward, Action::Statements { .. } | Action::Backfill(Backfill { write: RowWrite::Delete, .. }));
+    let revert = table.revert.map(run).or((!needs_revert).then_some(Action::Nothing));
     if revert.is_none() && !table.irreversible {
-        return Err(
-            "say how to undo it with `revert = [...]`, or that nothing can: `irreversible = true`".to_owned()
-        );
+        return Err("say how to undo it with `revert = [...]`, or that nothing can: `irreversible = true`".into());
     }
     if revert.is_some() && table.irreversible {
-        return Err("it has a revert, so it is not `irreversible`: drop one of the two".to_owned());
+        return Err("it has a revert, so it is not `irreversible`: drop one of the two".into());
     }
-    let is_heavy = matches!(forward, Action::Backfill(_));
+    let usual = Draft::new(&table.name, table.phase, forward, revert).step;
     Ok(Step {
-        name: table.name,
-        phase: table.phase,
-        forward,
-        revert,
-        preconditions: table.preconditions.into_iter().map(Assertion::from).collect(),
+        preconditions: assertions(table.preconditions),
         targets: table.targets,
-        requires,
-        needs_approval: table.approval.unwrap_or(is_contract),
-        approval_reason: String::new(),
-        is_scaffolding: false,
-        restores_at_once: false,
-        is_housekeeping: false,
-        is_heavy,
-        prediction: None,
+        requires: table.requires.unwrap_or(usual.requires),
+        needs_approval: table.approval.unwrap_or(usual.needs_approval),
+        is_heavy: matches!(usual.forward, Action::Backfill(_)),
+        ..usual
     })
 }
 
-/// What the step does and what undoes it. Only statements leave a trace in the schema, so only they need a revert.
-fn actions(
-    execute: Option<Vec<String>>,
-    backfill: Option<BackfillTable>,
-    assert: Option<Vec<AssertionTable>>,
-    revert: Option<Vec<String>>,
-    transactional: bool,
-) -> Result<(Action, Option<Action>), String> {
-    let revert = revert.map(|statements| Action::Statements { statements, transactional });
-    match (execute, backfill, assert) {
-        (Some(statements), None, None) => Ok((Action::Statements { statements, transactional }, revert)),
-        (None, Some(backfill), None) => {
-            let backfill = Backfill::try_from(backfill)?;
-            let leaves_no_trace = (backfill.write != RowWrite::Delete).then_some(Action::Nothing);
-            Ok((Action::Backfill(backfill), revert.or(leaves_no_trace)))
-        }
-        (None, None, Some(assertions)) => {
-            let assertions = assertions.into_iter().map(Assertion::from).collect();
-            Ok((Action::Assert { assertions }, revert.or(Some(Action::Nothing))))
-        }
-        (None, None, None) => Ok((Action::Nothing, revert.or(Some(Action::Nothing)))),
-        _ => Err("it has more than one of `execute`, `backfill` and `assert`: make a step of each".to_owned()),
-    }
+fn assertions(tables: Vec<AssertionTable>) -> Vec<Assertion> {
+    tables.into_iter().map(|table| assertion(table.name, table.violations)).collect()
 }
 
 impl TryFrom<BackfillTable> for Backfill {
@@ -275,12 +226,6 @@ impl TryFrom<BackfillTable> for Backfill {
             only_where: table.only_where,
             batch_rows_max: table.batch_rows.unwrap_or(BATCH_ROWS_DEFAULT),
         })
-    }
-}
-
-impl From<AssertionTable> for Assertion {
-    fn from(table: AssertionTable) -> Self {
-        Self { name: table.name, violations_query: table.violations, names_remedies: false }
     }
 }
 
@@ -310,14 +255,9 @@ mod tests {
         let add = "name = 'a'\nphase = 'expand'\nexecute = ['ALTER TABLE t ADD COLUMN c']";
         check(add, "step 1 (`a`): say how to undo it with `revert = [...]`");
         check(&format!("{add}\nirreversible = true"), "revert None");
-        check(
-            &format!("{add}\nrevert = ['ALTER TABLE t DROP COLUMN c']"),
-            "statements: [\"ALTER TABLE t DROP COLUMN c\"]",
-        );
-        check(
-            &format!("{add}\nrevert = ['ALTER TABLE t DROP COLUMN c']\nirreversible = true"),
-            "drop one of the two",
-        );
+        let reverted = format!("{add}\nrevert = ['ALTER TABLE t DROP COLUMN c']");
+        check(&reverted, "statements: [\"ALTER TABLE t DROP COLUMN c\"]");
+        check(&format!("{reverted}\nirreversible = true"), "drop one of the two");
     }
 
     #[test]
@@ -330,20 +270,14 @@ mod tests {
 
     #[test]
     fn backfill_and_assertions_leave_no_trace_in_the_schema() {
-        check(
-            "name = 'a'\nphase = 'backfill'\nbackfill = { table = 't', key = ['id'], set = 'c = 1' }",
-            "batch_rows_max: 1000 }) | revert Some(Nothing)",
-        );
-        let delete = "name = 'a'\nphase = 'backfill'\nbackfill = { table = 't', key = ['id'], delete = true }";
-        check(
-            &format!("{delete}\nirreversible = true"),
-            "write: Delete, only_where: None, batch_rows_max: 1000 }) | revert None",
-        );
-        check(&delete.replace("delete = true", "where = 'c'"), "needs either `set` or `delete = true`");
-        check(
-            "name = 'a'\nphase = 'validate'\nassert = [{ name = 'no nulls', violations = 'SELECT 1' }]",
-            "revert Some(Nothing)",
-        );
+        let backfill =
+            |write| format!("name = 'a'\nphase = 'backfill'\nbackfill = {{ table = 't', key = ['id'], {write} }}");
+        check(&backfill("set = 'c = 1'"), "batch_rows_max: 1000 }) | revert Some(Nothing)");
+        let delete = backfill("delete = true") + "\nirreversible = true";
+        check(&delete, "write: Delete, only_where: None, batch_rows_max: 1000 }) | revert None");
+        check(&backfill("where = 'c'"), "needs either `set` or `delete = true`");
+        let proof = "name = 'a'\nphase = 'validate'\nassert = [{ name = 'no nulls', violations = 'SELECT 1' }]";
+        check(proof, "revert Some(Nothing)");
     }
 
     #[test]

@@ -48,37 +48,22 @@ fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result
     Ok(())
 }
 
-/// Kinds of objects that tables may use, and that are not looked into when one of these is planned for.
-const KINDS: [&str; 14] = [
-    "aggregate",
-    "cast",
-    "collation",
-    "default",
-    "domain",
-    "extension",
-    "function",
-    "operator",
-    "procedure",
-    "publication",
-    "schema",
-    "sequence",
-    "server",
-    "type",
-];
+/// Kinds of objects that tables may use, but whose definitions do not matter to the plan of a table.
+const KINDS: &str = "aggregate cast collation default domain extension function operator procedure publication schema \
+    sequence server type";
 
 /// True when the statement leaves every table as it is, with what belongs to it.
 fn is_of_no_table(statement: &Statement) -> bool {
     let sql = statement.sql.to_lowercase();
     let words = name::words_in(&sql);
     let kind = words.get(1).filter(|word| **word != "or").or(words.get(3));
+    let has = |wanted: [&str; 2]| words.windows(2).any(|pair| pair == wanted);
     match words.first() {
         Some(&("comment" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate")) => true,
-        Some(&("create" | "alter")) if kind.is_some_and(|kind| KINDS.contains(kind)) => true,
-        // How the indexes of partitions belong to those of the whole.
-        Some(&"alter") if words.get(1) == Some(&"index") => {
-            words.windows(2).any(|pair| pair == ["attach", "partition"])
-        }
-        Some(&"alter") => words.windows(2).any(|pair| pair == ["owner", "to"]) && !sql.contains(','),
+        Some(&("create" | "alter")) if kind.is_some_and(|kind| name::is_listed(KINDS, kind)) => true,
+        // Dumps attach the index of each partition to that of the parent.
+        Some(&"alter") if words.get(1) == Some(&"index") => has(["attach", "partition"]),
+        Some(&"alter") => has(["owner", "to"]) && !sql.contains(','),
         _ => false,
     }
 }
@@ -129,29 +114,19 @@ ALTER INDEX public.events_at ATTACH PARTITION public.events_1_at;
         let users = &catalog.schema.tables["public.users"];
         assert_eq!(users.columns.len(), 2);
         assert!(users.indexes.contains_key("users_name"), "{users:?}");
-        assert!(
-            users.constraints.contains_key("users_pkey") && users.constraints.contains_key("named"),
-            "{users:?}"
-        );
+        assert!(["users_pkey", "named"].iter().all(|name| users.constraints.contains_key(*name)), "{users:?}");
         assert!(users.columns[0].default.is_some(), "{users:?}");
         assert!(!catalog.is_created_here("public.users"), "the table is in use");
     }
 
     #[test]
     fn a_history_is_read_as_one() {
-        let file =
-            |name: &str, text: &str| File { path: name.to_owned(), shown: name.to_owned(), text: text.to_owned() };
-        let history = [
-            file(
-                "0001_notes.sql",
-                "CREATE TABLE notes (id int PRIMARY KEY, text varchar(80)); INSERT INTO notes VALUES (1, 'a')",
-            ),
-            // Of a table in use, this is refused: values could be lost.
-            file(
-                "0002_short.sql",
-                "ALTER TABLE notes ALTER COLUMN text TYPE varchar(5); UPDATE notes SET text = 'b'",
-            ),
-        ];
+        let create =
+            "CREATE TABLE notes (id int PRIMARY KEY, text varchar(80)); INSERT INTO notes VALUES (1, 'a')";
+        // For a table in use this is refused: values could be lost.
+        let shorten = "ALTER TABLE notes ALTER COLUMN text TYPE varchar(5); UPDATE notes SET text = 'b'";
+        let history =
+            [create, shorten].map(|text| File { path: "a.sql".into(), shown: "a.sql".into(), text: text.into() });
         let mut catalog = Catalog::of(Default::default(), Default::default());
         replay_all(Target { engine: Engine::Postgres, version: 15 }, &history, &mut catalog).unwrap();
         assert_eq!(catalog.schema.tables["public.notes"].columns[1].data_type, "character varying(5)");

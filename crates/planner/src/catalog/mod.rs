@@ -39,7 +39,7 @@ pub struct Catalog {
     created_columns: BTreeSet<(String, String)>,
     /// Objects that are no tables and that this change makes, by kind and name: no client uses them yet.
     created_objects: BTreeSet<(String, String)>,
-    /// Tables that are there and whose form is not known.
+    /// Tables that exist, but whose columns are unknown.
     formless: BTreeSet<String>,
     /// Keys that this change has dropped and that stay until their replacement is ready, with their tables.
     pub(crate) outgoing_keys: BTreeSet<(String, String)>,
@@ -74,8 +74,7 @@ impl Catalog {
     pub fn table(&self, name: &str) -> Known<'_> {
         match self.schema.tables.get(name) {
             Some(table) => Known::Table(table),
-            None if self.formless.contains(name) => Known::Unknown,
-            None if self.is_complete => Known::Absent,
+            None if self.is_complete && !self.formless.contains(name) => Known::Absent,
             None => Known::Unknown,
         }
     }

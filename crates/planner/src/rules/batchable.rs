@@ -4,7 +4,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
-use crate::name;
+use crate::name::{self, is_listed};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
@@ -45,7 +45,7 @@ struct Written<'a> {
     sql: &'a str,
     /// Columns that an UPDATE assigns; none: it is a DELETE.
     assigned: &'a [String],
-    /// What undoes it, as a person says.
+    /// Its `revert` directives.
     reverts: &'a [String],
     /// Columns by which batches would be cut.
     key: &'a [String],
@@ -64,9 +64,7 @@ impl Written<'_> {
             return Some(format!("{name} may hold only once all rows are changed"));
         }
         if self.is_undone_by_row() {
-            return Some(
-                "what undoes it would also change rows that an unfinished run has not reached".to_owned(),
-            );
+            return Some("what undoes it would also change rows that an unfinished run has not reached".into());
         }
         let words = (self.words)(self.sql);
         let (own, table) = (bare(self.table), self.table);
@@ -147,12 +145,9 @@ impl Written<'_> {
         }
         values.extend(self.behind(&values));
         subqueries.extend(self.behind(&subqueries));
-        let is_in = |list: &str, word: &String| list.split(' ').any(|one| one == word);
         let call = |words: &[String], list: &str| {
-            words
-                .windows(2)
-                .find(|pair| is_in(list, &pair[0]) && pair[1] == "(")
-                .map(|pair| format!("{}()", pair[0]))
+            let found = words.windows(2).find(|pair| is_listed(list, &pair[0]) && pair[1] == "(");
+            found.map(|pair| format!("{}()", pair[0]))
         };
         // Words have no literals.
         let sql = self.sql.to_lowercase();
@@ -160,7 +155,7 @@ impl Written<'_> {
             let before = sql.split_once(text).map(|(before, _)| (self.words)(before));
             !values.is_empty() && before.is_some_and(|before| !before.iter().any(|word| word == "where"))
         });
-        (values.iter().find(|word| is_in(TIME_KEYWORDS, word)).cloned())
+        (values.iter().find(|word| is_listed(TIME_KEYWORDS, word)).cloned())
             .or_else(|| call(&values, PER_STATEMENT))
             .or_else(|| call(&subqueries, PER_CALL))
             .or_else(|| spelled.map(str::to_owned))
@@ -279,7 +274,7 @@ fn relations(words: &[String]) -> impl Iterator<Item = String> + '_ {
     (0..words.len()).filter(begins).skip(deletes).filter_map(name)
 }
 
-/// Rather too often: a statement that runs at once does what it says.
+/// Ignores case even for quoted names. A false match is safe: the statement then runs unbatched.
 fn same(one: &str, other: &str) -> bool {
     one.to_lowercase() == other.to_lowercase()
 }
@@ -291,17 +286,12 @@ fn bare(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Catalog, Target, plan, replay};
-    use lockstep_core::Engine;
+    use crate::plan::postgres_steps;
     use lockstep_core::step::Action;
 
     /// True when the statement is cut into batches.
     fn is_cut(schema: &str, statement: &str) -> bool {
-        let target = Target { engine: Engine::Postgres, version: 15 };
-        let mut catalog = Catalog::of(Default::default(), Default::default());
-        replay(target, "schema.sql", schema, &mut catalog).unwrap();
-        let planned = plan(target, "change.sql", "change", statement, &mut catalog).unwrap();
-        planned.change.steps.iter().any(|step| matches!(step.forward, Action::Backfill(_)))
+        postgres_steps(schema, statement).unwrap().iter().any(|step| matches!(step.forward, Action::Backfill(_)))
     }
 
     #[test]
@@ -317,8 +307,7 @@ mod tests {
         let update = |revert: &str| {
             format!("-- lockstep: revert {revert}\nUPDATE notes SET points = points + 1 WHERE id > 0")
         };
-        let relative =
-            std::panic::catch_unwind(|| is_cut(schema, &update("UPDATE notes SET points = points - 1")));
+        let relative = postgres_steps(schema, &update("UPDATE notes SET points = points - 1"));
         assert!(relative.is_err(), "it is refused, unless it is accepted in one transaction");
         assert!(is_cut(schema, &update("UPDATE notes SET points = was")));
     }

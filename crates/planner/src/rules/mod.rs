@@ -33,7 +33,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 }
 
 fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
-    let first = rest[0].sql.split_whitespace().next().unwrap_or_default().to_lowercase();
+    let first = name::first_word(&rest[0].sql);
     let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
     if writes_rows && let Some(function) = asks_its_session(&rest[0].sql) {
         return (1, Err(refusal!(SessionFunction(function))));
@@ -44,11 +44,9 @@ fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usiz
         Engine::Mariadb | Engine::Mysql => (1, mysql::plan(target, rest, catalog)),
     };
     if let Ok(drafts) = &mut planned {
-        if writes_rows && reads_more(catalog, &rest[0].sql) {
-            // What it reads must not be moved past it, whatever that is.
-            drafts.touches.push(EVERYTHING.to_owned());
-        }
         if writes_rows {
+            // What it reads must not be moved past it, whatever that is.
+            drafts.touches.extend(reads_more(catalog, &rest[0].sql).then(|| EVERYTHING.to_owned()));
             triggers::name_fired(catalog, &rest[0].sql, drafts);
         } else {
             triggers::ask_before(target, catalog, drafts);
@@ -74,16 +72,8 @@ fn reads_more(catalog: &Catalog, sql: &str) -> bool {
 }
 
 /// Functions of all engines whose answer depends on what the same session did before.
-const OF_THE_SESSION: [&str; 8] = [
-    "changes",
-    "currval",
-    "found_rows",
-    "last_insert_id",
-    "last_insert_rowid",
-    "lastval",
-    "row_count",
-    "total_changes",
-];
+const OF_THE_SESSION: &str =
+    "changes currval found_rows last_insert_id last_insert_rowid lastval row_count total_changes";
 
 /// The first call of such a function. PostgreSQL's `currval` may follow a `nextval` of the same statement.
 fn asks_its_session(sql: &str) -> Option<&'static str> {
@@ -98,7 +88,7 @@ fn asks_its_session(sql: &str) -> Option<&'static str> {
         };
         sql.match_indices(*function).any(called) && !(*function == "currval" && sql.contains("nextval"))
     };
-    OF_THE_SESSION.into_iter().find(is_called)
+    OF_THE_SESSION.split(' ').find(is_called)
 }
 
 #[cfg(test)]

@@ -2,13 +2,13 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::trigger::{Event, Firing, State};
-use crate::draft::{Drafts, catalog_assertion};
+use crate::draft::{Drafts, add_missing, catalog_assertion};
 use crate::name;
 use crate::plan::Target;
 use crate::wording::hazard;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 
-/// What spares the triggers where rows are only copied.
+/// Added to messages when rows are only copied: this right keeps the triggers from firing.
 const QUIET: &str = ", unless the agent may set session_replication_role";
 
 /// The application's triggers fire for what a backfill writes, though nobody changed a row.
@@ -31,15 +31,15 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             continue;
         }
         let unless = if is_copy { QUIET } else { "" };
-        if forward.is_some() && !triggers.is_empty() {
+        if let (Some(_), [first, others @ ..]) = (forward, &triggers[..]) {
+            // Only the first by name: a reason is one line.
+            let fire =
+                if others.is_empty() { "fires".to_owned() } else { format!("and {} more fire", others.len()) };
             draft.step.needs_approval = true;
-            draft.step.approval_reason = format!("{} for every row that is filled{unless}", all(&triggers));
+            draft.step.approval_reason = format!("{first} {fire} for every row that is filled{unless}");
         }
         for trigger in triggers {
-            let hazard = hazard!(BackfillFiresTrigger(trigger, unless));
-            if !fired.contains(&hazard) {
-                fired.push(hazard);
-            }
+            add_missing(&mut fired, [hazard!(BackfillFiresTrigger(trigger, unless))]);
         }
     }
     fired.into_iter().for_each(|hazard| drafts.warn(hazard));
@@ -48,7 +48,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
     }
 }
 
-/// The plan was made with what one agent may do.
+/// The query that finds an agent without the right: the plan was made with the rights of only one.
 fn without_right(target: Target) -> String {
     let (right, remedy) = match target.version {
         // Before 15 there is no right to it.
@@ -64,7 +64,7 @@ fn without_right(target: Target) -> String {
     )
 }
 
-/// True when a trigger fires just where the others are silent.
+/// True when a trigger fires under `session_replication_role = replica`, which silences the others.
 fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
     let known = tables.iter().filter_map(|table| catalog.schema.tables.get(table));
     known
@@ -73,7 +73,7 @@ fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
         .any(|(_, definition)| matches!(Firing::of(definition).state, State::Replica | State::Always))
 }
 
-/// Names the triggers that a written INSERT, UPDATE or DELETE fires. Who writes rows may mean them, so nothing waits for that.
+/// Names the triggers that a written INSERT, UPDATE or DELETE fires. The author may intend that, so it needs no approval.
 pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     let words: Vec<String> = sql.split_whitespace().map(str::to_lowercase).collect();
     let events = Event::ALL.into_iter().zip(["inserted", "updated", "deleted"]);
@@ -107,15 +107,6 @@ fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> V
     tables.iter().flat_map(of_table).collect()
 }
 
-/// The first by name: a reason is one line.
-fn all(triggers: &[String]) -> String {
-    match triggers {
-        [one] => format!("{one} fires"),
-        [one, others @ ..] => format!("{one} and {} more fire", others.len()),
-        [] => String::new(),
-    }
-}
-
 /// True when the trigger fires for the event; `sets` has an UPDATE's assignments.
 pub(super) fn fires(definition: &str, event: Event, sets: &str) -> bool {
     let Firing { state, events, columns } = Firing::of(definition);
@@ -124,7 +115,7 @@ pub(super) fn fires(definition: &str, event: Event, sets: &str) -> bool {
     matches!(state, State::Enabled | State::Always) && events.contains(&event) && is_meant
 }
 
-/// True when the column stands left of an equals sign: once too often rather than once too little.
+/// True when the column stands left of an equals sign: it errs on the side of yes.
 fn is_set(sets: &str, column: &str) -> bool {
     let quotes = ['"', '`', '(', ')', ','];
     let left = sets.split('=').rev().skip(1);

@@ -1,11 +1,10 @@
 //! Bodies between BEGIN and END, in which a semicolon does not end the statement.
 
-use super::of_mysql_family;
 use lockstep_core::Engine;
 
 /// How deep in bodies between BEGIN and END the text is after `word`; `words` are those of the statement so far.
 pub(super) fn depth_after(engine: Engine, depth: usize, words: &[String], word: &str) -> usize {
-    if of_mysql_family(engine) {
+    if lockstep_sql::is_mysql(engine) {
         return of_routine(depth, words, word);
     }
     let is_in_body = depth > 0;

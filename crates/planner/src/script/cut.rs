@@ -2,9 +2,8 @@
 
 use super::Error;
 use super::body::depth_after;
-use super::of_mysql_family;
 use lockstep_core::Engine;
-use lockstep_sql::Kind;
+use lockstep_sql::{Kind, is_mysql};
 use std::borrow::Cow;
 
 /// One statement, and the comments right above it.
@@ -19,21 +18,22 @@ pub(super) struct Piece<'a> {
 }
 
 impl Piece<'_> {
-    /// Where its first directive stands.
+    /// The line of its first directive.
     pub(super) fn directive_line(&self) -> Option<usize> {
-        let is_directive = |(_, text): &&(usize, String)| text.starts_with(super::directive::PREFIX);
-        self.comments.iter().find(is_directive).map(|(line, _)| *line)
+        directive_line(&self.comments)
+    }
+
+    /// An error that quotes the statement, followed by the problem.
+    pub(super) fn error(&self, problem: &str) -> Error {
+        let sql = self.sql.split_whitespace().collect::<Vec<_>>().join(" ");
+        Error { line: self.line, problem: format!("`{sql}` {problem}") }
     }
 }
 
 /// Cuts a text.
 pub(super) fn cut(engine: Engine, text: &str) -> Result<Vec<Piece<'_>>, Error> {
     let mut cutter = Cutter { engine, text, at: 0, line: 1, delimiter: ";" };
-    let mut pieces = Vec::new();
-    while let Some(piece) = cutter.piece()? {
-        pieces.push(piece);
-    }
-    Ok(pieces)
+    std::iter::from_fn(|| cutter.piece().transpose()).collect()
 }
 
 /// White space to an engine. Other white space of Unicode is part of a statement, which the engine will not take.
@@ -64,17 +64,14 @@ impl<'a> Cutter<'a> {
 
     fn piece(&mut self) -> Result<Option<Piece<'a>>, Error> {
         let mut comments = self.comments_above()?;
-        while of_mysql_family(self.engine) && self.takes_delimiter()? {
+        while is_mysql(self.engine) && self.takes_delimiter()? {
             comments = self.comments_above()?;
         }
         if self.rest().is_empty() {
-            return directives_above_nothing(&comments).map_or(Ok(None), Err);
+            return refuse_directives(&comments).map(|()| None);
         }
         if self.engine == Engine::Sqlite && self.rest().starts_with('.') {
-            return Err(self.error(format!(
-                "`{}` is a command of the sqlite3 shell, not SQL: take it out",
-                self.word_here()
-            )));
+            return Err(self.not_sql("the sqlite3 shell"));
         }
         let (start, line) = (self.at, self.line);
         let mut words: Vec<String> = Vec::new();
@@ -84,7 +81,6 @@ impl<'a> Cutter<'a> {
                 break;
             }
             match piece.kind {
-                _ if !piece.is_closed => return Err(self.not_closed(piece)),
                 Kind::Word => {
                     // `END$$` is a word and the end of the statement.
                     let length = piece.text.find(self.delimiter).filter(|at| depth == 0 && *at > 0);
@@ -97,14 +93,15 @@ impl<'a> Cutter<'a> {
                 }
                 // No operator and no name has one outside of quotes.
                 Kind::Symbol if piece.text == "\\" => {
-                    let (command, shell) = (self.word_here(), self.shell());
-                    return Err(self.error(format!("`{command}` is a command of {shell}, not SQL: take it out")));
+                    return Err(self.not_sql(if is_mysql(self.engine) { "the mysql client" } else { "psql" }));
                 }
-                _ => self.advance(piece.text.len()),
+                _ => self.skip(piece)?,
             }
         }
         let sql = self.text[start..self.at].trim_end_matches(BLANK);
-        if is_copy_of_data_below(&words) {
+        if words.first().is_some_and(|first| first == "copy")
+            && words.windows(2).any(|pair| pair == ["from", "stdin"])
+        {
             let problem = "COPY ... FROM stdin reads rows that stand in the file: write them as INSERT";
             return Err(Error { line, problem: problem.to_owned() });
         }
@@ -119,45 +116,44 @@ impl<'a> Cutter<'a> {
         let mut comments: Vec<(usize, String)> = Vec::new();
         loop {
             let blank = self.blank_or_delimiters();
-            if self.rest()[..blank].matches('\n').count() > 1
-                && let Some(error) = directives_above_nothing(&comments)
-            {
-                return Err(error);
-            }
             if self.rest()[..blank].matches('\n').count() > 1 {
+                refuse_directives(&comments)?;
                 comments.clear();
             }
             self.advance(blank);
-            if self.begins_line_comment() {
-                let length = self.line_comment();
-                let comment = self.rest()[..length].trim_start_matches(['-', '#']).trim();
-                comments.push((self.line, comment.to_owned()));
-                self.advance(length);
-            } else if self.engine == Engine::Postgres && self.begins_fence_of_a_dump() {
-                self.advance(self.line_comment());
-            } else if self.begins_block_comment()
-                && let Some(comment) = lockstep_sql::first(self.engine, self.rest())
+            let rest = self.rest();
+            // `pg_dump` writes these around a dump, to keep `psql` from running commands in it. They do not affect the schema.
+            let is_fence = rest.starts_with("\\restrict ") || rest.starts_with("\\unrestrict ");
+            if let Some(comment) = self.line_comment() {
+                comments.push((self.line, comment.trim_start_matches(['-', '#']).trim().to_owned()));
+                self.advance(comment.len());
+            } else if self.engine == Engine::Postgres && is_fence {
+                self.advance(rest.find('\n').unwrap_or(rest.len()));
+            } else if let Some(comment) = self.comment()
+                && super::executable::inside(self.engine, rest).is_none()
             {
-                if !comment.is_closed {
-                    return Err(self.not_closed(comment));
-                }
-                self.advance(comment.text.len());
+                self.skip(comment)?;
             } else {
                 return Ok(comments);
             }
         }
     }
 
-    fn not_closed(&self, piece: lockstep_sql::Piece<'_>) -> Error {
+    /// Skips a piece, which must be closed.
+    fn skip(&mut self, piece: lockstep_sql::Piece<'_>) -> Result<(), Error> {
+        if piece.is_closed {
+            self.advance(piece.text.len());
+            return Ok(());
+        }
         let what = match piece.kind {
             Kind::Comment => "comment",
             Kind::Name => "name",
             _ => "string",
         };
-        self.error(format!("the {what} that begins here is not closed"))
+        Err(self.error(format!("the {what} that begins here is not closed")))
     }
 
-    /// White space, and ends of statements that have none.
+    /// The length of the white space and stray delimiters that begin here.
     fn blank_or_delimiters(&self) -> usize {
         let mut rest = self.rest();
         loop {
@@ -184,58 +180,35 @@ impl<'a> Cutter<'a> {
 
     /// True for `-- +goose StatementEnd`, and `+migrate`: the statement is over, with or without a semicolon.
     fn begins_end_of_statement(&self) -> bool {
-        self.begins_line_comment()
-            && self.rest()[..self.line_comment()]
-                .trim_start_matches('-')
-                .trim()
-                .strip_prefix('+')
-                .is_some_and(|mark| mark.to_ascii_lowercase().ends_with(" statementend"))
+        let mark =
+            self.line_comment().and_then(|comment| comment.trim_start_matches('-').trim().strip_prefix('+'));
+        mark.is_some_and(|mark| mark.to_ascii_lowercase().ends_with(" statementend"))
     }
 
-    fn begins_line_comment(&self) -> bool {
-        let first = lockstep_sql::first(self.engine, self.rest());
-        first.is_some_and(|piece| piece.kind == Kind::Comment && !piece.text.starts_with("/*"))
+    /// The comment that begins here.
+    fn comment(&self) -> Option<lockstep_sql::Piece<'a>> {
+        lockstep_sql::first(self.engine, self.rest()).filter(|piece| piece.kind == Kind::Comment)
     }
 
-    /// True for a comment; what MySQL and MariaDB run of a comment (`/*! ... */`) is none.
-    fn begins_block_comment(&self) -> bool {
-        let runs = super::executable::begins(self.engine, self.rest());
-        self.rest().starts_with("/*") && !runs
+    fn line_comment(&self) -> Option<&'a str> {
+        self.comment().map(|comment| comment.text).filter(|text| !text.starts_with("/*"))
     }
 
-    /// Whose commands begin with a backslash.
-    fn shell(&self) -> &'static str {
-        if of_mysql_family(self.engine) { "the mysql client" } else { "psql" }
-    }
-
-    /// What `pg_dump` writes around a dump, so that `psql` takes no command of its own from it. It says nothing of the schema.
-    fn begins_fence_of_a_dump(&self) -> bool {
-        ["\\restrict ", "\\unrestrict "].iter().any(|fence| self.rest().starts_with(fence))
-    }
-
-    /// How long the line is that begins here, as a comment.
-    fn line_comment(&self) -> usize {
-        let comment = lockstep_sql::first(self.engine, self.rest()).filter(|piece| piece.kind == Kind::Comment);
-        comment.map_or_else(|| self.rest().find('\n').unwrap_or(self.rest().len()), |comment| comment.text.len())
-    }
-
-    /// What stands here up to the next white space, for messages.
-    fn word_here(&self) -> &'a str {
-        self.rest().split(char::is_whitespace).next().unwrap_or_default()
+    /// The error for a command of a shell that begins here.
+    fn not_sql(&self, shell: &str) -> Error {
+        let command = self.rest().split(char::is_whitespace).next().unwrap_or_default();
+        self.error(format!("`{command}` is a command of {shell}, not SQL: take it out"))
     }
 }
 
-fn is_copy_of_data_below(words: &[String]) -> bool {
-    words.first().is_some_and(|first| first == "copy")
-        && words.windows(2).any(|pair| pair[0] == "from" && pair[1] == "stdin")
+fn directive_line(comments: &[(usize, String)]) -> Option<usize> {
+    comments.iter().find(|(_, text)| text.starts_with(super::directive::PREFIX)).map(|(line, _)| *line)
 }
 
-fn directives_above_nothing(comments: &[(usize, String)]) -> Option<Error> {
-    let (line, _) = comments.iter().find(|(_, text)| text.starts_with(super::directive::PREFIX))?;
-    Some(Error {
-        line: *line,
-        problem: "the directive stands above no statement: put it right above the one it is for".to_owned(),
-    })
+/// Fails if there is a directive among comments that no statement follows.
+fn refuse_directives(comments: &[(usize, String)]) -> Result<(), Error> {
+    let problem = "the directive stands above no statement: put it right above the one it is for";
+    directive_line(comments).map_or(Ok(()), |line| Err(Error { line, problem: problem.to_owned() }))
 }
 
 #[cfg(test)]
@@ -246,45 +219,12 @@ mod tests {
 
     /// Text as it stands in migrations, and text as nobody would write it.
     fn text() -> impl Strategy<Value = String> {
-        let common = prop::sample::select(vec![
-            ";",
-            ";\n",
-            "\n",
-            "\r\n",
-            "\n\n",
-            " ",
-            "'",
-            "''",
-            "\"",
-            "`",
-            "[",
-            "]",
-            "$$",
-            "$a$",
-            "$1",
-            "E'",
-            "--",
-            "-- x\n",
-            "/*",
-            "*/",
-            "begin",
-            "end",
-            "case",
-            "create trigger",
-            "create function",
-            "create procedure",
-            "end if",
-            "#",
-            "\\",
-            "/*!50003 ",
-            "/*M!100100 ",
-            "begin atomic",
-            "select",
-            "a",
-            "ü",
-            "(",
-            ")",
-        ]);
+        let separators = [";", ";\n", "\n", "\r\n", "\n\n", " ", "(", ")"];
+        let quotes = ["'", "''", "\"", "`", "[", "]", "$$", "$a$", "$1", "E'", "\\"];
+        let comments = ["--", "-- x\n", "/*", "*/", "#", "/*!50003 ", "/*M!100100 "];
+        let words = ["begin", "begin atomic", "end", "end if", "case", "select", "a", "ü"];
+        let routines = ["create trigger", "create function", "create procedure"];
+        let common = prop::sample::select([&separators[..], &quotes, &comments, &words, &routines].concat());
         prop::collection::vec(prop_oneof![8 => common.prop_map(str::to_owned), 1 => ".{0,4}"], 0..40)
             .prop_map(|parts| parts.concat())
     }
@@ -328,14 +268,11 @@ mod tests {
     }
 
     fn check(engine: Engine, text: &str, expected: &[&str]) {
-        let pieces = cut(engine, text).unwrap();
-        let shown: Vec<String> = pieces
-            .iter()
-            .map(|piece| {
-                let comments: String = piece.comments.iter().map(|(_, text)| format!(" [{text}]")).collect();
-                format!("{}: {}{comments}", piece.line, piece.sql.replace('\n', "~"))
-            })
-            .collect();
+        let show = |piece: &super::Piece<'_>| {
+            let comments: String = piece.comments.iter().map(|(_, text)| format!(" [{text}]")).collect();
+            format!("{}: {}{comments}", piece.line, piece.sql.replace('\n', "~"))
+        };
+        let shown: Vec<String> = cut(engine, text).unwrap().iter().map(show).collect();
         assert_eq!(shown, expected, "{text}");
     }
 
@@ -368,32 +305,20 @@ mod tests {
                 "/*!40101 SET a */;\n/* no */ b /*!50003 ; */; c",
                 &["1: /*!40101 SET a */", "2: b /*!50003 ; */", "2: c"],
             );
-            check(
-                engine,
-                "create trigger t after insert on a for each row begin if x then case y when 1 then z; end case; \
-                 elseif (x) then set a = case when b then c end; end if; while d do e; end while; end; f",
-                &[
-                    "1: create trigger t after insert on a for each row begin if x then case y when 1 then z; end case; \
-                     elseif (x) then set a = case when b then c end; end if; while d do e; end while; end",
-                    "1: f",
-                ],
-            );
+            let trigger = "create trigger t after insert on a for each row begin if x then case y when 1 then z; end case; \
+                elseif (x) then set a = case when b then c end; end if; while d do e; end while; end";
+            check(engine, &format!("{trigger}; f"), &[&format!("1: {trigger}"), "1: f"]);
             check(engine, "create table event (begin int); b", &["1: create table event (begin int)", "1: b"]);
         }
     }
 
     #[test]
     fn bodies_are_kept_whole() {
-        check(
-            Engine::Sqlite,
-            "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE WHEN 1 THEN 2 END; SELECT 1; END; b",
-            &["1: CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE WHEN 1 THEN 2 END; SELECT 1; END", "1: b"],
-        );
-        check(
-            Engine::Postgres,
-            "CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; SELECT 2; END; b",
-            &["1: CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; SELECT 2; END", "1: b"],
-        );
+        let trigger = "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE WHEN 1 THEN 2 END; SELECT 1; END";
+        let function = "CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; SELECT 2; END";
+        for (engine, whole) in [(Engine::Sqlite, trigger), (Engine::Postgres, function)] {
+            check(engine, &format!("{whole}; b"), &[&format!("1: {whole}"), "1: b"]);
+        }
         check(Engine::Postgres, "BEGIN; a; END; b", &["1: BEGIN", "1: a", "1: END", "1: b"]);
     }
 

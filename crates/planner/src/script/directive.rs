@@ -1,6 +1,7 @@
 //! Directives: what a person tells the planner in a comment right above a statement.
 
 use super::Error;
+use lockstep_core::Engine;
 
 /// How a comment begins that is a directive.
 pub(super) const PREFIX: &str = "lockstep:";
@@ -89,15 +90,8 @@ fn filled(text: &str) -> Option<String> {
 /// A name, quoted or not, and what comes after it.
 fn name_first(text: &str) -> Option<(String, &str)> {
     let end = if text.starts_with(['"', '`']) {
-        let quote = text.chars().next()?;
-        let mut at = 1;
-        loop {
-            at += text[at..].find(quote)? + 1;
-            if !text[at..].starts_with(quote) {
-                break at;
-            }
-            at += 1;
-        }
+        // SQLite knows both kinds of quotes.
+        lockstep_sql::first(Engine::Sqlite, text).filter(|name| name.is_closed)?.text.len()
     } else {
         text.find(|c: char| !(c.is_alphanumeric() || c == '_' || c == '$')).unwrap_or(text.len())
     };

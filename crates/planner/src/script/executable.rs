@@ -1,18 +1,12 @@
 //! Comments that MySQL and MariaDB run: `/*!40101 ... */`, `/*M!100100 ... */`. Dumps are full of them.
 
 use lockstep_core::Engine;
-use std::borrow::Cow;
 
 /// MariaDB passes over what is only for these versions of MySQL.
 const ONLY_MYSQL: std::ops::RangeInclusive<u32> = 50_700..=99_999;
 
-/// True when what stands here is run.
-pub(super) fn begins(engine: Engine, text: &str) -> bool {
-    inside(engine, text).is_some()
-}
-
-/// Where the part begins that is run.
-fn inside(engine: Engine, text: &str) -> Option<usize> {
+/// If the text begins with a comment that the engine runs: where the SQL in it begins.
+pub(super) fn inside(engine: Engine, text: &str) -> Option<usize> {
     let head = match engine {
         Engine::Mariadb => text.strip_prefix("/*M!").map(|_| 4),
         Engine::Mysql => None,
@@ -25,24 +19,19 @@ fn inside(engine: Engine, text: &str) -> Option<usize> {
     is_run.then_some(start + digits)
 }
 
-/// The statement as the server reads it: what is run has its comment's marks taken off.
-pub(super) fn unwrapped(engine: Engine, sql: &str) -> Cow<'_, str> {
+/// The statement as the server reads it: without the marks around comments that it runs.
+pub(super) fn unwrapped(engine: Engine, sql: &str) -> String {
     if !sql.contains("/*") {
-        return Cow::Borrowed(sql);
+        return sql.to_owned();
     }
     let mut text = String::with_capacity(sql.len());
     let (mut rest, mut is_open) = (sql, false);
     while let Some(first) = rest.chars().next() {
-        if let Some(start) = inside(engine, rest) {
-            is_open = true;
+        let opening = inside(engine, rest);
+        if let Some(mark) = opening.or((is_open && rest.starts_with("*/")).then_some(2)) {
+            is_open = opening.is_some();
             text.push(' ');
-            rest = &rest[start..];
-            continue;
-        }
-        if is_open && rest.starts_with("*/") {
-            is_open = false;
-            text.push(' ');
-            rest = &rest[2..];
+            rest = &rest[mark..];
             continue;
         }
         let length = match first {
@@ -52,7 +41,7 @@ pub(super) fn unwrapped(engine: Engine, sql: &str) -> Cow<'_, str> {
         text.push_str(&rest[..length]);
         rest = &rest[length..];
     }
-    Cow::Owned(text.trim().to_owned())
+    text.trim().to_owned()
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ pub use session::LeftOut;
 pub use statement::{Kind, Statement};
 
 use lockstep_core::Engine;
+use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 
 /// The text cannot be read as a list of statements.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -32,13 +33,17 @@ pub struct Script {
     pub statements: Vec<Statement>,
     /// What is not run: the transaction around the whole, settings that nothing depends on.
     pub left_out: Vec<LeftOut>,
-    /// True: not even a comment stands in it.
+    /// True: it has only white space.
     pub is_blank: bool,
 }
 
-/// True for the engines that speak MySQL's SQL.
-pub(crate) fn of_mysql_family(engine: Engine) -> bool {
-    matches!(engine, Engine::Mariadb | Engine::Mysql)
+/// The parser's dialect for an engine.
+fn dialect(engine: Engine) -> &'static dyn Dialect {
+    match engine {
+        Engine::Postgres => &PostgreSqlDialect {},
+        Engine::Sqlite => &SQLiteDialect {},
+        Engine::Mariadb | Engine::Mysql => &MySqlDialect {},
+    }
 }
 
 /// Reads a file. A byte order mark before it is no part of it.
@@ -56,7 +61,7 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
     }
     let mut pieces = cut::cut(engine, text)?;
     for piece in &mut pieces {
-        piece.sql = executable::unwrapped(engine, &piece.sql).into_owned().into();
+        piece.sql = executable::unwrapped(engine, &piece.sql).into();
     }
     pieces.retain(|piece| !piece.sql.is_empty());
     let (pieces, left_out) = session::leave_out(engine, pieces)?;

@@ -1,13 +1,13 @@
 //! What a file says of its session and its transaction: left out where that changes nothing, refused where it would.
 //!
-//! Each step has a transaction and time limits of its own, on every node; a file cannot have them in its hands.
+//! Each step has a transaction and time limits of its own, on every node; a file cannot control them.
 
 use super::cut::Piece;
-use super::{Error, of_mysql_family, session_mysql, time_zone};
+use super::{Error, dialect, session_mysql, time_zone};
+use crate::name::is_listed;
 use lockstep_core::Engine;
+use lockstep_sql::is_mysql;
 use serde::Serialize;
-use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect};
-use std::collections::BTreeSet;
 
 /// A statement that is not run, and why that is right.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -26,14 +26,8 @@ const OWN_TRANSACTION: &str = "each step has a transaction of its own";
 const CHECKED_AT_COMMIT: &str = "each step is committed by itself, and that checks its constraints";
 
 /// Settings that limit how long something may take.
-const LIMITS: [&str; 6] = [
-    "lock_timeout",
-    "statement_timeout",
-    "transaction_timeout",
-    "idle_in_transaction_session_timeout",
-    "idle_session_timeout",
-    "deadlock_timeout",
-];
+const LIMITS: &str = "lock_timeout statement_timeout transaction_timeout idle_in_transaction_session_timeout \
+    idle_session_timeout deadlock_timeout";
 
 /// Settings that schema changes do not depend on, with the values for which that is so; no values: all.
 const WITHOUT_BEARING: [(&str, &[&str]); 14] = [
@@ -53,13 +47,13 @@ const WITHOUT_BEARING: [(&str, &[&str]); 14] = [
     ("xmloption", &["content"]),
 ];
 
-/// Statements that end what only refused ones could have begun.
-const GOES_BACK: [&[&str]; 5] = [
-    &["reset", "all"],
-    &["reset", "role"],
-    &["reset", "session", "authorization"],
-    &["set", "role", "none"],
-    &["set", "session", "authorization", "default"],
+/// Statements that restore defaults. Those that would change the defaults are refused.
+const RESETS: &[&str] = &[
+    "reset all",
+    "reset role",
+    "reset session authorization",
+    "set role none",
+    "set session authorization default",
 ];
 
 /// Takes out what is not run.
@@ -72,17 +66,18 @@ pub(super) fn leave_out<'a>(
     engine: Engine,
     pieces: Vec<Piece<'a>>,
 ) -> Result<(Vec<Piece<'a>>, Vec<LeftOut>), Error> {
-    let own = transactions(&pieces)?;
-    let dialect: &dyn Dialect = if engine == Engine::Postgres { &PostgreSqlDialect {} } else { &MySqlDialect {} };
+    check_transactions(&pieces)?;
     let zone_matters = engine != Engine::Sqlite
-        && pieces.iter().any(|piece| !is_setting(&words(piece)) && time_zone::matters(dialect, &piece.sql));
-    let zero_matters = of_mysql_family(engine) && pieces.iter().any(session_mysql::may_number_zero);
-    let matters = (zone_matters, zero_matters);
+        && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(dialect(engine), &piece.sql));
+    let zero_matters = is_mysql(engine) && pieces.iter().any(session_mysql::may_number_zero);
     let (mut kept, mut left_out) = (Vec::with_capacity(pieces.len()), Vec::new());
-    for (index, piece) in pieces.into_iter().enumerate() {
-        let why = match own.contains(&index) {
-            true => Some(OWN_TRANSACTION),
-            false => setting_without_bearing(engine, &piece, matters)?,
+    for piece in pieces {
+        let why = match engine {
+            _ if controls_transaction(&piece) => Some(OWN_TRANSACTION),
+            Engine::Postgres if is_setting(&piece) => Some(postgres_setting(&piece, zone_matters)?),
+            Engine::Mariadb | Engine::Mysql => session_mysql::without_bearing(&piece, zone_matters, zero_matters)?,
+            // SQLite's settings have rules of their own.
+            Engine::Postgres | Engine::Sqlite => None,
         };
         let Some(why) = why else {
             kept.push(piece);
@@ -92,33 +87,27 @@ pub(super) fn leave_out<'a>(
             let problem = format!("the directive stands above a statement that is not run ({why}): take it out");
             return Err(Error { line, problem });
         }
-        left_out.push(LeftOut { line: piece.line, sql: piece.sql.clone().into_owned(), why: why.to_owned() });
+        left_out.push(LeftOut { line: piece.line, sql: piece.sql.into_owned(), why: why.to_owned() });
     }
     Ok((kept, left_out))
 }
 
-/// Where transactions begin and end. They do not nest, each is ended, and none is given up.
-fn transactions(pieces: &[Piece<'_>]) -> Result<BTreeSet<usize>, Error> {
-    let controls: Vec<usize> =
-        (0..pieces.len()).filter(|index| controls_transaction(&words(&pieces[*index]))).collect();
-    let stray = |at: usize| {
-        let problem = format!(
-            "`{}` does not go with transactions that are begun and committed one after the other, which is all that can be left \
-             out: {OWN_TRANSACTION}. Take it out, or make a file of each part",
-            pieces[at].sql.split_whitespace().collect::<Vec<_>>().join(" ")
-        );
-        Err(Error { line: pieces[at].line, problem })
-    };
+/// Each BEGIN must be followed by its COMMIT, without nesting, savepoints or a rollback.
+fn check_transactions(pieces: &[Piece<'_>]) -> Result<(), Error> {
+    let controls: Vec<&Piece<'_>> = pieces.iter().filter(|piece| controls_transaction(piece)).collect();
     for pair in controls.chunks(2) {
-        match *pair {
-            [begin, commit] if begins(&words(&pieces[begin])) && commits(&words(&pieces[commit])) => {}
-            // The one to look at: what comes second, when the first begins a transaction.
-            [begin, other] if begins(&words(&pieces[begin])) => return stray(other),
-            [first, ..] => return stray(first),
-            [] => {}
-        }
+        let begins = starts(pair[0], &["begin", "start transaction"]);
+        let stray = match pair {
+            [_, second] if begins && commits(second) => continue,
+            [_, second] if begins => second,
+            _ => pair[0],
+        };
+        return Err(stray.error(&format!(
+            "does not go with transactions that are begun and committed one after the other, which is all that can be left \
+             out: {OWN_TRANSACTION}. Take it out, or make a file of each part"
+        )));
     }
-    Ok(controls.into_iter().collect())
+    Ok(())
 }
 
 /// The first words, in lower case.
@@ -127,63 +116,51 @@ fn words(piece: &Piece<'_>) -> Vec<String> {
     words.take(4).map(str::to_ascii_lowercase).collect()
 }
 
-fn starts(words: &[String], with: &[&str]) -> bool {
-    words.len() >= with.len() && words.iter().zip(with).all(|(word, with)| word == with)
+/// True when the statement starts with one of these phrases.
+fn starts(piece: &Piece<'_>, phrases: &[&str]) -> bool {
+    let head = words(piece).join(" ") + " ";
+    phrases.iter().filter_map(|phrase| head.strip_prefix(phrase)).any(|rest| rest.starts_with(' '))
 }
 
-fn begins(words: &[String]) -> bool {
-    starts(words, &["begin"]) || starts(words, &["start", "transaction"])
+fn commits(piece: &Piece<'_>) -> bool {
+    starts(piece, &["commit", "end"])
+        && words(piece).get(1).is_none_or(|word| word == "work" || word == "transaction")
 }
 
-fn commits(words: &[String]) -> bool {
-    let commits = starts(words, &["commit"]) || starts(words, &["end"]);
-    commits && words.get(1).is_none_or(|word| word == "work" || word == "transaction")
+fn controls_transaction(piece: &Piece<'_>) -> bool {
+    starts(piece, &["begin", "commit", "end", "rollback", "abort", "savepoint", "release"])
+        || starts(piece, &["start transaction", "prepare transaction", "set transaction"])
 }
 
-fn controls_transaction(words: &[String]) -> bool {
-    const FIRST: [&str; 7] = ["begin", "commit", "end", "rollback", "abort", "savepoint", "release"];
-    words.first().is_some_and(|word| FIRST.contains(&word.as_str()))
-        || starts(words, &["start", "transaction"])
-        || starts(words, &["prepare", "transaction"])
-        || starts(words, &["set", "transaction"])
+fn is_setting(piece: &Piece<'_>) -> bool {
+    starts(piece, &["set", "reset", "pragma", "select set_config", "select pg_catalog set_config"])
 }
 
-fn is_setting(words: &[String]) -> bool {
-    const FIRST: [&str; 3] = ["set", "reset", "pragma"];
-    words.first().is_some_and(|word| FIRST.contains(&word.as_str()))
-        || starts(words, &["select", "set_config"])
-        || starts(words, &["select", "pg_catalog", "set_config"])
+/// The error for a setting that later statements could depend on.
+pub(super) fn needs_session(piece: &Piece<'_>, remedy: &str) -> Error {
+    piece.error(&format!(
+        "would have to hold for what comes after it, and a session does not outlast a step: {remedy}"
+    ))
 }
 
-/// Why a setting of the session can be left out; `None` when the piece is no setting. SQLite's have rules of their own.
-fn setting_without_bearing(
-    engine: Engine,
-    piece: &Piece<'_>,
-    (zone_matters, zero_matters): (bool, bool),
-) -> Result<Option<&'static str>, Error> {
-    if of_mysql_family(engine) {
-        return session_mysql::without_bearing(piece, zone_matters, zero_matters);
+/// Why a setting of PostgreSQL can be left out.
+fn postgres_setting(piece: &Piece<'_>, zone_matters: bool) -> Result<&'static str, Error> {
+    if starts(piece, RESETS) {
+        return Ok(NO_EFFECT);
     }
-    if engine != Engine::Postgres || !is_setting(&words(piece)) {
-        return Ok(None);
-    }
-    let words = words(piece);
-    if GOES_BACK.iter().any(|statement| starts(&words, statement)) {
-        return Ok(Some(NO_EFFECT));
-    }
-    if starts(&words, &["set", "constraints"]) && piece.sql.trim_end().to_lowercase().ends_with(" immediate") {
-        return Ok(Some(CHECKED_AT_COMMIT));
+    if starts(piece, &["set constraints"]) && piece.sql.trim_end().to_lowercase().ends_with(" immediate") {
+        return Ok(CHECKED_AT_COMMIT);
     }
     let (name, value) = setting(&piece.sql);
-    if LIMITS.contains(&name.as_str()) {
-        return Ok(Some(OWN_LIMITS));
+    if is_listed(LIMITS, &name) {
+        return Ok(OWN_LIMITS);
     }
     let known = WITHOUT_BEARING.iter().find(|(known, _)| *known == name);
     let is_without =
         |values: &[&str]| value.as_deref().is_none_or(|value| values.is_empty() || values.contains(&value));
     let is_unused_zone = name == "timezone" && !zone_matters;
     if is_unused_zone || known.is_some_and(|(_, values)| is_without(values)) {
-        return Ok(Some(NO_EFFECT));
+        return Ok(NO_EFFECT);
     }
     let remedy = match name.as_str() {
         "search_path" => "write the schema before each name instead",
@@ -194,11 +171,7 @@ fn setting_without_bearing(
         "constraints" => "give the constraints that need it as DEFERRABLE INITIALLY DEFERRED",
         _ => "say in each statement what it would have changed, or set it for the role that the agents connect as",
     };
-    let problem = format!(
-        "`{}` would have to hold for what comes after it, and a session does not outlast a step: {remedy}",
-        piece.sql.split_whitespace().collect::<Vec<_>>().join(" ")
-    );
-    Err(Error { line: piece.line, problem })
+    Err(needs_session(piece, remedy))
 }
 
 /// Name and value of a setting; no value: it is reset. Both in lower case and without quotes around them.

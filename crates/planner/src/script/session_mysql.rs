@@ -2,49 +2,23 @@
 
 use super::Error;
 use super::cut::Piece;
-use super::session::{NO_EFFECT, OWN_LIMITS};
+use super::session::{NO_EFFECT, OWN_LIMITS, needs_session};
+use crate::name::is_listed;
 
 const OWN_CHECKS: &str = "each step says itself which checks it needs";
 const DUMPS: &str = "it is what dumps write around rows; InnoDB does not need it";
+const REMEDY: &str =
+    "say in each statement what it would have changed, or set it for the user that the agents connect as";
 
 /// Variables on which the steps do not depend: they set their own.
-const WITHOUT_BEARING: [&str; 17] = [
-    "names",
-    "character",
-    "charset",
-    "character_set_client",
-    "character_set_results",
-    "character_set_connection",
-    "collation_connection",
-    "sql_notes",
-    "sql_log_bin",
-    "sql_quote_show_create",
-    "net_read_timeout",
-    "innodb_lock_wait_timeout",
-    "session_track_gtids",
-    "information_schema_stats_expiry",
-    "note_verbosity",
-    "alter_algorithm",
-    "sql_safe_updates",
-];
-const CHECKS: [&str; 3] = ["foreign_key_checks", "unique_checks", "check_constraint_checks"];
-const LIMITS: [&str; 3] = ["lock_wait_timeout", "max_statement_time", "max_execution_time"];
+const WITHOUT_BEARING: &str = "names character charset character_set_client character_set_results \
+    character_set_connection collation_connection sql_notes sql_log_bin sql_quote_show_create net_read_timeout \
+    innodb_lock_wait_timeout session_track_gtids information_schema_stats_expiry note_verbosity alter_algorithm \
+    sql_safe_updates";
 
-/// Modes that change nothing of what DDL makes.
-const MODES: [&str; 12] = [
-    "no_auto_value_on_zero",
-    "traditional",
-    "strict_trans_tables",
-    "strict_all_tables",
-    "only_full_group_by",
-    "no_zero_in_date",
-    "no_zero_date",
-    "error_for_division_by_zero",
-    "no_engine_substitution",
-    "no_auto_create_user",
-    "allow_invalid_dates",
-    "",
-];
+/// SQL modes that do not affect the result of DDL.
+const MODES: &str = "no_auto_value_on_zero traditional strict_trans_tables strict_all_tables only_full_group_by \
+    no_zero_in_date no_zero_date error_for_division_by_zero no_engine_substitution no_auto_create_user allow_invalid_dates";
 
 /// Why the statement can be left out; `None` when it is no setting. `zone_matters`: the file makes times;
 /// `zero_matters`: it inserts rows that may be numbered 0.
@@ -57,20 +31,13 @@ pub(super) fn without_bearing(
     let words: Vec<&str> = lower.split_whitespace().collect();
     match words.as_slice() {
         ["alter", "table", _, "disable" | "enable", "keys"] => return Ok(Some(DUMPS)),
-        ["set", "password" | "role" | "default", ..] | ["set", "statement", ..] => return Ok(None),
+        ["set", "password" | "role" | "default" | "statement", ..] => return Ok(None),
         ["set", ..] => {}
         _ => return Ok(None),
     }
     let mut why = NO_EFFECT;
     for one in assignments(lower.trim_start_matches("set").trim()) {
-        why = of_one(one, zone_matters, zero_matters).ok_or_else(|| {
-            let problem = format!(
-                "`{}` would have to hold for what comes after it, and a session does not outlast a step: say in each statement what \
-                 it would have changed, or set it for the user that the agents connect as",
-                piece.sql.split_whitespace().collect::<Vec<_>>().join(" ")
-            );
-            Error { line: piece.line, problem }
-        })?;
+        why = of_one(one, zone_matters, zero_matters).ok_or_else(|| needs_session(piece, REMEDY))?;
     }
     Ok(Some(why))
 }
@@ -83,24 +50,19 @@ pub(super) fn may_number_zero(piece: &Piece<'_>) -> bool {
 }
 
 /// The parts between commas that stand outside of quotes and brackets.
-fn assignments(text: &str) -> Vec<&str> {
-    let (mut parts, mut start, mut depth, mut quote) = (Vec::new(), 0, 0_i32, None);
-    for (position, character) in text.char_indices() {
+fn assignments(text: &str) -> impl Iterator<Item = &str> {
+    let (mut depth, mut quote) = (0_i32, None);
+    let is_separator = move |character| {
         match (quote, character) {
             (Some(open), _) if open == character => quote = None,
-            (Some(_), _) => {}
             (None, '\'' | '"' | '`') => quote = Some(character),
             (None, '(') => depth += 1,
             (None, ')') => depth -= 1,
-            (None, ',') if depth == 0 => {
-                parts.push(text[start..position].trim());
-                start = position + 1;
-            }
             _ => {}
         }
-    }
-    parts.push(text[start..].trim());
-    parts
+        character == ',' && depth == 0 && quote.is_none()
+    };
+    text.split(is_separator).map(str::trim)
 }
 
 fn of_one(assignment: &str, zone_matters: bool, zero_matters: bool) -> Option<&'static str> {
@@ -114,16 +76,16 @@ fn of_one(assignment: &str, zone_matters: bool, zero_matters: bool) -> Option<&'
     match name {
         // What a dump keeps, and puts back in the end.
         _ if name.starts_with("@old_") || name.starts_with("@saved_") => Some(NO_EFFECT),
-        _ if CHECKS.contains(&name) => Some(OWN_CHECKS),
-        _ if LIMITS.contains(&name) => Some(OWN_LIMITS),
+        "foreign_key_checks" | "unique_checks" | "check_constraint_checks" => Some(OWN_CHECKS),
+        "lock_wait_timeout" | "max_statement_time" | "max_execution_time" => Some(OWN_LIMITS),
         "autocommit" => Some("each step commits what it does"),
-        _ if WITHOUT_BEARING.contains(&name) => Some(NO_EFFECT),
+        _ if is_listed(WITHOUT_BEARING, name) => Some(NO_EFFECT),
         "time_zone" => (is_saved || !zone_matters).then_some(NO_EFFECT),
         "sql_mode" => {
             let has_bearing =
-                |mode: &str| !MODES.contains(&mode) || (zero_matters && mode == "no_auto_value_on_zero");
-            let modes = !modes_of(value).split(',').any(|mode| has_bearing(mode.trim()));
-            (is_saved || modes).then_some("the agents work in the server's own mode")
+                |mode: &str| !is_listed(MODES, mode) || (zero_matters && mode == "no_auto_value_on_zero");
+            let mut modes = modes_of(value).split(',').map(str::trim).filter(|mode| !mode.is_empty());
+            (is_saved || !modes.any(has_bearing)).then_some("the agents work in the server's own mode")
         }
         _ => is_saved.then_some(NO_EFFECT),
     }

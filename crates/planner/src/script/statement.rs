@@ -5,7 +5,6 @@ use super::{Directive, Error};
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
-use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 use sqlparser::parser::Parser;
 
 /// Nesting that the parser follows before it gives up.
@@ -42,12 +41,7 @@ impl Statement {
                 format!("the directive is about column {column}, which the statement below it does not name");
             return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
         }
-        Ok(Self {
-            kind: parse(engine, &piece.sql),
-            sql: piece.sql.clone().into_owned(),
-            line: piece.line,
-            directives,
-        })
+        Ok(Self { kind: parse(engine, &piece.sql), sql: piece.sql.to_string(), line: piece.line, directives })
     }
 
     /// What existing rows of a column are to get, by directive. `column` is unquoted.
@@ -122,12 +116,7 @@ fn column_not_named<'a>(directive: &'a Directive, sql: &str) -> Option<&'a str> 
 }
 
 fn parse(engine: Engine, sql: &str) -> Kind {
-    let dialect: &dyn Dialect = match engine {
-        Engine::Postgres => &PostgreSqlDialect {},
-        Engine::Sqlite => &SQLiteDialect {},
-        Engine::Mariadb | Engine::Mysql => &MySqlDialect {},
-    };
-    let parsed = Parser::new(dialect)
+    let parsed = Parser::new(super::dialect(engine))
         .with_recursion_limit(NESTING_MAX)
         .try_with_sql(without_data(sql))
         .and_then(|mut parser| parser.parse_statements());
@@ -138,7 +127,7 @@ fn parse(engine: Engine, sql: &str) -> Kind {
     }
 }
 
-/// Whether a materialized view is filled at once says nothing of what it is, and the parser does not know how that is written.
+/// Removes `WITH [NO] DATA` from a materialized view: the parser does not know it, and it is no part of the definition.
 fn without_data(sql: &str) -> &str {
     let mut words = sql.split_whitespace();
     let is_view = ["create", "materialized", "view"]

@@ -1,39 +1,12 @@
-//! Whether a statement means another moment in another time zone: then what its file says of the zone matters.
+//! Whether a statement depends on the session's time zone. If one does, a file's SET TIME ZONE cannot be left out.
 
 use sqlparser::dialect::Dialect;
 use sqlparser::tokenizer::{Token, Tokenizer};
 
-/// What makes times, or makes them of something else.
-const OF_TIMES: [&str; 28] = [
-    "age",
-    "clock_timestamp",
-    "current_date",
-    "current_time",
-    "current_timestamp",
-    "date",
-    "date_bin",
-    "date_part",
-    "date_trunc",
-    "extract",
-    "localtime",
-    "localtimestamp",
-    "make_date",
-    "make_timestamp",
-    "make_timestamptz",
-    "now",
-    "statement_timestamp",
-    "time",
-    "timeofday",
-    "timestamp",
-    "timestamptz",
-    "timetz",
-    "to_char",
-    "to_date",
-    "to_timestamp",
-    "transaction_timestamp",
-    "zone",
-    "cast",
-];
+/// Functions and keywords that produce or convert times.
+const OF_TIMES: &str = "age cast clock_timestamp current_date current_time current_timestamp date date_bin date_part \
+    date_trunc extract localtime localtimestamp make_date make_timestamp make_timestamptz now statement_timestamp time \
+    timeofday timestamp timestamptz timetz to_char to_date to_timestamp transaction_timestamp zone";
 
 /// Texts that are read as times.
 const MOMENTS: [&str; 5] = ["now", "today", "tomorrow", "yesterday", "allballs"];
@@ -45,15 +18,13 @@ pub(super) fn matters(dialect: &dyn Dialect, sql: &str) -> bool {
         Token::SingleQuotedString(text) | Token::EscapedStringLiteral(text) => reads_as_local_time(text),
         _ => false,
     };
-    let words: Vec<String> = tokens
-        .iter()
-        .filter_map(|token| match token {
-            Token::Word(word) if word.quote_style.is_none() => Some(word.value.to_lowercase()),
-            _ => None,
-        })
-        .collect();
+    let bare_word = |token: &Token| match token {
+        Token::Word(word) if word.quote_style.is_none() => Some(word.value.to_lowercase()),
+        _ => None,
+    };
+    let words: Vec<String> = tokens.iter().filter_map(bare_word).collect();
     let says = |word: &str| words.iter().any(|said| said == word);
-    let says_times = || OF_TIMES.iter().any(|word| says(word));
+    let says_times = || OF_TIMES.split(' ').any(says);
     tokens.iter().any(is_time)
         || match words.first().map(String::as_str) {
             // What is selected is computed now.
@@ -74,10 +45,9 @@ fn reads_as_local_time(text: &str) -> bool {
         b"-/:.".contains(&bytes[at]) && is_digit(at.checked_sub(1)) && is_digit(Some(at + 1))
     };
     let zone = text.rfind(['+', '-']).filter(|at| text[..*at].contains(':')).map(|at| &text[at + 1..]);
-    let says_zone = text.ends_with('z')
-        || zone.is_some_and(|zone| {
-            !zone.is_empty() && zone.bytes().all(|byte| byte.is_ascii_digit() || byte == b':')
-        });
+    let is_offset =
+        |zone: &str| !zone.is_empty() && zone.bytes().all(|byte| byte.is_ascii_digit() || byte == b':');
+    let says_zone = text.ends_with('z') || zone.is_some_and(is_offset);
     let is_written_out = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
         .iter()
         .any(|month| text.contains(month) && text.bytes().any(|byte| byte.is_ascii_digit()));

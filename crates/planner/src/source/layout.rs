@@ -8,7 +8,7 @@ pub const LAYOUTS: &str = "
     NNNN_name.toml                         a plan with its steps written by hand
 NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 is one too. Files that begin with a dot are left alone.";
 
-/// What comes first: a number of any length, without the zeros before it. Shorter ones are smaller.
+/// The number of a change, of any size: the count of its digits and the digits, without leading zeros.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Number(usize, String);
 
@@ -23,29 +23,22 @@ pub(super) enum Part {
     Toml,
 }
 
-/// What a path says.
-pub(super) struct Place<'a> {
-    pub(super) number: Number,
-    pub(super) name: &'a str,
-    pub(super) part: Part,
-}
-
 /// True for files that are left alone: hidden ones, and diesel's settings of a migration.
-pub(super) fn is_nobodys(path: &str) -> bool {
+pub(super) fn is_ignored(path: &str) -> bool {
     let is_settings =
         path.split_once('/').is_some_and(|(folder, file)| number(folder).is_some() && file == "metadata.toml");
     is_settings || path.split('/').any(|part| part.starts_with('.'))
 }
 
-/// What the path of a file within a folder of changes says; `None` when it fits no layout.
-pub(super) fn place(path: &str) -> Option<Place<'_>> {
+/// The number and name of the change that a file in a folder belongs to, and its part in it; `None` when it fits no layout.
+pub(super) fn place(path: &str) -> Option<(Number, String, Part)> {
     let (name, part) = match path.split_once('/') {
         None => kind(path)?,
         Some((folder, "up.sql")) => (folder, Part::Up),
         Some((folder, "down.sql")) => (folder, Part::Down),
         Some(_) => return None,
     };
-    Some(Place { number: number(name)?, name, part })
+    Some((number(name)?, name.to_owned(), part))
 }
 
 /// The name of a file without what says its kind, and its kind; `None` when it is of another kind.

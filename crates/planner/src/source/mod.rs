@@ -4,7 +4,6 @@
 //! [`LAYOUTS`]. Deliberately absent: reading the disk.
 
 mod layout;
-mod sections;
 
 pub use layout::LAYOUTS;
 
@@ -104,31 +103,26 @@ pub enum Error {
 pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     let name = file.path.clone();
     let (stem, part) = layout::kind(&name).ok_or_else(|| Error::NoLayout { file: file.shown.clone() })?;
-    match part {
-        Part::Down => Err(Error::Down { file: file.shown }),
-        Part::Up | Part::Toml => {
-            let folder = parent.filter(|parent| name == "up.sql" && layout::number(parent).is_some());
-            if let Some(folder) = folder {
-                file.path = format!("{folder}/{name}");
-            }
-            change(folder.unwrap_or(stem).to_owned(), part, file, None)
-        }
+    if part == Part::Down {
+        return Err(Error::Down { file: file.shown });
     }
+    let folder = parent.filter(|parent| name == "up.sql" && layout::number(parent).is_some());
+    if let Some(folder) = folder {
+        file.path = format!("{folder}/{name}");
+    }
+    change(folder.unwrap_or(stem), part, file, None)
 }
 
-/// The changes of a folder, in order. Files whose names begin with a dot are nobody's changes and left alone.
+/// The changes of a folder, in order. Files whose names begin with a dot are ignored.
 ///
 /// # Errors
 ///
 /// See [`Error`]; never retryable.
 pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
     let mut changes: BTreeMap<(Number, String), Parts> = BTreeMap::new();
-    for file in files {
-        if layout::is_nobodys(&file.path) {
-            continue;
-        }
-        let placed = layout::place(&file.path).map(|place| (place.number, place.name.to_owned(), place.part));
-        let (number, name, part) = placed.ok_or_else(|| Error::NoLayout { file: file.shown.clone() })?;
+    for file in files.into_iter().filter(|file| !layout::is_ignored(&file.path)) {
+        let (number, name, part) =
+            layout::place(&file.path).ok_or_else(|| Error::NoLayout { file: file.shown.clone() })?;
         let (up, down) = changes.entry((number, name)).or_default();
         let before = match part {
             Part::Down => down.replace(file.clone()),
@@ -158,28 +152,44 @@ fn in_order(changes: BTreeMap<(Number, String), Parts>) -> Result<Vec<Change>, E
             return Err(Error::Twice { what: "number", one, other: file.shown });
         }
         before = Some((number, file.shown.clone()));
-        ordered.push(change(name, part, file, down)?);
+        ordered.push(change(&name, part, file, down)?);
     }
     Ok(ordered)
 }
 
-fn change(name: String, part: Part, mut file: File, mut down: Option<File>) -> Result<Change, Error> {
+fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Result<Change, Error> {
     let source = Source::of(&file.path, file.text.as_bytes());
-    let language = if part == Part::Toml { Language::Toml } else { Language::Sql };
-    let own = (language == Language::Toml).then(|| crate::plan_file::name(&file.text)).flatten();
-    if language == Language::Sql {
-        let sections = sections::split(&file.text).map_err(|(line, problem)| Error::Sections {
-            file: file.shown.clone(),
-            line,
-            problem,
-        })?;
-        if let Some((above, below)) = sections {
-            let section = File { text: below.to_owned(), ..file.clone() };
-            file.text = above.to_owned();
-            down = down.or(Some(section));
-        }
+    if part == Part::Toml {
+        let name = crate::plan_file::name(&file.text).unwrap_or_else(|| plain(name));
+        return Ok(Change { name, language: Language::Toml, file, down, source });
     }
-    Ok(Change { name: own.unwrap_or_else(|| plain(&name)), language, file, down, source })
+    if let Some(at) = down_section(&file)? {
+        let text = file.text.split_off(at);
+        down.get_or_insert(File { text, ..file.clone() });
+    }
+    Ok(Change { name: plain(name), language: Language::Sql, file, down, source })
+}
+
+/// Where the down section begins, in a file of goose, sql-migrate or dbmate. Run as one script, such a file would undo itself.
+fn down_section(file: &File) -> Result<Option<usize>, Error> {
+    let (mut down, mut at) = (None, 0);
+    for (text, line) in file.text.split_inclusive('\n').zip(1..) {
+        let misplaced = |problem| Err(Error::Sections { file: file.shown.clone(), line, problem });
+        if is_heading(text, ["+goose down", "+migrate down", "migrate:down"]) && down.replace(at).is_some() {
+            return misplaced("a second section undoes the change: keep one");
+        }
+        if is_heading(text, ["+goose up", "+migrate up", "migrate:up"]) && down.is_some() {
+            return misplaced("what the change does stands below what undoes it: put it above");
+        }
+        at += text.len();
+    }
+    Ok(down)
+}
+
+fn is_heading(line: &str, headings: [&str; 3]) -> bool {
+    let comment = line.trim().strip_prefix("--").unwrap_or_default().trim().to_ascii_lowercase();
+    let mut rests = headings.iter().filter_map(|heading| comment.strip_prefix(heading));
+    rests.any(|rest| rest.is_empty() || rest.starts_with(char::is_whitespace))
 }
 
 /// The name of a file as a change may be called: spaces and what else has no place in a name become `_`.

@@ -2,13 +2,8 @@
 
 use super::{Change, File, file, folder};
 
-fn files(paths: &[&str]) -> Vec<File> {
-    let read = |path: &&str| File {
-        path: (*path).to_owned(),
-        shown: format!("migrations/{path}"),
-        text: format!("text of {path}"),
-    };
-    paths.iter().map(read).collect()
+fn read(path: &str) -> File {
+    File { path: path.to_owned(), shown: format!("migrations/{path}"), text: format!("text of {path}") }
 }
 
 fn shown(change: &Change) -> String {
@@ -17,12 +12,13 @@ fn shown(change: &Change) -> String {
 }
 
 fn check(paths: &[&str], expected: &[&str]) {
-    let changes = folder("migrations", files(paths)).unwrap_or_else(|error| panic!("{paths:?}: {error}"));
+    let changes = folder("migrations", paths.iter().copied().map(read).collect())
+        .unwrap_or_else(|error| panic!("{paths:?}: {error}"));
     assert_eq!(changes.iter().map(shown).collect::<Vec<_>>(), expected, "{paths:?}");
 }
 
 fn refused(paths: &[&str], expected: &str) {
-    let error = folder("migrations", files(paths)).unwrap_err().to_string();
+    let error = folder("migrations", paths.iter().copied().map(read).collect()).unwrap_err().to_string();
     assert!(error.starts_with(expected), "{paths:?}\n     got: {error}\nexpected: {expected}");
 }
 
@@ -75,23 +71,11 @@ fn what_has_no_place_in_a_name_is_left_out_of_it() {
 
 #[test]
 fn names_that_fit_no_layout_are_named_with_the_layouts() {
-    for path in [
-        "users.sql",
-        "0001.sql",
-        "0001_.sql",
-        "README.md",
-        "0001_a.txt",
-        "0001_a/b/up.sql",
-        "0001_a/other.sql",
-        "a/up.sql",
-        "1-_a.sql",
-        "_a.sql",
-        "0001_a",
-    ] {
-        refused(
-            &["0000_fine.sql", path],
-            &format!("migrations/{path}: the name fits no layout. Those that there are:\n"),
-        );
+    let unnumbered = ["users.sql", "0001.sql", "0001_.sql", "a/up.sql", "1-_a.sql", "_a.sql"];
+    let of_other_kinds = ["README.md", "0001_a.txt", "0001_a/b/up.sql", "0001_a/other.sql", "0001_a"];
+    for path in unnumbered.into_iter().chain(of_other_kinds) {
+        let expected = format!("migrations/{path}: the name fits no layout. Those that there are:\n");
+        refused(&["0000_fine.sql", path], &expected);
     }
 }
 
@@ -117,8 +101,7 @@ fn a_folder_without_changes_is_an_error() {
 }
 
 fn single(path: &str, parent: Option<&str>) -> String {
-    let read = files(&[path]).remove(0);
-    file(read, parent).map_or_else(|error| error.to_string(), |change| shown(&change))
+    file(read(path), parent).map_or_else(|error| error.to_string(), |change| shown(&change))
 }
 
 #[test]
@@ -148,11 +131,8 @@ fn a_section_that_undoes_is_not_run() {
         let change = with(&text).unwrap();
         assert_eq!(change.file.text, format!("{up}\nCREATE TABLE a ();\n"));
         assert_eq!(change.down.unwrap().text, format!("{down}\nDROP TABLE a;\n"));
-        assert_eq!(
-            change.source,
-            lockstep_core::Source::of("a.sql", text.as_bytes()),
-            "the hash is of the whole file"
-        );
+        let whole_file = lockstep_core::Source::of("a.sql", text.as_bytes());
+        assert_eq!(change.source, whole_file);
         let error = with(&format!("{down}\nx;\n{up}\ny;")).unwrap_err().to_string();
         assert!(error.starts_with("a.sql: line 3: what the change does stands below"), "{error}");
     }

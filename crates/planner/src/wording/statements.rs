@@ -6,6 +6,16 @@ use crate::wording::{Refused, refusal};
 type Entry = (&'static [&'static str], &'static str, &'static str);
 
 const BY_HAND: &str = "do it by hand on every node";
+const BY_HAND_WHEN_IDLE: &str = "do it by hand on every node, while no change is under way";
+const REWRITES: &str = "it rewrites the whole table while nobody can read it";
+const MAINTENANCE: &str = "it is maintenance of one server, not a change of the schema";
+const LOCKS: &str = "a lock on a table makes everybody wait";
+const OWN_LOCKS: &str = "leave it out: each step takes the lock that it needs, shortly";
+const TRUNCATE: Entry = (
+    &["TRUNCATE"],
+    "it takes all rows away at once, and nothing brings them back",
+    "use DELETE with `-- lockstep: irreversible`, which goes in batches; tables that the same file makes may be emptied",
+);
 
 /// The refusal for a statement; `begins` tells whether it begins with some words. The longest match counts.
 pub(crate) fn refusal(table: &[Entry], begins: impl Fn(&str) -> bool) -> Option<Refused> {
@@ -32,31 +42,11 @@ pub(crate) fn of_server(verb: &str, is_next: impl Fn(&str) -> bool) -> Option<Re
 }
 
 pub(crate) const POSTGRES: &[Entry] = &[
-    (
-        &["VACUUM FULL"],
-        "it rewrites the whole table while nobody can read it",
-        "use plain VACUUM by hand, or a tool that repacks online",
-    ),
-    (
-        &["VACUUM"],
-        "it is maintenance of one server, not a change of the schema",
-        "leave it to autovacuum, or run it by hand",
-    ),
-    (
-        &["CLUSTER"],
-        "it rewrites the whole table while nobody can read it",
-        "leave it out, or use a tool that repacks online",
-    ),
-    (
-        &["LOCK"],
-        "a lock on a table makes everybody wait",
-        "leave it out: each step takes the lock that it needs, shortly",
-    ),
-    (
-        &["TRUNCATE"],
-        "it takes all rows away at once, and nothing brings them back",
-        "use DELETE with `-- lockstep: irreversible`, which goes in batches; tables that the same file makes may be emptied",
-    ),
+    (&["VACUUM FULL"], REWRITES, "use plain VACUUM by hand, or a tool that repacks online"),
+    (&["VACUUM"], MAINTENANCE, "leave it to autovacuum, or run it by hand"),
+    (&["CLUSTER"], REWRITES, "leave it out, or use a tool that repacks online"),
+    (&["LOCK"], LOCKS, OWN_LOCKS),
+    TRUNCATE,
     (
         &["SELECT"],
         "a query changes nothing, and what its functions do is not known",
@@ -85,11 +75,7 @@ pub(crate) const POSTGRES: &[Entry] = &[
         BY_HAND,
     ),
     (&["CREATE TABLESPACE"], "a tablespace is a matter of the server, not of a change", BY_HAND),
-    (
-        &["CREATE EVENT TRIGGER"],
-        "it would run within every later step, and could stop it",
-        "do it by hand on every node, while no change is under way",
-    ),
+    (&["CREATE EVENT TRIGGER"], "it would run within every later step, and could stop it", BY_HAND_WHEN_IDLE),
     (&["DROP EVENT TRIGGER"], "what fires at schema changes is a matter of the server, not of a change", BY_HAND),
     (
         &["CREATE SUBSCRIPTION", "CREATE SERVER"],
@@ -99,7 +85,7 @@ pub(crate) const POSTGRES: &[Entry] = &[
     (
         &["ALTER EXTENSION"],
         "which versions are there is a matter of each server, and nothing brings the old one back",
-        "do it by hand on every node, while no change is under way",
+        BY_HAND_WHEN_IDLE,
     ),
     (
         &["ALTER SUBSCRIPTION", "DROP SUBSCRIPTION", "ALTER SERVER", "DROP SERVER", "DROP USER MAPPING"],
@@ -136,21 +122,9 @@ pub(crate) const POSTGRES: &[Entry] = &[
 ];
 
 pub(crate) const MYSQL: &[Entry] = &[
-    (
-        &["TRUNCATE"],
-        "it takes all rows away at once, and nothing brings them back",
-        "use DELETE with `-- lockstep: irreversible`, which goes in batches; tables that the same file makes may be emptied",
-    ),
-    (
-        &["OPTIMIZE", "ANALYZE", "REPAIR", "CHECK TABLE", "FLUSH"],
-        "it is maintenance of one server, not a change of the schema",
-        "run it by hand, or leave it out",
-    ),
-    (
-        &["LOCK TABLE", "LOCK TABLES"],
-        "a lock on a table makes everybody wait",
-        "leave it out: each step takes the lock that it needs, shortly",
-    ),
+    TRUNCATE,
+    (&["OPTIMIZE", "ANALYZE", "REPAIR", "CHECK TABLE", "FLUSH"], MAINTENANCE, "run it by hand, or leave it out"),
+    (&["LOCK TABLE", "LOCK TABLES"], LOCKS, OWN_LOCKS),
     (&["UNLOCK TABLES"], "a step holds no lock between its statements", "leave it out"),
     (&["USE"], "each agent works in its own database", "leave it out"),
     (&["SELECT", "DO"], "a query changes nothing, and what its functions do is not known", "leave it out"),

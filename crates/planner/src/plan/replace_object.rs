@@ -1,9 +1,9 @@
 //! A file that drops an object and makes it again means to change it. Both happen together: in between, requests would fail, and what a
 //! trigger or a constraint does would not be done.
 
-use crate::draft::{Draft, Drafts, Effect, Object};
+use crate::draft::{Draft, Drafts, Effect, Object, add_missing, one_by_one};
 use crate::name;
-use crate::plan::merge;
+use crate::plan::arrange::merge;
 use crate::script::Statement;
 use crate::wording::hazard;
 use lockstep_core::Engine;
@@ -11,7 +11,7 @@ use lockstep_core::step::{Action, ClientRequirement, Phase};
 use std::mem::take;
 
 /// Makes one step of the steps that drop an object and those that make it again; names as a hazard what cannot be joined.
-pub(crate) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
+pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
     let numbered = drafted.iter_mut().enumerate();
     let mut steps: Vec<(usize, Draft)> = numbered
         .flat_map(|(number, (_, drafts))| take(&mut drafts.steps).into_iter().map(move |draft| (number, draft)))
@@ -19,14 +19,12 @@ pub(crate) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
     let mut at = 0;
     while at < steps.len() {
         if let Some(end) = end(&steps[at..]) {
-            let (last, lines) =
-                (steps[at + end].0, steps[at..=at + end].iter().map(|(number, _)| drafted[*number].0.line));
-            let lines = lines.collect();
-            let group = steps.splice(at..=at + end, []).map(|(_, draft)| draft).collect();
-            let exchanged = Draft { lines, ..exchanged(engine, group) };
-            steps.insert(at, (last, exchanged));
-        } else if let Some(object) = gone(&steps[at].1)
-            && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| come(draft) == Some(object))
+            let group: Vec<(usize, Draft)> = steps.drain(at..=at + end).collect();
+            let (last, lines) = (group[end].0, group.iter().map(|(number, _)| drafted[*number].0.line).collect());
+            let exchanged = exchanged(engine, group.into_iter().map(|(_, draft)| draft).collect());
+            steps.insert(at, (last, Draft { lines, ..exchanged }));
+        } else if let Some(object) = dropped(&steps[at].1)
+            && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| created(draft) == Some(object))
         {
             let hazard = hazard!(AbsentMeanwhile(object, drafted[*maker].0.line)).to_string();
             let step = &mut steps[at].1.step;
@@ -34,10 +32,7 @@ pub(crate) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
                 step.needs_approval = true;
                 step.approval_reason.clone_from(&hazard);
             }
-            let hazards = &mut drafted[steps[at].0].1.hazards;
-            if !hazards.contains(&hazard) {
-                hazards.push(hazard);
-            }
+            add_missing(&mut drafted[steps[at].0].1.hazards, [hazard]);
         }
         at += 1;
     }
@@ -46,40 +41,39 @@ pub(crate) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
     }
 }
 
-fn gone(draft: &Draft) -> Option<&Object> {
+fn dropped(draft: &Draft) -> Option<&Object> {
     match &draft.effect {
         Some(Effect::Drops(object)) if !draft.is_of_own => Some(object),
         _ => None,
     }
 }
 
-fn come(draft: &Draft) -> Option<&Object> {
+fn created(draft: &Draft) -> Option<&Object> {
     match &draft.effect {
         Some(Effect::Makes(object)) => Some(object),
         _ => None,
     }
 }
 
-/// Where the exchange ends that begins here, if one does: all that it drops it makes again, and it does nothing else.
+/// The last step of the exchange that begins here, if any. An exchange recreates all that it drops, and does nothing else.
 fn end(steps: &[(usize, Draft)]) -> Option<usize> {
-    let mut owed = vec![gone(&steps.first()?.1)?];
-    let mut is_one_transaction = None;
+    let mut owed = vec![dropped(&steps.first()?.1)?];
+    let mut is_transactional = None;
     for (position, (_, draft)) in steps.iter().enumerate() {
-        if let Some(object) = gone(draft) {
-            steps[position..].iter().find(|(_, draft)| come(draft) == Some(object))?;
+        if let Some(object) = dropped(draft) {
+            steps[position..].iter().find(|(_, draft)| created(draft) == Some(object))?;
             owed.push(object);
         }
-        let made = come(draft);
-        owed.retain(|object| Some(*object) != made);
-        match (&draft.step.forward, &draft.effect) {
-            (_, None) => return None,
-            (Action::Nothing, _) => {}
-            (Action::Statements { transactional, .. }, _) => {
-                if *is_one_transaction.get_or_insert(*transactional) != *transactional {
-                    return None;
-                }
+        owed.retain(|object| Some(*object) != created(draft));
+        let fits = match &draft.step.forward {
+            Action::Nothing => true,
+            Action::Statements { transactional, .. } => {
+                *is_transactional.get_or_insert(transactional) == transactional
             }
-            _ => return None,
+            _ => false,
+        };
+        if !fits || draft.effect.is_none() {
+            return None;
         }
         if owed.is_empty() {
             return Some(position);
@@ -88,21 +82,20 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
     None
 }
 
-fn exchanged(engine: Engine, group: Vec<Draft>) -> Draft {
-    let mut group: Vec<Draft> = group.into_iter().filter(|draft| draft.step.forward != Action::Nothing).collect();
-    let objects: Vec<Object> = group.iter().filter_map(come).cloned().collect();
+fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
+    group.retain(|draft| draft.step.forward != Action::Nothing);
+    let names: Vec<String> = group.iter().filter_map(created).map(Object::to_string).collect();
     // Requests of running releases may name a column, or expect a type, that it had before.
-    let asks = |draft: &Draft| gone(draft).is_some_and(|object| ["view", "function"].contains(&object.kind));
+    let asks = |draft: &Draft| dropped(draft).is_some_and(|object| ["view", "function"].contains(&object.kind));
     let has_way_back = group.iter().all(|draft| draft.step.revert.is_some());
     let needs_approval = group.iter().any(|draft| draft.step.needs_approval && (asks(draft) || !has_way_back));
-    if matches!(engine, Engine::Mariadb | Engine::Mysql) {
+    if lockstep_sql::is_mysql(engine) {
         exchange_by_statement(engine, &mut group);
     }
     let mut drafts = group.into_iter();
     let mut joined = drafts.next().unwrap_or_else(|| Draft::new("", Phase::Expand, Action::Nothing, None));
     drafts.for_each(|draft| merge(&mut joined, draft));
     let step = &mut joined.step;
-    let names: Vec<String> = objects.iter().map(ToString::to_string).collect();
     step.name = format!("exchange {}", names[0]);
     if names.len() > 1 {
         step.name.push_str(&format!(" and {} more", names.len() - 1));
@@ -124,14 +117,12 @@ fn exchanged(engine: Engine, group: Vec<Draft>) -> Draft {
 fn join_alter_table(statements: &mut Vec<String>) {
     let (drop, add) = (" DROP CONSTRAINT ", " ADD CONSTRAINT ");
     for at in (1..statements.len()).rev() {
-        let (Some((before, _)), Some((after, added))) =
-            (statements[at - 1].split_once(drop), statements[at].split_once(add))
-        else {
-            continue;
-        };
-        if before == after && before.starts_with("ALTER TABLE ") {
-            let added = format!(",{add}{added}");
-            statements[at - 1].push_str(&added);
+        if let Some((before, _)) = statements[at - 1].split_once(drop)
+            && let Some((after, added)) = statements[at].split_once(add)
+            && before == after
+            && before.starts_with("ALTER TABLE ")
+        {
+            statements[at - 1] = format!("{},{add}{added}", statements[at - 1]);
             statements.remove(at);
         }
     }
@@ -139,16 +130,10 @@ fn join_alter_table(statements: &mut Vec<String>) {
 
 /// MariaDB and MySQL have no transactions for DDL: there one statement replaces an object, and a foreign key is never without a twin.
 fn exchange_by_statement(engine: Engine, group: &mut [Draft]) {
-    let pairs: Vec<(usize, usize)> = group
-        .iter()
-        .enumerate()
-        .filter_map(|(from, draft)| {
-            let object = gone(draft)?;
-            Some((from, group.iter().position(|draft| come(draft) == Some(object))?))
-        })
-        .collect();
-    for (from, to) in pairs {
-        let Some(object) = gone(&group[from]).cloned() else { continue };
+    let none = || one_by_one(Vec::new());
+    for from in 0..group.len() {
+        let Some(object) = dropped(&group[from]).cloned() else { continue };
+        let Some(to) = group.iter().position(|draft| created(draft) == Some(&object)) else { continue };
         let (drop, add) = (group[from].step.clone(), group[to].step.clone());
         if object.kind == "constraint" {
             let beside = |dropping: &Action, adding: &Action| keep_beside(&object, dropping, adding);
@@ -165,10 +150,6 @@ fn exchange_by_statement(engine: Engine, group: &mut [Draft]) {
     }
 }
 
-fn none() -> Action {
-    Action::Statements { statements: Vec::new(), transactional: false }
-}
-
 fn replacing(action: Action) -> Action {
     let Action::Statements { mut statements, transactional } = action else { return action };
     for statement in &mut statements {
@@ -179,7 +160,7 @@ fn replacing(action: Action) -> Action {
     Action::Statements { statements, transactional }
 }
 
-/// A second key, as the new one, stands beside the old one until that was exchanged.
+/// A twin of the new foreign key stays in force while the old key is dropped and the new one is added.
 fn keep_beside(object: &Object, drop: &Action, add: &Action) -> Option<Action> {
     let (Action::Statements { statements: drop, .. }, Action::Statements { statements: add, .. }) = (drop, add)
     else {
@@ -192,22 +173,16 @@ fn keep_beside(object: &Object, drop: &Action, add: &Action) -> Option<Action> {
     };
     let is_short = name.chars().count() + "lockstep_".len() <= 64;
     let statements = [renamed(add), drop.clone(), add.clone(), renamed(&drop[..1])].concat();
-    is_short.then_some(Action::Statements { statements, transactional: false })
+    is_short.then(|| one_by_one(statements))
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::{Catalog, Target, plan, replay};
-    use lockstep_core::Engine;
-
     #[test]
     fn an_exchange_that_nothing_undoes_waits_for_approval() {
-        let target = Target { engine: Engine::Postgres, version: 15 };
-        let mut catalog = Catalog::of(Default::default(), Default::default());
         let schema = "CREATE TABLE users (id bigint PRIMARY KEY); CREATE POLICY own ON users USING (id > 0);";
-        replay(target, "schema.sql", schema, &mut catalog).unwrap();
         let change = "DROP POLICY own ON users; CREATE POLICY own ON users USING (id > 1);";
-        let steps = plan(target, "change.sql", "change", change, &mut catalog).unwrap().change.steps;
+        let steps = crate::plan::postgres_steps(schema, change).unwrap();
         assert_eq!(steps.len(), 1);
         assert!(steps[0].revert.is_none() && steps[0].needs_approval);
     }

@@ -2,34 +2,26 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
-use crate::plan::Target;
 use crate::script::Statement;
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
 use std::collections::BTreeSet;
 
-/// Tables and columns, with their tables; the table itself has no column.
-type Names = BTreeSet<(String, String)>;
+/// Pairs of a table and a column; an empty column stands for the table itself.
+pub(super) type Names = BTreeSet<(String, String)>;
 
-/// Statements of a file that copied rows, with what they read.
-#[derive(Default)]
-pub(crate) struct Copies {
-    /// By the lines of the statements.
-    read: Vec<(usize, Names)>,
+/// The statements of a file that have copied rows so far.
+pub(super) struct Copies {
+    pub(super) engine: Engine,
+    /// The line of each, and what it read.
+    pub(super) read: Vec<(usize, Names)>,
 }
 
 impl Copies {
     /// Notes what the statement copies from, if it copies rows of tables in use.
-    pub(crate) fn note(
-        &mut self,
-        target: Target,
-        statement: &Statement,
-        names: &Names,
-        catalog: &Catalog,
-        drafts: &Drafts,
-    ) {
-        let words = words(target.engine, &statement.sql);
+    pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &Drafts) {
+        let words = words(self.engine, &statement.sql);
         let says = |word: &str| words.iter().any(|said| said == word);
         let first = words.first().map(String::as_str);
         let is_update = first == Some("update");
@@ -48,19 +40,23 @@ impl Copies {
                 && says(&bare(table))
                 && (column.is_empty() || says(&column.to_lowercase()) || says("*"))
         };
-        let read: Names = names.iter().filter(is_read).cloned().collect();
-        if !read.is_empty() {
-            self.read.push((statement.line, read));
-        }
+        self.read.push((statement.line, names.iter().filter(is_read).cloned().collect()));
     }
 
-    /// Says so where the statement drops what another one has copied.
-    pub(crate) fn name_lost(&self, target: Target, statement: &Statement, gone: &Names, drafts: &mut Drafts) {
-        if !words(target.engine, &statement.sql).iter().any(|word| word == "drop") {
+    /// Adds a hazard if the statement drops what an earlier one has copied. `now` has the names of the tables that it touches.
+    pub(super) fn warn_of_lost_writes(
+        &self,
+        statement: &Statement,
+        before: &Names,
+        now: &Names,
+        drafts: &mut Drafts,
+    ) {
+        if !words(self.engine, &statement.sql).iter().any(|word| word == "drop") {
             return;
         }
+        let is_gone = |name: &&(String, String)| drafts.touches.contains(&name.0) && !now.contains(*name);
         let lost =
-            self.read.iter().find_map(|(line, read)| gone.intersection(read).next().map(|name| (line, name)));
+            self.read.iter().find_map(|(line, read)| Some((line, read.intersection(before).find(is_gone)?)));
         let Some((line, (table, column))) = lost else { return };
         let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
         let hazard = hazard!(WritesAfterCopyLost(what, line));

@@ -1,0 +1,185 @@
+//! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
+
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing};
+use crate::script::Statement;
+use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
+use std::collections::BTreeSet;
+
+/// Orders the steps by phase, as far as that keeps their meaning: a statement never overtakes an unfinished earlier one on the same
+/// table, unless they are about different columns.
+pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Vec<Draft> {
+    let mut done: Vec<Draft> = Vec::new();
+    let mut segment: Vec<Placed> = Vec::new();
+    // The segment's statements that are unfinished after its Expand steps.
+    let mut busy: Vec<&Drafts> = Vec::new();
+    for (statement, drafts) in drafted {
+        if busy.iter().any(|before| meet(before, drafts)) {
+            done.extend(by_phase(std::mem::take(&mut segment)));
+            busy.clear();
+        }
+        if drafts.steps.iter().any(|draft| draft.step.phase != Phase::Expand) {
+            busy.push(drafts);
+        }
+        segment.extend(placed(statement.line, &drafts.steps));
+    }
+    done.extend(by_phase(segment));
+    // A step that another one follows cannot wait for days.
+    let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
+    steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
+    let_releases_overlap(&mut done);
+    number_equal_names(&mut done);
+    done
+}
+
+/// A step, and the furthest phase that its statement has reached with it: a step that its rule puts behind a later phase stays there.
+struct Placed {
+    reached: Phase,
+    draft: Draft,
+}
+
+fn placed(line: usize, steps: &[Draft]) -> impl Iterator<Item = Placed> {
+    let (mut reached, mut furthest) = (Phase::Expand, Phase::Expand);
+    steps.iter().cloned().map(move |mut draft| {
+        reached = draft.step.phase.max(match draft.begins {
+            None => reached,
+            Some(Begins::Beside) => Phase::Expand,
+            Some(Begins::After) => furthest,
+        });
+        furthest = furthest.max(reached);
+        draft.lines.insert(line);
+        Placed { reached, draft }
+    })
+}
+
+/// True when a statement touches what an earlier one touches. `*` stands for every table.
+fn meet(before: &Drafts, drafts: &Drafts) -> bool {
+    let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == EVERYTHING));
+    let is_shared = drafts.touches.iter().any(|table| before.touches.contains(table))
+        || (is_wide && !before.touches.is_empty() && !drafts.touches.is_empty());
+    is_shared && !before.is_apart_from(drafts)
+}
+
+fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> {
+    segment.sort_by_key(|placed| placed.reached);
+    // Everything is hidden before anything is dropped.
+    let stays = |Placed { draft, .. }: &Placed| !draft.step.is_housekeeping && draft.role != Some(Role::Hiding);
+    let tail = segment.iter().rposition(stays).map_or(0, |last| last + 1);
+    segment[tail..].sort_by_key(|placed| placed.draft.step.is_housekeeping);
+    let mut merged: Vec<Placed> = Vec::new();
+    for placed in segment {
+        match merged.last_mut() {
+            Some(before) if before.reached == placed.reached && fit_together(&before.draft, &placed.draft) => {
+                merge(&mut before.draft, placed.draft);
+            }
+            _ => merged.push(placed),
+        }
+    }
+    merged.into_iter().map(|placed| placed.draft)
+}
+
+/// True when two steps can be one transaction without locking a second table in use while the first is locked, or when both only
+/// tell clients something.
+fn fit_together(before: &Draft, after: &Draft) -> bool {
+    let (one, other) = (&before.step, &after.step);
+    let is_alike = one.phase == other.phase
+        && one.requires == other.requires
+        && one.needs_approval == other.needs_approval
+        && one.is_scaffolding == other.is_scaffolding
+        && one.is_housekeeping == other.is_housekeeping
+        && one.restores_at_once == other.restores_at_once
+        && one.revert.is_some() == other.revert.is_some();
+    let is_one_table = one.targets.iter().chain(&other.targets).collect::<BTreeSet<_>>().len() <= 1;
+    // A revert of several transactions must not become one.
+    let autocommits = |step: &Step| matches!(step.revert, Some(Action::Statements { transactional: false, .. }));
+    let shares_transaction = |draft: &Draft| !draft.impact.scans && !autocommits(&draft.step);
+    let fit = match (&one.forward, &other.forward) {
+        // A revert that does something must not get lost.
+        (Action::Nothing, Action::Nothing) => one.revert == Some(Action::Nothing) && other.revert == one.revert,
+        (Action::Statements { transactional: true, .. }, Action::Statements { transactional: true, .. }) => {
+            is_one_table && shares_transaction(before) && shares_transaction(after)
+        }
+        (Action::Statements { transactional: false, .. }, Action::Statements { transactional: false, .. }) => {
+            is_one_table && before.joins && after.joins
+        }
+        _ => false,
+    };
+    is_alike && fit
+}
+
+/// The name and the approval reason of a merged step must each fit in one line.
+const JOINED_BYTES_MAX: usize = 250;
+
+fn join_in_line(into: &mut String, separator: &str, more: &str) {
+    const AND_MORE: &str = " and more";
+    if into.len() + more.len() <= JOINED_BYTES_MAX {
+        into.push_str(if into.is_empty() { "" } else { separator });
+        into.push_str(more);
+    } else if !into.ends_with(AND_MORE) {
+        into.push_str(AND_MORE);
+    }
+}
+
+/// Makes one step of two.
+pub(super) fn merge(before: &mut Draft, after: Draft) {
+    let Draft { step, impact, why, lines, .. } = after;
+    let keeps_name = is_switch(before) || step.name == before.step.name;
+    let into = &mut before.step;
+    if let (Action::Statements { statements, .. }, Action::Statements { statements: more, .. }) =
+        (&mut into.forward, step.forward)
+    {
+        statements.extend(more);
+    }
+    if !into.approval_reason.contains(&step.approval_reason) {
+        join_in_line(&mut into.approval_reason, "; ", &step.approval_reason);
+    }
+    // What was done last is undone first.
+    match (&mut into.revert, step.revert) {
+        (Some(Action::Statements { statements, .. }), Some(Action::Statements { statements: more, .. })) => {
+            statements.splice(0..0, more);
+        }
+        // What leaves no trace has nothing to undo.
+        (Some(nothing @ Action::Nothing), Some(more)) => *nothing = more,
+        _ => {}
+    }
+    if !keeps_name {
+        join_in_line(&mut into.name, ", ", &step.name);
+    }
+    add_missing(&mut into.preconditions, step.preconditions);
+    into.targets.extend(step.targets);
+    into.targets.sort();
+    into.targets.dedup();
+    before.lines.extend(lines);
+    add_missing(&mut before.impact.locks, impact.locks);
+    before.impact.rewrites |= impact.rewrites;
+    if !before.why.contains(&why) {
+        before.why = format!("{} {why}", before.why);
+    }
+}
+
+pub(super) fn is_switch(draft: &Draft) -> bool {
+    matches!(draft.step.phase, Phase::SwitchWrites | Phase::SwitchReads)
+}
+
+/// The database serves the old and the new release until the first Contract step, so the switches before that step break neither.
+fn let_releases_overlap(steps: &mut [Draft]) {
+    let Some(first) = steps.iter().position(is_switch) else { return };
+    let count = steps[first..].iter().take_while(|draft| is_switch(draft)).count();
+    let (switches, rest) = steps[first..].split_at_mut(count);
+    let waits = switches.iter().any(|switch| switch.step.requires == ClientRequirement::Understands);
+    if let Some(next) = rest.first_mut().filter(|next| waits && next.step.phase == Phase::Contract) {
+        next.step.requires = ClientRequirement::Understands;
+        switches.iter_mut().for_each(|switch| switch.step.requires = ClientRequirement::Upgraded);
+    }
+}
+
+/// The steps of a change need distinct names.
+fn number_equal_names(steps: &mut [Draft]) {
+    let mut taken = BTreeSet::new();
+    for Draft { step, .. } in steps {
+        let (plain, mut number) = (step.name.clone(), 1);
+        while !taken.insert(step.name.clone()) {
+            number += 1;
+            step.name = format!("{plain} ({number})");
+        }
+    }
+}

@@ -1,0 +1,295 @@
+//! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
+
+mod arrange;
+mod lost_writes;
+mod recreate_table;
+mod replace_object;
+
+use crate::catalog::Catalog;
+use crate::draft::{Draft, Drafts, Impact};
+use crate::script::{self, Directive, LeftOut, Script, Statement};
+use crate::wording::{Hazard, hazard};
+use crate::{footprint, rules};
+use lockstep_core::Engine;
+use lockstep_core::change::Spec;
+use lockstep_core::step::{Action, Phase};
+use lost_writes::{Copies, Names};
+use serde::Serialize;
+use std::collections::BTreeSet;
+
+/// What a plan is made for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Target {
+    /// The engine.
+    pub engine: Engine,
+    /// Its version, the lowest of all nodes: the major one, for MariaDB and MySQL a hundred times that and the minor one (1011 for
+    /// 10.11). Rules that need a newer one are not used.
+    pub version: u32,
+}
+
+/// A change, planned and explained.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Plan {
+    /// What would be submitted.
+    pub change: Spec,
+    /// One for each step of the change, in order; none when the steps were written by hand.
+    pub notes: Vec<Note>,
+    /// One for each statement of the file, in order; none when the steps were written by hand.
+    pub statements: Vec<Explained>,
+    /// What the file says and is not run, in order.
+    pub left_out: Vec<LeftOut>,
+    /// What a person should know of the file as a whole.
+    pub remarks: Vec<String>,
+}
+
+/// Why a step is there, and what it costs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Note {
+    /// Lines of the statements that it is for.
+    pub lines: Vec<usize>,
+    /// In a sentence.
+    pub why: String,
+    /// What it costs others.
+    pub impact: Impact,
+}
+
+/// What would have happened to a statement, had it been run as it stands.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Explained {
+    /// Of its first word, counted from 1.
+    pub line: usize,
+    /// As written.
+    pub sql: String,
+    /// What it would have cost; `None` when it is run just so.
+    pub as_written: Option<Impact>,
+    /// What a person should know.
+    pub hazards: Vec<String>,
+}
+
+/// The file cannot be planned. Nothing was submitted.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// The text is no list of statements.
+    #[error("{file}: {source}")]
+    Script {
+        /// The file's name.
+        file: String,
+        /// What is wrong, and where.
+        source: script::Error,
+    },
+    /// A statement that cannot be made safe as it stands.
+    #[error("{file}: line {line}: {refusal}")]
+    Refused {
+        /// The file's name.
+        file: String,
+        /// Of the statement's first word.
+        line: usize,
+        /// Why, and what would make it safe.
+        refusal: Refusal,
+    },
+    /// The steps make no change that a cluster takes.
+    #[error("{file}: {problem}")]
+    Change {
+        /// The file's name.
+        file: String,
+        /// What is wrong.
+        problem: String,
+    },
+    /// A plan file with its steps written by hand that is not valid. The text names the file.
+    #[error("{0}")]
+    PlanFile(String),
+}
+
+/// Why a statement is not planned, and what would make it so.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{reason}; {remedy}")]
+pub struct Refusal {
+    /// Why.
+    pub reason: String,
+    /// What to do.
+    pub remedy: String,
+    /// Set when an object is not as the statement needs it, and nothing else is wrong.
+    pub finding: Option<Finding>,
+}
+
+/// An object that stands in a statement's way; its name as the catalog has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// The statement would make what already exists.
+    Exists(String),
+    /// The statement needs what does not exist.
+    Missing(String),
+}
+
+impl Refusal {
+    /// A refusal.
+    pub fn new(reason: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { reason: reason.into(), remedy: remedy.into(), finding: None }
+    }
+
+    /// The statement would make `name`, which already exists.
+    pub fn exists(name: &str, reason: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { finding: Some(Finding::Exists(name.to_owned())), ..Self::new(reason, remedy) }
+    }
+
+    /// The statement needs `name`, which does not exist.
+    pub fn missing(name: &str, reason: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { finding: Some(Finding::Missing(name.to_owned())), ..Self::new(reason, remedy) }
+    }
+}
+
+/// Plans a file. `name` becomes the name of the change. The catalog is moved on to what it will be after the change.
+///
+/// # Errors
+///
+/// See [`Error`]; never retryable. The catalog is then somewhere in between.
+pub fn plan(target: Target, file: &str, name: &str, text: &str, catalog: &mut Catalog) -> Result<Plan, Error> {
+    plan_script(target, file, name, &read(target, file, text)?, catalog)
+}
+
+/// Plans a file that was read.
+pub(crate) fn plan_script(
+    target: Target,
+    file: &str,
+    name: &str,
+    script: &Script,
+    catalog: &mut Catalog,
+) -> Result<Plan, Error> {
+    let Script { statements, left_out, is_blank } = script;
+    let invalid = |problem: String| Error::Change { file: file.to_owned(), problem };
+    if *is_blank {
+        return Err(invalid("it is empty: what is the change?".to_owned()));
+    }
+    let before = catalog.clone();
+    let mut created = BTreeSet::new();
+    let drafted =
+        draft(target, file, statements, catalog, |now| created.extend(footprint::created(&before, now)))?;
+    let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
+    let mut steps = arrange::arrange(&drafted);
+    let explained = explain(drafted, &steps);
+    if steps.is_empty() {
+        // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
+        let lines = [statements.first().map_or(1, |statement| statement.line)].into();
+        let nothing = Draft { lines, ..Draft::traceless("nothing to do", Phase::Expand, Action::Nothing) };
+        steps.push(nothing.why("The database is as the statements want it."));
+    }
+    steps.iter_mut().for_each(|draft| draft.step.is_heavy = is_heavy(draft));
+    let with_note =
+        |Draft { step, lines, why, impact, .. }| (step, Note { lines: Vec::from_iter(lines), why, impact });
+    let (steps, notes) = steps.into_iter().map(with_note).unzip();
+    let change = Spec {
+        name: name.to_owned(),
+        engine: target.engine,
+        description: String::new(),
+        steps,
+        block_deadline_ms: Spec::BLOCK_DEADLINE_DEFAULT_MS,
+        retention_ms: None,
+        source: None,
+        limits: Default::default(),
+        footprint,
+        is_urgent: false,
+        canary: None,
+    };
+    match change.problem() {
+        Some(problem) => Err(invalid(problem.to_string())),
+        None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
+    }
+}
+
+/// True for a step that goes through all rows of a table, unless the table is known to be small.
+fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
+    const SMALL_ROWS_MAX: u64 = 50_000;
+    let reads_all = impact.scans || impact.rewrites || matches!(step.forward, Action::Backfill(_));
+    reads_all && impact.rows_estimate.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+}
+
+/// Reads a file.
+pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Error> {
+    script::parse(target.engine, text).map_err(|source| Error::Script { file: file.to_owned(), source })
+}
+
+/// Drafts each statement by its engine's rules. Afterwards the catalog treats what the file created as in use.
+fn draft<'a>(
+    target: Target,
+    file: &str,
+    statements: &'a [Statement],
+    catalog: &mut Catalog,
+    mut after_each: impl FnMut(&Catalog),
+) -> Result<Vec<(&'a Statement, Drafts)>, Error> {
+    let mut drafted = Vec::with_capacity(statements.len());
+    let mut names = names(catalog, catalog.schema.tables.keys());
+    let mut copies = Copies { engine: target.engine, read: Vec::new() };
+    let mut rest = statements;
+    while let Some(statement) = rest.first() {
+        let refused = |refusal| Error::Refused { file: file.to_owned(), line: statement.line, refusal };
+        let (taken, drafts) = rules::plan(target, rest, catalog);
+        let mut drafts = drafts.map_err(refused)?;
+        after_each(catalog);
+        let now = self::names(catalog, &drafts.touches);
+        copies.warn_of_lost_writes(statement, &names, &now, &mut drafts);
+        copies.note(statement, &names, catalog, &drafts);
+        drafts.makes_names = !now.is_subset(&names);
+        names.retain(|(table, _)| !drafts.touches.contains(table));
+        names.extend(now);
+        recreate_table::bring_back(&drafted, &mut drafts);
+        guard_irreversible_steps(statement, &mut drafts);
+        drafts.extend_scaffolding();
+        drafted.push((statement, drafts));
+        drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
+        rest = &rest[taken..];
+    }
+    replace_object::join(target.engine, &mut drafted);
+    catalog.end_change();
+    Ok(drafted)
+}
+
+/// The names of the known ones among these tables, and of their columns.
+fn names<'a>(catalog: &Catalog, tables: impl IntoIterator<Item = &'a String>) -> Names {
+    let mut names = Names::new();
+    for (table, known) in tables.into_iter().filter_map(|table| catalog.schema.tables.get_key_value(table)) {
+        let columns = known.columns.iter().map(|column| column.name.clone());
+        names.extend(columns.chain([String::new()]).map(|column| (table.clone(), column)));
+    }
+    names
+}
+
+/// A step without a revert needs approval. A Contract step has that anyway, and dropping what the change itself created loses nothing.
+fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
+    for draft in drafts.steps.iter_mut().filter(|draft| draft.is_of_own) {
+        (draft.step.needs_approval, draft.step.is_housekeeping) = (false, false);
+    }
+    let has_no_way_back = |draft: &&mut Draft| draft.step.revert.is_none() && draft.step.phase != Phase::Contract;
+    let accepted = statement.says(&Directive::Irreversible);
+    for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
+        draft.step.needs_approval |= !accepted;
+        let name = &draft.step.name;
+        let hazard = if accepted { hazard!(IrreversibleAccepted(name)) } else { hazard!(Irreversible(name)) };
+        drafts.hazards.push(hazard.to_string());
+    }
+}
+
+/// Explains each statement. Applications learn the phase of the change, not of each statement, so a table or column that is only
+/// created after the first switch is a hazard.
+fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained> {
+    let creating = drafted.iter().filter(|(_, drafts)| drafts.makes_names);
+    let creating_lines: BTreeSet<usize> = creating.map(|(statement, _)| statement.line).collect();
+    let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
+    let explain_one = |(statement, mut drafts): (&Statement, Drafts)| {
+        let line = statement.line;
+        let first_step = steps.iter().position(|draft| draft.lines.contains(&line));
+        if creating_lines.contains(&line) && first_step.is_some_and(|first| first > first_switch) {
+            drafts.warn(Hazard::AnnouncedTooEarly);
+        }
+        Explained { line, sql: statement.sql.clone(), as_written: drafts.as_written, hazards: drafts.hazards }
+    };
+    drafted.into_iter().map(explain_one).collect()
+}
+
+/// The steps of a change on PostgreSQL 15.
+#[cfg(test)]
+pub(crate) fn postgres_steps(schema: &str, change: &str) -> Result<Vec<lockstep_core::Step>, Error> {
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    crate::replay(target, "schema.sql", schema, &mut catalog).unwrap();
+    Ok(plan(target, "change.sql", "change", change, &mut catalog)?.change.steps)
+}

@@ -1,0 +1,50 @@
+//! When a change creates a table and drops it again, the statements that built the table revert the drop.
+
+use crate::draft::{Draft, Drafts, EVERYTHING};
+use crate::script::Statement;
+use lockstep_core::step::Action;
+
+/// Gives a revert to the steps that drop a table of the same change, if earlier steps can rebuild it as it was.
+pub(super) fn bring_back(before: &[(&Statement, Drafts)], drafts: &mut Drafts) {
+    for draft in drafts.steps.iter_mut().filter(|draft| draft.step.revert.is_none()) {
+        let Some(history) = draft.drops.as_ref().and_then(|table| history(before, table)) else { continue };
+        let Action::Statements { transactional, .. } = draft.step.forward else { continue };
+        let mut statements = Vec::new();
+        for Draft { step, .. } in history {
+            if let Action::Statements { statements: more, .. } = &step.forward {
+                statements.extend_from_slice(more);
+            }
+            draft.step.targets.extend_from_slice(&step.targets);
+        }
+        draft.step.revert = Some(Action::Statements { statements, transactional });
+        draft.step.targets.sort();
+        draft.step.targets.dedup();
+    }
+}
+
+/// All steps on the table since it was created. `None` if they involve other tables that remain, or fill it in batches.
+fn history<'a>(before: &'a [(&Statement, Drafts)], table: &str) -> Option<Vec<&'a Draft>> {
+    let from = before.iter().rposition(|(_, drafts)| drops(drafts, table)).map_or(0, |at| at + 1);
+    let later = &before[from..];
+    let (_, first) = later.iter().find(|(_, drafts)| concerns(drafts, table))?;
+    first.steps.first().filter(|draft| draft.creates.as_deref() == Some(table))?;
+    let mut history: Vec<&Draft> = Vec::new();
+    for (at, (_, drafts)) in later.iter().enumerate().filter(|(_, (_, drafts))| concerns(drafts, table)) {
+        match drafts.subject()? {
+            subject if subject == table || subject == EVERYTHING => history.extend(&drafts.steps),
+            // What another table had to do with it was dropped with that table.
+            other if later[at..].iter().any(|(_, drafts)| drops(drafts, other)) => {}
+            _ => return None,
+        }
+    }
+    history.iter().all(|draft| !matches!(draft.step.forward, Action::Backfill(_))).then_some(history)
+}
+
+fn drops(drafts: &Drafts, table: &str) -> bool {
+    drafts.steps.iter().any(|draft| draft.drops.as_deref() == Some(table))
+}
+
+fn concerns(drafts: &Drafts, table: &str) -> bool {
+    let locks = |draft: &Draft| draft.impact.locks.iter().any(|lock| lock.table == table);
+    drafts.touches.iter().any(|touched| touched == table) || drafts.steps.iter().any(locks)
+}
