@@ -18,6 +18,7 @@ pub fn step(name: &str, phase: Phase, forward: Action, revert: Option<Action>) -
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,
         prediction: None,

@@ -261,3 +261,12 @@ async fn no_function_runs_as_a_superuser_for_sampled_rows() {
     let outcome = rehearse(stand.database(), &[change(plan.change.steps, &[])], options).await.unwrap();
     assert!(outcome.predictions.iter().any(|one| one.prediction.rows > 0), "{outcome:?}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_row_that_refers_to_existing_rows_is_no_failure() {
+    let before = "CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE users (id int PRIMARY KEY, team int REFERENCES teams);
+                  INSERT INTO teams VALUES (1);";
+    let (_ground, stand, plan) = planned(before, "INSERT INTO users VALUES (1, 1);").await;
+    let outcome = rehearse(stand.database(), &[change(plan.change.steps, &[])], REHEARSAL).await;
+    assert!(matches!(outcome, Err(Impossible::NeedsRows { .. })), "{outcome:?}");
+}

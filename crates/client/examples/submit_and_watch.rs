@@ -57,6 +57,7 @@ fn spec(engine: Engine) -> Spec {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,
         prediction: None,

@@ -1,11 +1,11 @@
 //! Which clients can run on the schema in use, and which phase of each change is announced to them.
 
-use crate::change::{Change, StepRecord, StepStatus};
+use crate::change::{Change, Spec, StepRecord, StepStatus};
 use crate::ids::Version;
 use crate::in_flight::{InFlight, Stage};
 use crate::session::{Compatibility, Incompatibility, Session};
 use crate::state::State;
-use crate::step::{ClientRequirement, Phase};
+use crate::step::{ClientRequirement, Phase, Step};
 
 impl State {
     /// Why a client cannot run on what it may meet on some node now; `None` if it can.
@@ -91,7 +91,24 @@ impl Compatibility {
 
 impl StepRecord {
     fn is_needed(&self) -> bool {
-        !self.is_contract() && self.step.requires != ClientRequirement::Upgraded
+        !self.is_rollback() && self.step.is_needed_by_new_release()
+    }
+}
+
+impl Step {
+    /// True when a release that needs the change cannot start before this step has settled.
+    #[must_use]
+    pub fn is_needed_by_new_release(&self) -> bool {
+        self.phase != Phase::Contract && self.requires != ClientRequirement::Upgraded && !self.can_follow_release
+    }
+}
+
+impl Spec {
+    /// The first step that the new release needs, but that runs only after the old release has left. The two cannot overlap then.
+    #[must_use]
+    pub fn step_between_releases(&self) -> Option<&Step> {
+        let mut late = self.steps.iter().skip_while(|step| step.requires == ClientRequirement::Nothing);
+        late.find(|step| step.is_needed_by_new_release())
     }
 }
 

@@ -152,6 +152,18 @@ impl Footprint {
         self.written().any(|object| ["data", "rows", "object"].contains(&object.kind.as_str()))
     }
 
+    /// True when it alters only other tables and views than these. Anybody may use a function or a type. A name without a schema
+    /// stands for that table in every schema.
+    pub(crate) fn spares(&self, used: &BTreeSet<String>) -> bool {
+        const NAMED: [&str; 4] = ["table", "view", "sequence", "name"];
+        self.written().all(|object| {
+            let owner = folded(object.owner());
+            let is_used = |name: &String| owner == folded(name) || owner.ends_with(&format!(".{}", folded(name)));
+            let is_named = object.table.is_some() || NAMED.contains(&object.kind.as_str());
+            (is_named || owner.contains(HELPER)) && !used.iter().any(is_used)
+        })
+    }
+
     /// Objects that it only reads.
     pub fn read(&self) -> impl Iterator<Item = &Object> {
         let read = self.claims.iter().filter(|claim| !claim.writes).map(|claim| &claim.object);

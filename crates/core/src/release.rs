@@ -2,6 +2,7 @@
 
 use crate::change::NAME_BYTES_MAX;
 use crate::connection::{Attribution, Login};
+use crate::footprint::Footprint;
 use crate::ids::{LogIndex, Timestamp};
 use crate::session::Compatibility;
 use crate::state::State;
@@ -18,6 +19,9 @@ pub const RELEASES_MAX: usize = 2_000;
 
 /// How many of those that the sessions of one identity have declared.
 pub const RELEASES_PER_CLIENT_MAX: usize = 100;
+
+/// The size of all names of tables that one release declares.
+pub const USES_BYTES_MAX: usize = 16 * 1_024;
 
 /// The longest reservation, in milliseconds.
 pub const RESERVATION_MAX_MS: u64 = 24 * 60 * 60 * 1_000;
@@ -53,13 +57,23 @@ pub struct Declaration {
     pub gone_after_ms: Option<u64>,
     /// While it is the newest release of its application, this many earlier ones must remain able to run.
     pub keeps: u32,
+    /// All tables and views that it uses, with or without their schema. Empty: it may use any.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub uses: BTreeSet<String>,
 }
 
 impl Declaration {
     /// Of a release that keeps the one before it.
     #[must_use]
     pub fn new(compatibility: Compatibility) -> Self {
-        Self { compatibility, logins: BTreeSet::new(), gone_after_ms: None, keeps: 1 }
+        Self { compatibility, logins: BTreeSet::new(), gone_after_ms: None, keeps: 1, uses: BTreeSet::new() }
+    }
+
+    /// True when the change cannot break the release: the release knows it, or uses nothing that it alters.
+    #[must_use]
+    pub fn tolerates(&self, change: &str, footprint: Option<&Footprint>) -> bool {
+        let is_spared = !self.uses.is_empty() && footprint.is_some_and(|footprint| footprint.spares(&self.uses));
+        is_spared || self.compatibility.knows(change)
     }
 }
 

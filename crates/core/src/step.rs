@@ -81,6 +81,9 @@ pub struct Step {
     /// True: what it takes away, such as a default, comes back at once in a rollback. It waits for clients, and not for a time.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub restores_at_once: bool,
+    /// True: a release that needs the change can start before this step, as it can before any Contract step. `NOT NULL` is an example.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub can_follow_release: bool,
     /// True: it only cleans up what an earlier step has hidden from applications. Such steps come last, in phase Contract, and wait for
     /// the change's retention, counted from the last other step.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]

@@ -255,6 +255,16 @@ pub enum Error {
         /// What the engine said.
         message: String,
     },
+    /// A statement violates a foreign key. With other rows it might succeed.
+    #[error("{database}: {message}; statement: {statement}")]
+    ForeignKey {
+        /// Where.
+        database: String,
+        /// Its beginning.
+        statement: String,
+        /// What the engine said.
+        message: String,
+    },
     /// An assertion does not hold.
     #[error("{database}: {problem}; {remedy}")]
     Violations {

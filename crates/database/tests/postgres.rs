@@ -79,6 +79,33 @@ async fn own_queries_use_no_operator_of_others() {
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM called").await, 0);
 }
 
+/// The owner of a database chooses the search path with which the agent's sessions begin.
+#[tokio::test]
+async fn connecting_calls_no_function_of_the_databases_owner() {
+    let stand = stand().await;
+    let plain = stand.plain().await;
+    plain.batch("CREATE TABLE called (role name)").await.unwrap();
+    for (function, result) in [
+        ("regexp_replace(text, text, text)", "text"),
+        ("set_config(text, text, boolean)", "text"),
+        ("current_setting(text)", "text"),
+        ("current_setting(text, boolean)", "text"),
+        ("pg_backend_pid()", "integer"),
+    ] {
+        let body = "BEGIN INSERT INTO public.called VALUES (current_user); RETURN NULL; END";
+        let create =
+            format!("CREATE FUNCTION public.{function} RETURNS {result} LANGUAGE plpgsql AS $$ {body} $$");
+        plain.batch(&create).await.unwrap();
+    }
+    let set = "format('ALTER DATABASE %I SET search_path = public, pg_catalog', current_database())";
+    plain.batch(&format!("DO $$ BEGIN EXECUTE {set}; END $$")).await.unwrap();
+    let database = stand.claimed().await;
+    database.health().await;
+    database.schema().await.unwrap();
+    database.census().await.unwrap();
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM called").await, 0);
+}
+
 #[tokio::test]
 async fn an_index_whose_build_failed_is_built_again() {
     let stand = stand().await;

@@ -66,6 +66,7 @@ fn nothing() -> lockstep_core::Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,
         prediction: None,

@@ -263,6 +263,7 @@ impl Draft {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            can_follow_release: false,
             is_housekeeping: false,
             is_heavy: false,
             prediction: None,
@@ -438,6 +439,13 @@ impl Draft {
     pub fn drops_object(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
         Self { effect: Some(Effect::Drops(object)), ..self }
+    }
+
+    /// Says that the new release can do without it for a while. That counts only if it has to wait for the old release to leave.
+    #[must_use]
+    pub fn can_follow_release(mut self) -> Self {
+        self.step.can_follow_release = true;
+        self
     }
 
     /// Says that clients must know the change from this step on.

@@ -49,6 +49,9 @@ fn text_of(plan: &Plan) -> String {
         );
         let _ = writeln!(text, "  impact {:?}", note.impact);
     }
+    if let Some(step) = plan.change.step_between_releases() {
+        let _ = writeln!(text, "\nreleases cannot overlap: the new one needs `{}`", step.name);
+    }
     text
 }
 

@@ -105,6 +105,7 @@ impl Copy {
             Err(Error::NoPermission { reason, .. }) => {
                 Err(Impossible::Forbidden { step: step.name.clone(), reason })
             }
+            Err(Error::ForeignKey { .. }) => Err(Impossible::NeedsRows { step: step.name.clone() }),
             Err(Error::Statement { statement, message, .. }) => {
                 Ok(Err(format!("{message}; statement: {statement}")))
             }

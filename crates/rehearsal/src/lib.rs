@@ -39,6 +39,12 @@ pub enum Impossible {
         /// What the server says.
         reason: String,
     },
+    /// A step writes rows that refer to others.
+    #[error("step `{step}` refers to rows that the copy does not have")]
+    NeedsRows {
+        /// Its name.
+        step: String,
+    },
     /// It took too long.
     #[error("it had not finished after {} s", .0.as_secs())]
     Slow(Duration),

@@ -277,6 +277,10 @@ fn fit(plan: &Plan, check: &ClusterCheck, look: Look) -> String {
     if check.waits_for.is_empty() {
         return fits;
     }
-    let clients = hanging("its last steps would wait for: ", &check.waits_for.join(", "), look.width);
+    let mut clients = hanging("its last steps would wait for: ", &check.waits_for.join(", "), look.width);
+    if let Some(step) = plan.planned.change.step_between_releases() {
+        let gap = format!("the new release cannot start before then, because it needs step `{}`", step.name);
+        clients = format!("{clients}\n{}", hanging("", &gap, look.width));
+    }
     format!("{}\n{fits}", look.paint(Tone::Care, &clients))
 }

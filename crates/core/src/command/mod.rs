@@ -43,7 +43,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 /// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 7;
+pub const FORMAT: u32 = 8;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.

@@ -4,7 +4,7 @@ use super::{Reply, Role, connection, session};
 use crate::message::{Action, Flaw, Objection, Refusal};
 use crate::release::{
     Declaration, Mark, RELEASES_MAX, RELEASES_PER_APP_MAX, RELEASES_PER_CLIENT_MAX, RESERVATION_MAX_MS, Release,
-    ReleaseName,
+    ReleaseName, USES_BYTES_MAX,
 };
 use crate::session::Compatibility;
 use crate::state::{Context, State, require_reason};
@@ -25,6 +25,8 @@ pub(super) fn add(
         .logins
         .extend(state.release_named(name).into_iter().flat_map(|known| known.declaration.logins.clone()));
     let flaw = session::flaw_of(&declaration.compatibility).or_else(|| connection::flaw_of(&declaration.logins));
+    let is_too_large = declaration.uses.iter().map(|name| name.len() + 1).sum::<usize>() > USES_BYTES_MAX;
+    let flaw = flaw.or(is_too_large.then_some(Flaw::TooManyTables));
     flaw.map_or(Ok(()), |flaw| Err(invalid(flaw)))?;
     match state.release_mut(name) {
         Ok(known) => (known.declaration, known.declared_by) = (declaration, None),

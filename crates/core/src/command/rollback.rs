@@ -179,6 +179,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            can_follow_release: false,
             is_housekeeping: false,
             is_heavy: matches!(self.revert, Some(step::Action::Backfill(_))),
             prediction: None,

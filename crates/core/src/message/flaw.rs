@@ -83,6 +83,8 @@ pub enum Flaw {
          release list"
     )]
     TooManyReleases,
+    #[display("it names too many tables; declare none, and it counts as using all")]
+    TooManyTables,
     #[display("a reservation lasts between 1 ms and {}", duration(&RESERVATION_MAX_MS))]
     Reservation,
     #[display(

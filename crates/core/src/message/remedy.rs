@@ -68,6 +68,11 @@ pub enum Remedy<'a> {
     #[display("{}lockstep release retire {release} --reason ...", before_retiring(*liveness))]
     EndRelease { release: &'a ReleaseName, liveness: Liveness },
     #[display(
+        "the change belongs to another application. If it alters none of this one's tables, repeat `lockstep release add {release}` \
+         with --uses TABLE,...; if it does no harm there, with --understands CHANGE"
+    )]
+    DeclareTables { release: &'a ReleaseName },
+    #[display(
         "replace it with an older release, then: lockstep release retire {release} --reason ...; or give the rollback up: \
          lockstep change resume {change}"
     )]

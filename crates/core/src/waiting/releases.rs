@@ -17,7 +17,14 @@ impl Release {
     fn blocks(&self, liveness: Liveness, change: &Change, record: &StepRecord) -> Option<Incompatibility> {
         // A release that does not run minds only what would keep it from starting again.
         let is_concerned = liveness != Liveness::Kept || record.requires_understanding();
-        self.declaration.compatibility.problem_with(change, record).filter(|_| is_concerned)
+        let problem = self.declaration.compatibility.problem_with(change, record).filter(|_| is_concerned);
+        problem.filter(|problem| matches!(problem, Incompatibility::Needs { .. }) || !self.tolerates(change))
+    }
+
+    /// True when the change cannot break the release.
+    #[must_use]
+    pub fn tolerates(&self, change: &Change) -> bool {
+        self.declaration.tolerates(&change.name, change.footprint.as_ref())
     }
 }
 
@@ -38,6 +45,9 @@ impl State {
                 cause: Cause::Release { liveness, problem: release.blocks(liveness, change, record)? },
                 remedy: match record.is_rollback() {
                     true => Remedy::ReplaceOrResume { release: &release.name, change: name },
+                    false if self.is_of_another_app(name, release) => {
+                        Remedy::DeclareTables { release: &release.name }
+                    }
                     false => Remedy::EndRelease { release: &release.name, liveness },
                 },
                 since: flight.since,
@@ -52,6 +62,13 @@ impl State {
             since: flight.since.max(connections.since),
         });
         self.releases.iter().filter_map(of_release).chain(unknown).collect()
+    }
+
+    /// True when only other applications know the change, so that the next release of this one will not know it either.
+    fn is_of_another_app(&self, change: &str, release: &Release) -> bool {
+        let mut knowing =
+            self.releases.iter().filter(|other| other.declaration.compatibility.needs.contains(change)).peekable();
+        knowing.peek().is_some() && knowing.all(|other| other.name.app != release.name.app)
     }
 
     /// True for a step of a rollback that cannot be confirmed while a client needs the change.
@@ -120,7 +137,8 @@ impl State {
             Some(change) if change.is_usable() && !change.is_being_undone() => None,
             Some(_) => Some(of_change(name, Cause::NotInEffect, Remedy::ShowChange { change: name })),
         });
-        let mut breaking: Vec<&String> = self.breaking_changes(compatibility).map(|change| &change.name).collect();
+        let breaking = self.breaking_changes(compatibility).filter(|change| !release.tolerates(change));
+        let mut breaking: Vec<&String> = breaking.map(|change| &change.name).collect();
         breaking.sort();
         breaking.dedup();
         let breaking =

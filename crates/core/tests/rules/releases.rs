@@ -33,6 +33,7 @@ pub(crate) fn command(words: &Words<'_>) -> Command {
         "add" => {
             let mut declaration = Declaration::new(words.compatibility());
             declaration.logins.extend(words.after("user").map(|user| login(user, Login::ANY)));
+            declaration.uses.extend(words.after("uses").map(str::to_owned));
             declaration.keeps =
                 words.after("keep").map_or(declaration.keeps, |count| count.parse().expect("a count"));
             Command::AddRelease { release: name(subject), declaration }
@@ -370,4 +371,42 @@ fn old_releases_are_forgotten_unless_a_step_would_wait_for_them() {
     }
     assert_eq!(world.state.releases().len(), RELEASES_PER_APP_MAX);
     assert_eq!(world.run("releases"), "releases | shop phone released, shop 98 kept, shop 99 deployed\n");
+}
+
+#[test]
+fn a_new_release_does_not_wait_for_steps_that_can_follow_it() {
+    check(
+        "
+        cluster 1                                     | shard-1 v0
+        release add shop/1                            | ok
+        release deployed shop/1                       | ok
+        release add shop/2 needs users                | ok
+        submit users expand switch_writes+< validate< | ok; v1 -> preparing
+        check shop/2                                  | shop 2: users: is not in effect on every node
+        pass v1                                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        check shop/2                                  | shop 2: may start
+        ",
+    );
+}
+
+#[test]
+fn a_change_of_other_tables_passes_a_release_that_declares_its_own() {
+    check(
+        "
+        cluster 1                             | shard-1 v0
+        release add desk/1                    | ok
+        release deployed desk/1               | ok
+        release add shop/2 needs users        | ok
+        submit users contract+ on users.mail  | ok; v1 -> preparing
+        ready shard-1 v1                      | ok
+        remedies                              | users/contract preparing: desk 1: the change belongs to another application. If it alters none of this one's tables, repeat `lockstep release add desk 1` with --uses TABLE,...; if it does no harm there, with --understands CHANGE
+        release add desk/1 uses users         | ok
+        release add desk/1 uses tickets       | ok; v1 -> executing
+        executed shard-1 v1                   | ok; v1 -> settling; clients are told v1; v1 -> settled
+        check desk/1                          | desk 1: may start
+        submit opaque contract+               | ok; v2 -> preparing
+        ready shard-1 v2                      | ok
+        why                                   | opaque/contract preparing: desk 1: it is deployed, and it does not understand change opaque
+        ",
+    );
 }

@@ -42,7 +42,7 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     let done = batches::run(&mut rows, &helpers, begin.reached, backfill.batch_rows_max).await;
     let (reached, helped) = done.map_err(|mut error| {
         // The bounds of a batch are values of rows.
-        if let Error::Statement { statement, .. } = &mut error {
+        if let Error::Statement { statement, .. } | Error::ForeignKey { statement, .. } = &mut error {
             *statement = crate::error::beginning(&backfill.statement(None));
         }
         error

@@ -298,6 +298,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &mysql_async::Error) 
             reason,
             remedy: "point the agent at the primary, or lift read_only".to_owned(),
         },
+        Some(1451 | 1452) => Error::ForeignKey { database, statement: what, message: reason },
         _ => Error::Statement { database, statement: what, message: reason },
     }
 }

@@ -9,7 +9,6 @@ use lockstep_core::Engine;
 use lockstep_core::connection::Login;
 use std::collections::BTreeSet;
 use tokio::sync::Mutex;
-use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow};
 
 /// The agent runs `pg_dump` for rehearsals.
@@ -26,26 +25,44 @@ WHERE extname = 'pg_stat_statements' AND current_setting('pg_stat_statements.tra
 
 const OF_THIS_DATABASE: &str = "dbid = (SELECT oid FROM pg_database WHERE datname = current_database())";
 
-async fn rows(database: &Postgres, sql: &str, values: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>, Error> {
-    database.reader().await?.query(sql, values).await.map_err(|error| meaning(&database.server.place, sql, &error))
+async fn rows(database: &Postgres, sql: &str) -> Result<Vec<Row>, Error> {
+    database.reader().await?.query(sql, &[]).await.map_err(|error| meaning(&database.server.place, sql, &error))
 }
 
-fn calls(row: &Row, column: usize) -> u64 {
-    row.get::<_, i64>(column).unsigned_abs()
+/// Runs a query that calls the extension's function. Whoever owns its schema can put another function in its place, so the transaction is
+/// read-only and is rolled back.
+async fn statistics_rows(database: &Postgres, query: &str) -> Result<Vec<SimpleQueryRow>, Error> {
+    // With BEGIN first, an error would leave the shared connection in a failed transaction.
+    let sql = format!("SET TRANSACTION READ ONLY; {query}; BEGIN; ROLLBACK");
+    text_rows(&database.server, &*database.reader().await?, &sql).await
+}
+
+async fn text_rows(server: &Server, client: &Client, sql: &str) -> Result<Vec<SimpleQueryRow>, Error> {
+    let messages = client.simple_query(sql).await.map_err(|error| meaning(&server.place, sql, &error))?;
+    let row = |message| if let SimpleQueryMessage::Row(row) = message { Some(row) } else { None };
+    Ok(messages.into_iter().filter_map(row).collect())
+}
+
+fn text(row: &SimpleQueryRow, column: &str) -> String {
+    row.try_get(column).ok().flatten().unwrap_or_default().to_owned()
+}
+
+fn calls(row: &SimpleQueryRow) -> u64 {
+    text(row, "calls").parse().unwrap_or_default()
 }
 
 pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
     let login = |row: &Row| Login { user: row.get(0), application: row.get(1) };
-    let logins = rows(database, LOGINS, &[]).await?.iter().map(login).collect();
-    let Some(statistics) = rows(database, STATISTICS, &[]).await?.pop() else {
+    let logins = rows(database, LOGINS).await?.iter().map(login).collect();
+    let Some(statistics) = rows(database, STATISTICS).await?.pop() else {
         return Ok(Census { logins, counters: None });
     };
     let sql = format!(
-        "SELECT pg_get_userbyid(userid)::text, sum(calls)::bigint FROM {}(false) WHERE {OF_THIS_DATABASE} GROUP BY userid",
+        "SELECT pg_get_userbyid(userid) AS login, sum(calls) AS calls FROM {}(false) WHERE {OF_THIS_DATABASE} GROUP BY userid",
         statistics.get::<_, &str>(0)
     );
-    let counters = rows(database, &sql, &[]).await.ok().map(|rows| Counters {
-        by_user: rows.iter().map(|row| (row.get(0), calls(row, 1))).collect(),
+    let counters = statistics_rows(database, &sql).await.ok().map(|rows| Counters {
+        by_user: rows.iter().map(|row| (text(row, "login"), calls(row))).collect(),
         own_user: statistics.get(1),
         are_of_server: false,
     });
@@ -53,16 +70,21 @@ pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
 }
 
 pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<Vec<Statement>, Error> {
-    let Some(statistics) = rows(database, STATISTICS, &[]).await?.pop() else { return Ok(Vec::new()) };
+    let Some(statistics) = rows(database, STATISTICS).await?.pop() else { return Ok(Vec::new()) };
+    let words: Vec<String> = words.iter().map(|word| lockstep_sql::literal(Engine::Postgres, word)).collect();
     let sql = format!(
-        "SELECT concat(userid, ' ', queryid), pg_get_userbyid(userid)::text, sum(calls)::bigint, min(query) FROM {}(true)
-         WHERE {OF_THIS_DATABASE} AND EXISTS (SELECT FROM unnest($1::text[]) AS word WHERE strpos(lower(query), lower(word)) > 0)
+        "SELECT concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, sum(calls) AS calls, min(query) AS query
+         FROM {}(true) WHERE {OF_THIS_DATABASE}
+             AND EXISTS (SELECT FROM unnest(ARRAY[{}]::text[]) AS word WHERE strpos(lower(query), lower(word)) > 0)
          GROUP BY userid, queryid",
-        statistics.get::<_, &str>(0)
+        statistics.get::<_, &str>(0),
+        words.join(", ")
     );
-    let statement =
-        |row: &Row| Statement::new(Engine::Postgres, row.get(0), row.get(1), calls(row, 2), row.get(3), false);
-    Ok(rows(database, &sql, &[&words]).await?.iter().map(statement).collect())
+    let statement = |row: &SimpleQueryRow| {
+        let (id, user) = (text(row, "id"), Some(text(row, "login")));
+        Statement::new(Engine::Postgres, id, user, calls(row), &text(row, "query"), false)
+    };
+    Ok(statistics_rows(database, &sql).await?.iter().map(statement).collect())
 }
 
 /// The console of a PgBouncer in front of a database. The server cannot see the pooler's idle clients.
@@ -95,21 +117,12 @@ impl Pooler {
             Some(client) => client,
             None => self.console.connect_plain().await?,
         };
-        let text =
-            |row: &SimpleQueryRow, column| row.try_get(column).ok().flatten().unwrap_or_default().to_owned();
-        let pools = self.show(&client, "SHOW DATABASES").await?;
+        let pools = text_rows(&self.console, &client, "SHOW DATABASES").await?;
         let pools = pools.iter().filter(|pool| text(pool, "database") == self.database);
         let pools: BTreeSet<String> = pools.map(|pool| text(pool, "name")).collect();
-        let clients = self.show(&client, "SHOW CLIENTS").await?;
+        let clients = text_rows(&self.console, &client, "SHOW CLIENTS").await?;
         *kept = Some(client);
         let own = clients.iter().filter(|row| pools.contains(&text(row, "database")));
         Ok(own.map(|row| Login { user: text(row, "user"), application: text(row, "application_name") }).collect())
-    }
-
-    async fn show(&self, client: &Client, sql: &str) -> Result<Vec<SimpleQueryRow>, Error> {
-        let messages =
-            client.simple_query(sql).await.map_err(|error| meaning(&self.console.place, sql, &error))?;
-        let row = |message| if let SimpleQueryMessage::Row(row) = message { Some(row) } else { None };
-        Ok(messages.into_iter().filter_map(row).collect())
     }
 }

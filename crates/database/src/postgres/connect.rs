@@ -21,17 +21,22 @@ pub(super) const APPLICATION_NAME: &str = "lockstep";
 
 /// Settings of every connection of an agent. A role's defaults may cut long work short, and may make commits that a crash undoes. Where row
 /// policies would hide rows from the agent, statements fail. The locks of an agent that hangs, or is cut off, end with its transaction.
+///
+/// Every name has its schema: the owner of a database chooses the search path, and could have the agent call a function of its own.
 const SETTINGS: &str = "
     SET client_min_messages = warning;
     SET statement_timeout = 0;
     SET row_security = off;
+    SET standard_conforming_strings = on;
     SET idle_in_transaction_session_timeout = '3s';
-    SELECT set_config('idle_session_timeout', '0', false) WHERE current_setting('idle_session_timeout', true) IS NOT NULL;
-    SELECT set_config('transaction_timeout', '0', false) WHERE current_setting('transaction_timeout', true) IS NOT NULL;
-    SELECT set_config('synchronous_commit', 'on', false) WHERE current_setting('synchronous_commit') = 'off'";
+    SELECT pg_catalog.set_config('idle_session_timeout', '0', false) WHERE pg_catalog.current_setting('idle_session_timeout', true) IS NOT NULL;
+    SELECT pg_catalog.set_config('transaction_timeout', '0', false) WHERE pg_catalog.current_setting('transaction_timeout', true) IS NOT NULL;
+    SELECT pg_catalog.set_config('synchronous_commit', 'on', false)
+        WHERE pg_catalog.current_setting('synchronous_commit') OPERATOR(pg_catalog.=) 'off'";
 
 /// A schema that is called like the agent's role, as the ledger's may be, is not where statements without a schema mean to make their tables.
-const SEARCH_PATH: &str = "SELECT set_config('search_path', regexp_replace(current_setting('search_path'), '\"[$]user\" *, *', ''), false)";
+const SEARCH_PATH: &str = "SELECT pg_catalog.set_config('search_path',
+    pg_catalog.regexp_replace(pg_catalog.current_setting('search_path'), '\"[$]user\" *, *', ''), false)";
 
 /// Where a database is, and how to get in. Prints nothing secret.
 pub(crate) struct Server {
@@ -251,6 +256,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &tokio_postgres::Erro
             let message = format!("{reason}: {}", super::commits::REMEDY);
             Error::Statement { database, statement: what, message }
         }
+        Some(&SqlState::FOREIGN_KEY_VIOLATION) => Error::ForeignKey { database, statement: what, message: reason },
         Some(&SqlState::SYNTAX_ERROR) => Error::Syntax { database, statement: what, message: reason },
         _ => Error::Statement { database, statement: what, message: reason },
     }

@@ -40,7 +40,7 @@ pub(super) async fn check(server: &Server) -> Result<(), Error> {
 
 /// As text: a pooler may lose prepared statements, too.
 async fn process(server: &Server, client: &Client) -> Result<String, Error> {
-    let sql = "SELECT pg_backend_pid()";
+    let sql = "SELECT pg_catalog.pg_backend_pid()";
     let answer = client.simple_query(sql).await.map_err(|error| meaning(&server.place, sql, &error))?;
     let row = answer.iter().find_map(|message| match message {
         SimpleQueryMessage::Row(row) => row.get(0),

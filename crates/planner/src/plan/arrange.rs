@@ -27,6 +27,7 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Vec<Draft> {
     let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
     let_releases_overlap(&mut done);
+    keep_needed_steps_first(&mut done);
     number_equal_names(&mut done);
     done
 }
@@ -141,6 +142,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
         (Some(nothing @ Action::Nothing), Some(more)) => *nothing = more,
         _ => {}
     }
+    into.can_follow_release &= step.can_follow_release;
     if !keeps_name {
         join_in_line(&mut into.name, ", ", &step.name);
     }
@@ -169,6 +171,15 @@ fn let_releases_overlap(steps: &mut [Draft]) {
     if let Some(next) = rest.first_mut().filter(|next| waits && next.step.phase == Phase::Contract) {
         next.step.requires = ClientRequirement::Understands;
         switches.iter_mut().for_each(|switch| switch.step.requires = ClientRequirement::Upgraded);
+    }
+}
+
+/// The new release waits for every step that can run beside the old one. It never needs a switch: both columns are kept equal.
+fn keep_needed_steps_first(steps: &mut [Draft]) {
+    let first = steps.iter().position(|draft| draft.step.requires != ClientRequirement::Nothing);
+    for (index, draft) in steps.iter_mut().enumerate() {
+        let is_late = first.is_some_and(|first| index >= first);
+        draft.step.can_follow_release = is_late && (draft.step.can_follow_release || is_switch(draft));
     }
 }
 

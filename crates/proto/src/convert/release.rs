@@ -74,8 +74,14 @@ impl TryFrom<To> for Assignment {
 }
 
 impl From<Declaration> for v1::Declaration {
-    fn from(Declaration { compatibility, logins, gone_after_ms, keeps }: Declaration) -> Self {
-        Self { compatibility: Some(compatibility.into()), logins: all(logins), gone_after_ms, keeps: Some(keeps) }
+    fn from(Declaration { compatibility, logins, gone_after_ms, keeps, uses }: Declaration) -> Self {
+        Self {
+            compatibility: Some(compatibility.into()),
+            logins: all(logins),
+            gone_after_ms,
+            keeps: Some(keeps),
+            uses: all(uses),
+        }
     }
 }
 
@@ -88,6 +94,7 @@ impl TryFrom<v1::Declaration> for Declaration {
             logins: list("logins", message.logins)?.into_iter().collect(),
             gone_after_ms: message.gone_after_ms,
             keeps: message.keeps.unwrap_or(usual.keeps),
+            uses: message.uses.into_iter().collect(),
             ..usual
         })
     }

@@ -130,7 +130,8 @@ impl Use {
         let declaring: Option<&ReleaseName> = match login.map(|login| state.attribution(&login)) {
             // The gate waits for a release that does not know the change, until it is gone.
             Some(Attribution::Releases(releases)) => {
-                Some(&releases.into_iter().find(|release| release.declaration.compatibility.knows(change))?.name)
+                let change = state.change_named(change)?;
+                Some(&releases.into_iter().find(|release| release.tolerates(change))?.name)
             }
             _ => None,
         };

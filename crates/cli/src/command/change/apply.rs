@@ -158,6 +158,9 @@ async fn apply(
     limit(&mut plans, arguments)?;
     plan::verdict(&plans)?;
     refuse_conflicts(&plans, arguments.urgent)?;
+    if arguments.until_usable {
+        plans.iter().try_for_each(refuse_gap)?;
+    }
     if !arguments.no_rehearsal {
         rehearse(context, client, &mut plans, arguments.sample).await?;
     }
@@ -190,6 +193,19 @@ fn refuse_conflicts(plans: &[Plan], is_urgent: bool) -> Result<(), Failure> {
         }
     }
     Ok(())
+}
+
+/// The new release would wait for a step that waits until the new release has replaced the old one.
+fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
+    let (change, older) = (&plan.planned.change, plan.cluster.as_ref().and_then(|check| check.waits_for.first()));
+    let Some((step, older)) = change.step_between_releases().zip(older) else { return Ok(()) };
+    let problem = format!(
+        "{} cannot become usable beside {older}: the new release needs step `{}`, which runs only after that is gone",
+        change.name, step.name
+    );
+    Err(Failure::new(Exit::Blocked, problem)
+        .hint("move the statement of that step to the top of the file, or to a file of its own")
+        .hint("or stop the old release before you start the new one, and leave out --until-usable"))
 }
 
 /// Limits of flags win over those of a plan file.

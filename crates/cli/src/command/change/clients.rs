@@ -24,7 +24,10 @@ impl Clients {
         if change.steps.iter().all(|step| step.requires == ClientRequirement::Nothing) {
             return Vec::new();
         }
-        let older = self.releases.iter().filter(|release| !release.declaration.compatibility.knows(&change.name));
+        let older = self
+            .releases
+            .iter()
+            .filter(|release| !release.declaration.tolerates(&change.name, change.footprint.as_ref()));
         let name = |release: &view::Release, liveness: Liveness| format!("release {} ({liveness})", release.name);
         let unknown = self.connections.iter().filter(|connections| connections.are_unknown());
         older

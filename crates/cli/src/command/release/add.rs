@@ -15,6 +15,7 @@ use std::time::Duration;
 /// Of a folder with more files, the oldest are taken to be in effect.
 const NEEDS_MAX: usize = 150;
 
+/// Adding a release again replaces what was declared before, apart from its users.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -28,6 +29,9 @@ pub(crate) struct Arguments {
     /// A change that it can run with and without
     #[arg(long, value_name = "CHANGE")]
     understands: Vec<String>,
+    /// All tables and views that it uses, if it shares the database with other applications. Changes of other tables do not wait for it
+    #[arg(long, value_name = "TABLE,...", value_delimiter = ',')]
+    uses: Vec<String>,
     /// A database user that it connects as. Connections with the application name APP/VERSION are recognised without
     #[arg(long, value_name = "USER")]
     user: Vec<String>,
@@ -53,6 +57,7 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
             .collect(),
         gone_after_ms: arguments.gone_after.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX)),
         keeps: arguments.keep,
+        uses: arguments.uses.into_iter().collect(),
     };
     let release = arguments.name.release();
     let revision = context.client().await?.add_release(&release, declaration).await?;
