@@ -1,11 +1,10 @@
-//! What the server knows of a table, and a second form of a column would not have, or would set in motion: what the catalog tells is
-//! refused, the rest is looked for on every node before the first step.
+//! What depends on a table or a column. What the catalog shows is refused; the rest is checked on every node before the first step.
 
 use crate::catalog::postgres::{IndexDefinition, UserType};
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafts, catalog_assertion};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::column::widening::{Kind, kind};
+use crate::name::{self, joined, quote as q};
+use crate::rules::postgres::column::conversion::{Kind, kind};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::volatility::has_stable_value;
@@ -17,11 +16,9 @@ use sqlparser::ast::Statement;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
-pub(crate) fn refuse_identity(table: &Name, known: &Table, index: &str) -> Result<(), Refused> {
-    if Options::of(known).replica_identity != Identity::Index(index) {
-        return Ok(());
-    }
-    Err(refusal!(ReplicaIdentity(index, table)))
+pub(crate) fn refuse_identity(found: &Found, index: &str) -> Result<(), Refused> {
+    let is_identity = Options::of(&found.table).replica_identity == Identity::Index(index);
+    if is_identity { Err(refusal!(ReplicaIdentity(index, found))) } else { Ok(()) }
 }
 
 /// Refuses a second form of the type `to`.
@@ -39,21 +36,17 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) ->
     refuse_whole_rows(rule, found)
 }
 
-/// Refuses a second column that would get more than its values from its type.
+/// Refuses a second column whose domain would give it a constraint or a default.
 pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
-    let shown = found.shown(&there.name);
     for data_type in [&*there.data_type, to] {
-        if let Some(what) = domain_brings(rule, data_type) {
-            return Err(refusal!(ShadowOfDomain(shown, data_type, what)));
-        }
+        let what = match rule.catalog.user_type(data_type) {
+            Some(UserType::Domain { is_checked: true, .. }) => "constraint",
+            Some(UserType::Domain { has_default: true, .. }) => "default",
+            _ => continue,
+        };
+        return Err(refusal!(ShadowOfDomain(found.shown(&there.name), data_type, what)));
     }
     Ok(())
-}
-
-/// What a domain does to every column of its type.
-fn domain_brings(rule: &Rule<'_>, data_type: &str) -> Option<&'static str> {
-    let UserType::Domain { is_checked, has_default } = rule.catalog.user_type(data_type)? else { return None };
-    is_checked.then_some("constraint").or(has_default.then_some("default"))
 }
 
 /// NOT NULL of rows within a row cannot be proven online: a check treats a row with a NULL in it as NULL.
@@ -87,11 +80,13 @@ pub(crate) fn trigger_using<'a>(table: &'a Table, column: &str) -> Option<&'a st
 
 /// The functions that a table's triggers call, with their text.
 fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<Item = (&'a String, &'a String)> {
-    let functions = rule.catalog.objects("function");
-    functions.filter(|(key, _)| {
-        let name = key.split('(').next().and_then(Name::from_key);
-        name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
-    })
+    rule.catalog.objects("function").filter(|(function, _)| triggers_call(table, function))
+}
+
+/// True when a trigger of the table calls the function of this signature.
+fn triggers_call(table: &Table, function: &str) -> bool {
+    let name = function.split('(').next().and_then(Name::from_key);
+    name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
 }
 
 /// Functions that take a row of the table, and that its triggers call, directly or through each other.
@@ -188,7 +183,6 @@ pub(crate) fn functions_that_say(
     column: &str,
     to: Option<&str>,
 ) -> Result<Vec<Hazard>, Refused> {
-    let shown = found.shown(column);
     let says =
         |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
     // Of a column that goes, others may have the name.
@@ -205,32 +199,30 @@ pub(crate) fn functions_that_say(
     }
     let functions = rule.catalog.objects("function");
     let users = functions.filter(|(_, text)| says(text, column) && says(text, &found.name.name));
-    let hazard = |(name, _): (&String, &String)| hazard!(FunctionMayUseColumn(name, shown));
-    Ok(users.map(hazard).collect())
+    Ok(users.map(|(name, _)| hazard!(FunctionMayUseColumn(name, found.shown(column)))).collect())
 }
 
 /// Words behind which a statement names a table.
 pub(crate) const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "table", "only", "truncate"];
 
-/// Functions that read or write the table by its name, each with a table that stays and whose triggers call it, if there is one: the server
-/// allows the name to go, and every write there fails. Those that say its `new` name as well know what to do.
+/// The functions that use the table by its name, and not by its `new` name as well. The server lets the name go, and they fail.
+/// Refused if a trigger of a table that stays calls one; `refusal` gets that table and the function.
 pub(crate) fn functions_on<'a>(
     rule: &'a Rule<'_>,
     table: &Name,
     new: Option<&Name>,
     going: &[Name],
-) -> Vec<(&'a str, Option<&'a str>)> {
-    let called_by = |function: &str| {
-        let name = function.split('(').next().and_then(Name::from_key)?;
-        let calls = |known: &Table| known.triggers.values().any(|trigger| references::calls(trigger, &name));
-        let stays = |key: &String| going.iter().all(|name| name.key() != *key);
-        let tables = &rule.catalog.schema.tables;
-        tables.iter().find(|(key, known)| stays(key) && calls(known)).map(|(key, _)| key.as_str())
-    };
-    let functions = rule.catalog.objects("function");
-    let concerned =
-        functions.filter(|(_, text)| has_table(text, table) && !new.is_some_and(|new| has_table(text, new)));
-    concerned.map(|(name, _)| (name.as_str(), called_by(name))).collect()
+    refusal: impl Fn(&str, &str) -> Refused,
+) -> Result<Vec<&'a String>, Refused> {
+    let fails = |text: &str| has_table(text, table) && !new.is_some_and(|new| has_table(text, new));
+    let staying =
+        rule.catalog.schema.tables.iter().filter(|(key, _)| going.iter().all(|name| name.key() != **key));
+    let checked =
+        |(function, _): (&'a String, _)| match staying.clone().find(|(_, known)| triggers_call(known, function)) {
+            Some((caller, _)) => Err(refusal(caller, function)),
+            None => Ok(function),
+        };
+    rule.catalog.objects("function").filter(|(_, text)| fails(text)).map(checked).collect()
 }
 
 /// True when a statement of the function's body names the table.
@@ -301,8 +293,7 @@ pub(crate) fn partitions_are_plain(found: &Found, column: &str) -> Option<Assert
 
 /// Fails on a node where other tables or functions need what goes with the tables: their sequences, and the types of their rows.
 pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
-    let gone = tables.iter().map(|table| format!("pg_catalog.to_regclass({})", literal(&table.sql())));
-    let gone = gone.collect::<Vec<_>>().join(", ");
+    let gone = joined(tables, ", ", |table| format!("pg_catalog.to_regclass({})", literal(&table.sql())));
     let (classes, types) =
         ("'pg_catalog.pg_class'::pg_catalog.regclass", "'pg_catalog.pg_type'::pg_catalog.regclass");
     let query = format!(
@@ -319,7 +310,7 @@ pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
     catalog_assertion(format!("nothing else needs what goes with {of}"), query)
 }
 
-/// What a statement sets in motion in tables in use.
+/// Requires that row security hides no row from the agent in the tables that the steps read or write.
 pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
     let writes_rows = matches!(parsed, Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_));
     let reads_rows = |draft: &Draft, table: &Name| {
@@ -338,20 +329,17 @@ pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
         let targets = draft.step.targets.iter().filter_map(|table| Name::from_key(table));
         tables.extend(targets.filter(|table| writes_rows || reads_rows(draft, table)));
     }
-    let is_restricted = |table: &&Name| {
-        let known = rule.catalog.schema.tables.get(&table.key());
-        !rule.catalog.is_created_here(&table.key())
-            && known.is_some_and(|known| Options::of(known).has_row_security)
-    };
-    for table in tables.iter().filter(is_restricted) {
-        if let Some(first) = drafts.steps.first_mut() {
-            let query = format!(
-                "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
-                     WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",
-                literal(&table.sql())
-            );
-            first.require([catalog_assertion(format!("the agent sees every row of {table}"), query)]);
-        }
+    tables.retain(|table| {
+        let found = rule.assumed(table.clone());
+        !found.is_new && Options::of(&found.table).has_row_security
+    });
+    for table in tables {
+        let query = format!(
+            "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
+         WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",
+            literal(&table.sql())
+        );
+        drafts.steps[0].require([catalog_assertion(format!("the agent sees every row of {table}"), query)]);
     }
 }
 

@@ -1,20 +1,36 @@
-//! PostgreSQL as the shared strategies see it, and how its rules look a table up.
+//! PostgreSQL as the shared strategies see it, its locks (manual, section 13.3.1), and how its rules look a table up.
 
-use crate::catalog::Known;
 use crate::catalog::table::Options;
+use crate::catalog::{Catalog, Known};
 use crate::draft::{Mode, assertion};
 use crate::name::{joined, quote as q};
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::words;
+use crate::rules::postgres::words::{self, Words};
 use crate::rules::rule::{self, Planned};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_core::step::Assertion;
 use sqlparser::ast::ObjectName;
+use std::fmt::Display;
+
+/// Most forms of ALTER TABLE.
+pub(crate) const ACCESS_EXCLUSIVE: Mode = Mode { name: "ACCESS EXCLUSIVE", blocks: "reads and writes" };
+
+/// Foreign keys and triggers.
+pub(crate) const SHARE_ROW_EXCLUSIVE: Mode = Mode { name: "SHARE ROW EXCLUSIVE", blocks: "writes" };
+
+/// An index build that is not concurrent.
+pub(crate) const SHARE: Mode = Mode { name: "SHARE", blocks: "writes" };
+
+/// VALIDATE CONSTRAINT, concurrent index builds.
+pub(crate) const SHARE_UPDATE_EXCLUSIVE: Mode =
+    Mode { name: "SHARE UPDATE EXCLUSIVE", blocks: "other schema changes" };
+
+/// Writing rows.
+pub(crate) const ROW_EXCLUSIVE: Mode = Mode { name: "ROW EXCLUSIVE", blocks: "schema changes" };
 
 /// The dialect.
 #[derive(Clone)]
@@ -65,6 +81,16 @@ impl Found {
         self.table.constraints.get(name).ok_or_else(|| refusal!(NoConstraint(self, name)))
     }
 
+    /// The primary key with its name, if the column is part of it.
+    pub(crate) fn primary_key_over(&self, column: &str) -> Option<(&String, &Constraint)> {
+        primary_key(&self.table).filter(|(_, key)| key.columns.iter().any(|part| part == column))
+    }
+
+    /// True for a partitioned table, and for a partition.
+    pub(crate) fn is_in_partition_tree(&self) -> bool {
+        self.table.is_partitioned() || Options::of(&self.table).bound.is_some()
+    }
+
     /// Asserts that it has no row.
     pub(crate) fn without_rows(&self) -> Assertion {
         assertion(format!("table {self} is empty"), format!("SELECT * FROM {}", self.sql()))
@@ -93,6 +119,17 @@ impl Rule<'_> {
         }
     }
 
+    /// Reads `ON table` behind the name of a trigger, policy or rule. `form` shows the statement in a refusal.
+    pub(crate) fn table_behind_on(&self, words: &mut Words, kind: &str, form: &str) -> Result<Found, Refused> {
+        words.expect(&["ON"]).map_err(|_| refusal!(TableOmitted(kind, form)))?;
+        self.found_named(words.name()?)
+    }
+
+    /// Sets the definition of a constraint in the catalog, if it exists.
+    pub(crate) fn redefine_constraint(&mut self, found: &Found, name: &str, definition: String) {
+        self.table_mut(found).constraints.entry(name.to_owned()).and_modify(|known| known.definition = definition);
+    }
+
     /// Plans for a table of which nothing is known, and leaves it unknown.
     pub(crate) fn on_unknown(&mut self, name: &Name, plan: impl FnOnce(&mut Self, &Found) -> Planned) -> Planned {
         let found = Found { is_new: false, ..self.assumed(name.clone()) };
@@ -101,6 +138,26 @@ impl Rule<'_> {
         self.catalog.schema.tables.remove(&name.key());
         planned
     }
+}
+
+/// The primary key with its name.
+pub(crate) fn primary_key(table: &Table) -> Option<(&String, &Constraint)> {
+    table.constraints.iter().find(|(_, constraint)| constraint.kind == ConstraintKind::PrimaryKey)
+}
+
+/// True for a primary key or a unique constraint.
+pub(crate) fn is_key(constraint: &Constraint) -> bool {
+    matches!(constraint.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique)
+}
+
+/// The partitions of a table, and the tables that inherit from it.
+pub(crate) fn children<'a>(catalog: &'a Catalog, parent: &str) -> Vec<(&'a String, &'a Table)> {
+    catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|key| key == parent)).collect()
+}
+
+/// ` KEYWORD value`, or nothing without a value.
+pub(crate) fn clause(keyword: &str, value: Option<impl Display>) -> String {
+    value.map(|value| format!(" {keyword} {value}")).unwrap_or_default()
 }
 
 /// A text as a statement writes it.

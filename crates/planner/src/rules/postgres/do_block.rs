@@ -8,7 +8,7 @@ use crate::draft::Drafts;
 use crate::plan::Finding;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::{significant, tokens};
+use crate::rules::postgres::words::{Words, significant, tokens, verbatim};
 use crate::rules::reader::Lexeme;
 use crate::rules::rule::{Planned, nothing_at_all};
 use crate::script::{self, Kind, Statement};
@@ -20,12 +20,12 @@ use sqlparser::tokenizer::Token;
 /// A statement of a block, and what the block passes over.
 struct Inner {
     statement: Statement,
-    guard: Option<Guard>,
+    guard: Guard,
 }
 
-/// What a block does not take for a failure.
-#[derive(Clone)]
+/// The failures that a block ignores.
 enum Guard {
+    None,
     /// `EXCEPTION WHEN duplicate_...`: what would be made exists.
     Duplicates,
     /// `IF [NOT] EXISTS (...) THEN`: the objects that the query asks for, by name.
@@ -34,11 +34,11 @@ enum Guard {
 
 impl Guard {
     /// True when the block would have done nothing because of what was found.
-    fn passes_over(&self, finding: Option<&Finding>) -> bool {
+    fn passes_over(&self, finding: Option<Finding>) -> bool {
         match (self, finding) {
             (Self::Duplicates, Some(Finding::Exists(_))) => true,
             (Self::Asked(names), Some(Finding::Exists(found) | Finding::Missing(found))) => {
-                let found = Name::from_key(found).map_or_else(|| found.clone(), |name| name.name);
+                let found = Name::from_key(&found).map_or(found, |name| name.name);
                 let found = found.split('(').next().unwrap_or_default().to_lowercase();
                 names.contains(&found)
             }
@@ -54,16 +54,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>) -> Option<Planned> {
     for Inner { mut statement, guard } in inner {
         statement.line = rule.statement.line;
         statement.directives.clone_from(&rule.statement.directives);
-        if matches!(statement.kind, Kind::Opaque(_)) {
-            return None;
-        }
+
         let before = rule.catalog.clone();
         match rule.plan_another(&statement) {
             Ok(drafts) => all.append(drafts),
-            Err(refusal)
-                if before.is_complete
-                    && guard.as_ref().is_some_and(|guard| guard.passes_over(refusal.finding().as_ref())) =>
-            {
+            Err(refusal) if before.is_complete && guard.passes_over(refusal.finding()) => {
                 *rule.catalog = before;
                 let [reason, _] = refusal.sentences();
                 all.append(nothing_at_all(hazard!(Skipped(reason))));
@@ -72,10 +67,6 @@ pub(crate) fn plan(rule: &mut Rule<'_>) -> Option<Planned> {
         }
     }
     Some(Ok(all))
-}
-
-fn text(tokens: &[Token]) -> String {
-    tokens.iter().map(ToString::to_string).collect()
 }
 
 /// What stands between the dollar quotes.
@@ -97,7 +88,7 @@ fn body(sql: &str) -> Option<String> {
 /// The statements between BEGIN and END.
 fn statements(body: &str) -> Option<Vec<Inner>> {
     let tokens: Vec<Token> = tokens(body)?;
-    let is_blank = |token: &Token| matches!(token, Token::Whitespace(_) | Token::SemiColon);
+
     let begin = tokens.iter().position(|token| !is_blank(token)).filter(|at| tokens[*at].is_word("begin"))?;
     let end = tokens.iter().rposition(|token| !is_blank(token)).filter(|at| tokens[*at].is_word("end"))?;
     let inside = tokens.get(begin + 1..end)?;
@@ -108,7 +99,7 @@ fn statements(body: &str) -> Option<Vec<Inner>> {
     };
     let mut found = Vec::new();
     let mut guard: Option<String> = None;
-    for statement in script::parse(Engine::Postgres, &text(&without_end_of_if(inside))).ok()?.statements {
+    for statement in script::parse(Engine::Postgres, &verbatim(&without_end_of_if(inside))).ok()?.statements {
         if statement.sql.eq_ignore_ascii_case("if") {
             guard.take()?;
             continue;
@@ -121,15 +112,13 @@ fn statements(body: &str) -> Option<Vec<Inner>> {
             }
             None => statement,
         };
-        let statement = match executed(&statement.sql) {
-            Some(sql) => only(&sql)?,
-            None => statement,
-        };
+        let statement = executed(&statement.sql).map_or(Some(statement), |sql| only(&sql))?;
         if !is_plain(&statement) || guard.as_ref().is_some_and(|query| !asks_for(query, &statement.sql)) {
             return None;
         }
-        let asked = guard.as_ref().map(|query| Guard::Asked(quoted(query).collect()));
-        found.push(Inner { statement, guard: asked.or_else(|| is_tolerant.then_some(Guard::Duplicates)) });
+        let unasked = if is_tolerant { Guard::Duplicates } else { Guard::None };
+        found
+            .push(Inner { statement, guard: guard.as_ref().map_or(unasked, |query| Guard::Asked(quoted(query))) });
     }
     // Of several, all would be undone by what goes wrong in one.
     (guard.is_none() && !(is_tolerant && found.len() > 1)).then_some(found)
@@ -151,44 +140,34 @@ fn executed(sql: &str) -> Option<String> {
 
 /// `END IF` as `IF`: in a file, END is the end of a transaction.
 fn without_end_of_if(tokens: &[Token]) -> Vec<Token> {
-    let mut kept = Vec::new();
-    for (at, token) in tokens.iter().enumerate() {
-        let mut after = tokens[at + 1..].iter().filter(|token| !matches!(token, Token::Whitespace(_)));
-        if !(token.is_word("end") && after.next().is_some_and(|after| after.is_word("if"))) {
-            kept.push(token.clone());
-        }
-    }
-    kept
+    let next = |at: usize| tokens[at + 1..].iter().find(|token| !matches!(token, Token::Whitespace(_)));
+    let ends_if = |at: usize| tokens[at].is_word("end") && next(at).is_some_and(|next| next.is_word("if"));
+    (0..tokens.len()).filter(|at| !ends_if(*at)).map(|at| tokens[at].clone()).collect()
 }
 
 /// `WHEN duplicate_object OR duplicate_table THEN NULL`
 fn passes_over_duplicates(tokens: &[Token]) -> bool {
-    let words: Vec<String> = tokens
-        .iter()
-        .filter(|token| !matches!(token, Token::Whitespace(_) | Token::SemiColon))
-        .map(|token| token.to_string().to_lowercase())
-        .collect();
-    let is_known =
-        |word: &String| ["when", "or", "then", "null"].contains(&word.as_str()) || word.starts_with("duplicate_");
-    words.first().is_some_and(|word| word == "when")
-        && words.last().is_some_and(|word| word == "null")
+    let words: Vec<&Token> = tokens.iter().filter(|token| !is_blank(token)).collect();
+    let is_known = |token: &&Token| {
+        let word = token.to_string().to_lowercase();
+        ["when", "or", "then", "null"].contains(&word.as_str()) || word.starts_with("duplicate_")
+    };
+    matches!(words[..], [first, .., last] if first.is_word("when") && last.is_word("null"))
         && words.iter().all(is_known)
+}
+
+fn is_blank(token: &Token) -> bool {
+    matches!(token, Token::Whitespace(_) | Token::SemiColon)
 }
 
 /// Of `IF [NOT] EXISTS (...) THEN statement`: the query and the statement.
 fn guarded(sql: &str) -> Option<(String, String)> {
     let tokens = tokens(sql)?;
-    let words: Vec<&Token> = tokens.iter().filter(|token| !matches!(token, Token::Whitespace(_))).collect();
-    let mut rest = words.iter().filter(|token| ***token != Token::LParen).skip_while(|token| token.is_word("not"));
-    if !rest.next().is_some_and(|token| token.is_word("if")) {
-        return None;
-    }
-    let mut rest = rest.skip_while(|token| token.is_word("not"));
-    if !rest.next().is_some_and(|token| token.is_word("exists")) {
-        return None;
-    }
+    let mut head = significant(sql);
+    head.retain(|token| *token != Token::LParen && !token.is_word("not"));
+    Words::new(&head).expect(&["IF", "EXISTS"]).ok()?;
     let then = tokens.iter().position(|token| token.is_word("then"))?;
-    Some((text(&tokens[..then]), text(&tokens[then + 1..]).trim().to_owned()))
+    Some((verbatim(&tokens[..then]), verbatim(&tokens[then + 1..]).trim().to_owned()))
 }
 
 /// True when the query asks the server's catalog for a name that the statement says.
@@ -196,24 +175,15 @@ fn asks_for(query: &str, statement: &str) -> bool {
     let lower = query.to_lowercase();
     let asks_catalog = lower.contains("pg_") || lower.contains("information_schema.");
     let is_one_question = [" and not ", " or ", " join "].iter().all(|word| !lower.contains(word));
-    let names = |sql: &str| -> Vec<String> {
-        let name = |token: Token| match token {
-            Token::SingleQuotedString(name) => Some(name.to_lowercase()),
-            Token::Word(word) => Some(word.value.to_lowercase()),
-            _ => None,
-        };
-        tokens(sql).unwrap_or_default().into_iter().filter_map(name).collect()
-    };
-    let said = names(statement);
-    asks_catalog && is_one_question && quoted(query).any(|name| said.contains(&name))
+    let word = |token: &Token| if let Token::Word(word) = token { Some(word.value.to_lowercase()) } else { None };
+    let said: Vec<String> = significant(statement).iter().filter_map(word).chain(quoted(statement)).collect();
+    asks_catalog && is_one_question && quoted(query).iter().any(|name| said.contains(name))
 }
 
-/// The texts of a query, in small letters.
-fn quoted(query: &str) -> impl Iterator<Item = String> {
-    tokens(query).unwrap_or_default().into_iter().filter_map(|token| match token {
-        Token::SingleQuotedString(name) => Some(name.to_lowercase()),
-        _ => None,
-    })
+/// The string literals of a query, in lower case.
+fn quoted(query: &str) -> Vec<String> {
+    let text = |token| if let Token::SingleQuotedString(text) = token { Some(text.to_lowercase()) } else { None };
+    significant(query).into_iter().filter_map(text).collect()
 }
 
 /// True for what means in a block what it means in a file.
@@ -252,17 +222,14 @@ fn is_plain(statement: &Statement) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{body, statements};
+    use super::{Guard, body, statements};
+    use crate::name::joined;
 
     /// The statements of a block, with a mark behind those that may find their work done; or that it stays opaque.
     fn check(sql: &str, expected: &str) {
+        let mark = |guard| if matches!(guard, Guard::None) { "" } else { " ?" };
         let inner = body(sql).and_then(|body| statements(&body));
-        let shown = inner.map(|inner| {
-            let shown = |inner: &super::Inner| {
-                format!("{}{}", inner.statement.sql, if inner.guard.is_some() { " ?" } else { "" })
-            };
-            inner.iter().map(shown).collect::<Vec<_>>().join("; ")
-        });
+        let shown = inner.map(|inner| joined(inner, "; ", |inner| inner.statement.sql + mark(inner.guard)));
         assert_eq!(shown.as_deref().unwrap_or("opaque"), expected, "{sql}");
     }
 
@@ -281,10 +248,7 @@ mod tests {
             "DO $$ BEGIN IF ( NOT EXISTS (select extname from pg_extension where extname = 'x') ) THEN CREATE EXTENSION x; END IF; END $$",
             "CREATE EXTENSION x ?",
         );
-    }
 
-    #[test]
-    fn a_statement_that_is_executed_as_a_text_is_the_statement() {
         check(
             "DO $$ BEGIN EXECUTE 'ALTER TABLE a ALTER COLUMN b SET DEFAULT ''c'''; END $$",
             "ALTER TABLE a ALTER COLUMN b SET DEFAULT 'c'",

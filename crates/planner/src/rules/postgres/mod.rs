@@ -2,13 +2,13 @@
 
 mod column;
 mod constraint;
-mod default_name;
+
 mod dependents;
 mod dialect;
 mod dml;
 mod do_block;
 mod index;
-mod lock;
+
 mod object;
 mod references;
 mod refused;
@@ -23,12 +23,11 @@ mod words;
 
 use crate::catalog::Catalog;
 use crate::plan::Target;
-use crate::rules::postgres::column::{alter_type, serial_to_identity};
+use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::dml::{delete, query, update};
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
-    analyze, comment, extension, function, policy, rights, schema, sequence, user_type, view,
+    comment, function, policy, rights, schema, sequence, statistics, user_type, view,
 };
 use crate::rules::postgres::table::{alter_table, create_table, drop_table, unknown_columns};
 use crate::rules::rule::Planned;
@@ -40,7 +39,7 @@ use sqlparser::ast::{ObjectType, Statement as Ast};
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    serial_to_identity::plan(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
+    identity::from_serial(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
         Some((count, statement)) => (count, plan_one(&mut rule, &statement)),
         None => (1, plan_one(&mut rule, &rest[0])),
     })
@@ -58,30 +57,18 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
 }
 
 fn of_statement(rule: &mut Rule<'_>) -> Planned {
-    if matches!(rule.statement.kind, Kind::Parsed(_))
-        && !rule.statement.says(&Directive::Opaque)
-        && let Some(text) = references::printed_otherwise(&rule.statement.sql)
-    {
-        return Err(refusal!(UnprintableQuotes(text)));
+    let statement = rule.statement;
+    match &statement.kind {
+        _ if statement.says(&Directive::Opaque) => opaque::plan(rule),
+        Kind::Parsed(parsed) => match references::printed_otherwise(&statement.sql) {
+            Some(text) => Err(refusal!(UnprintableQuotes(text))),
+            None => parsed_statement(rule, parsed),
+        },
+        Kind::Opaque(reason) => match reparse::parse(&statement.sql) {
+            Some(parsed) => parsed_statement(rule, &parsed),
+            None => do_block::plan(rule).unwrap_or_else(|| unparsed::plan(rule, reason)),
+        },
     }
-    match &rule.statement.kind {
-        _ if rule.statement.says(&Directive::Opaque) => opaque::plan(rule),
-        Kind::Opaque(reason) => not_parsed(rule, reason),
-        Kind::Parsed(parsed) => parsed_statement(rule, parsed),
-    }
-}
-
-/// What the parser does not know, looked at more closely.
-fn not_parsed(rule: &mut Rule<'_>, reason: &str) -> Planned {
-    if let Some(parsed) = reparse::parse(&rule.statement.sql) {
-        return parsed_statement(rule, &parsed);
-    }
-    let before = rule.catalog.clone();
-    if let Some(planned) = do_block::plan(rule) {
-        return planned;
-    }
-    *rule.catalog = before;
-    unparsed::plan(rule, reason)
 }
 
 fn parsed_statement(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
@@ -95,15 +82,15 @@ fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
         return planned;
     }
     match parsed {
-        Ast::Query(query) => query::plan(rule, query),
-        Ast::Analyze(analyze) => analyze::plan(rule, analyze),
+        Ast::Query(query) => dml::query(rule, query),
+        Ast::Analyze(analyze) => statistics::analyze(rule, analyze),
         Ast::CreateTable(create) => create_table::plan(rule, create),
         Ast::AlterTable(alter) => alter_table::plan(rule, alter),
         Ast::CreateIndex(create) => index::create(rule, create),
         Ast::Insert(insert) => dml::insert(rule, insert),
-        Ast::Update(changed) => update::plan(rule, changed),
-        Ast::Delete(deleted) => delete::plan(rule, deleted),
-        Ast::Truncate(truncate) => delete::truncate(rule, truncate),
+        Ast::Update(changed) => dml::update(rule, changed),
+        Ast::Delete(deleted) => dml::delete(rule, deleted),
+        Ast::Truncate(truncate) => dml::truncate(rule, truncate),
         Ast::Drop { object_type, if_exists, names, cascade, .. } => match object_type {
             ObjectType::Table => drop_table::plan(rule, names, *if_exists, *cascade),
             ObjectType::Index => index::drop(rule, names, *if_exists),
@@ -129,8 +116,8 @@ fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
             sequence::create(rule, name, data_type.as_ref(), *if_not_exists)
         }
         Ast::CreateSchema { schema_name, if_not_exists, .. } => schema::create(rule, schema_name, *if_not_exists),
-        Ast::CreateExtension(create) => extension::create(rule, create),
-        Ast::DropExtension(dropped) => extension::drop(rule, dropped),
+        Ast::CreateExtension(create) => schema::create_extension(rule, create),
+        Ast::DropExtension(dropped) => schema::drop_extension(rule, dropped),
         Ast::Comment { object_type, object_name, .. } => comment::plan(rule, *object_type, object_name),
         Ast::Grant(grant) => rights::grant(rule, grant),
         Ast::Revoke(revoke) => rights::revoke(rule, revoke),

@@ -1,6 +1,7 @@
 //! Statements that the parser does not know only because of a clause that no rule looks at: without it, it knows them.
 
-use crate::rules::postgres::words::{self, parsed, significant};
+use crate::name::joined;
+use crate::rules::postgres::words::{self, Words, parsed, significant};
 use crate::rules::reader::Lexeme;
 use sqlparser::ast;
 use sqlparser::tokenizer::Token;
@@ -14,9 +15,7 @@ pub(crate) fn parse(sql: &str) -> Option<ast::Statement> {
         () if is(0, "create") && is(kind, "function") => without_estimates(&words),
         () if is(0, "create") && is(1, "extension") => with_with(&words),
         () if is(0, "create") && is(1, "sequence") => up_to_type(&words),
-        () if is(0, "alter") && is(1, "index") && is(2, "if") && is(3, "exists") => {
-            [&words[..2], &words[4..]].concat()
-        }
+        () if Words::new(&words).words(&["alter", "index", "if", "exists"]) => [&words[..2], &words[4..]].concat(),
         () if is(0, "create") && (is(1, "index") || is(2, "index")) => without_only(&words)?,
         () if is(0, "create") && toast_settings(sql).is_some() => without_toast(&words)?.0,
         () if is(1, "table") && (is(0, "alter") || is(0, "create")) => {
@@ -34,26 +33,20 @@ pub(crate) fn is_on_only(sql: &str) -> bool {
 
 /// What a CREATE TABLE sets for the values that lie outside of its rows, as `WITH (toast.autovacuum_enabled = false)`.
 pub(crate) fn toast_settings(sql: &str) -> Option<String> {
-    Some(without_toast(&significant(sql))?.1.join(", "))
+    Some(without_toast(&significant(sql))?.1)
 }
 
 /// A table without these settings, and what they are; `None` without any.
-fn without_toast(words: &[Token]) -> Option<(Vec<Token>, Vec<String>)> {
+fn without_toast(words: &[Token]) -> Option<(Vec<Token>, String)> {
     let start = words.windows(2).rposition(|pair| pair[0].is_word("with") && pair[1] == Token::LParen)?;
     let end = start + words[start..].iter().position(|token| *token == Token::RParen)?;
     let is_toast =
         |setting: &&[Token]| setting.len() > 2 && setting[0].is_word("toast") && setting[1] == Token::Period;
     let settings: Vec<&[Token]> = words[start + 2..end].split(|token| *token == Token::Comma).collect();
     let (toast, other): (Vec<_>, Vec<_>) = settings.into_iter().partition(is_toast);
-    let text = |setting: &[Token]| setting.iter().map(ToString::to_string).collect::<Vec<_>>().concat();
-    let mut kept = words[..start].to_vec();
-    if !other.is_empty() {
-        kept.extend_from_slice(&words[start..start + 2]);
-        kept.extend(other.join(&Token::Comma));
-        kept.push(Token::RParen);
-    }
-    kept.extend_from_slice(&words[end + 1..]);
-    (!toast.is_empty()).then(|| (kept, toast.into_iter().map(text).collect()))
+    let with = [&words[start..start + 2], &other.join(&Token::Comma), &[Token::RParen]].concat();
+    let kept = [&words[..start], if other.is_empty() { &[] } else { &with }, &words[end + 1..]].concat();
+    (!toast.is_empty()).then(|| (kept, joined(toast, ", ", words::verbatim)))
 }
 
 /// An index without ONLY before its table; `None` when it is not there.
@@ -108,27 +101,14 @@ fn with_options_in_order(words: &[Token]) -> Option<Vec<Token>> {
     let start = (0..words.len()).find(is_start)? + 2;
     let end = start + words[start..].iter().position(|token| *token == Token::RParen)?;
     let rank = |token: &Token| ORDER.iter().position(|option| token.is_word(option));
-    let mut options: Vec<(usize, Vec<Token>)> = Vec::new();
-    let mut is_negated = false;
-    for token in &words[start..end] {
-        match (rank(token), options.last_mut()) {
-            (Some(_), Some((_, tokens))) if is_negated => tokens.push(token.clone()),
-            (Some(rank), _) => options.push((rank, vec![token.clone()])),
-            (None, _) if token.is_word("no") => options.push((0, vec![token.clone()])),
-            (None, Some((_, tokens))) => tokens.push(token.clone()),
-            (None, None) => return None,
-        }
-        is_negated = token.is_word("no");
-        if let (Some((place, tokens)), false) = (options.last_mut(), is_negated)
-            && tokens.len() == 2
-            && tokens[0].is_word("no")
-        {
-            *place = rank(token)?;
-        }
-    }
+    // An option begins with its word, or with NO.
+    let continues =
+        |before: &Token, token: &Token| before.is_word("no") || !(token.is_word("no") || rank(token).is_some());
+    let ranked = |option: &[Token]| Some((option.iter().take(2).find_map(rank)?, option.to_vec()));
+    let mut options: Vec<_> = words[start..end].chunk_by(continues).map(ranked).collect::<Option<_>>()?;
     options.sort_by_key(|(rank, _)| *rank);
-    let options = options.into_iter().flat_map(|(_, tokens)| tokens);
-    Some(words[..start].iter().cloned().chain(options).chain(words[end..].iter().cloned()).collect())
+    let options: Vec<Token> = options.into_iter().flat_map(|(_, tokens)| tokens).collect();
+    Some([&words[..start], &options, &words[end..]].concat())
 }
 
 #[cfg(test)]

@@ -22,20 +22,18 @@ impl Trigger {
 
     /// Makes both.
     pub(crate) fn create(&self) -> Vec<String> {
+        let (name, table, function) = (self.name(), self.table.sql(), self.function.sql());
         vec![
             self.function_sql("CREATE"),
             format!(
-                "CREATE TRIGGER {} BEFORE INSERT OR UPDATE ON {} FOR EACH ROW EXECUTE FUNCTION {}()",
-                self.name(),
-                self.table.sql(),
-                self.function.sql()
+                "CREATE TRIGGER {name} BEFORE INSERT OR UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION {function}()"
             ),
             // Subscriptions and bulk loaders write with `session_replication_role = replica`.
-            self.table.alter(format!("ENABLE ALWAYS TRIGGER {}", self.name())),
+            self.table.alter(format!("ENABLE ALWAYS TRIGGER {name}")),
         ]
     }
 
-    /// Puts the function in the place of one that does it for other columns.
+    /// Replaces the function of a trigger that syncs other columns.
     pub(crate) fn replace(&self) -> String {
         self.function_sql("CREATE OR REPLACE")
     }
@@ -49,11 +47,8 @@ impl Trigger {
     }
 
     fn function_sql(&self, verb: &str) -> String {
-        format!(
-            "{verb} FUNCTION {}() RETURNS trigger LANGUAGE plpgsql AS {}",
-            self.function.sql(),
-            dollar_quoted(&self.body)
-        )
+        let (function, body) = (self.function.sql(), dollar_quoted(&self.body));
+        format!("{verb} FUNCTION {function}() RETURNS trigger LANGUAGE plpgsql AS {body}")
     }
 
     /// Triggers fire in the order of their names: this one sees what the others made of the row.
@@ -62,14 +57,9 @@ impl Trigger {
     }
 }
 
-/// An expression over the columns of the row NEW. The table's own name may stand before a column.
-pub(crate) fn over_new(table: &Name, expression: &str) -> String {
-    format!("(SELECT ({expression}) FROM (SELECT NEW.*) AS {})", q(&table.name))
-}
-
-/// As [`over_new`], over the row OLD.
-pub(crate) fn over_old(table: &Name, expression: &str) -> String {
-    format!("(SELECT ({expression}) FROM (SELECT OLD.*) AS {})", q(&table.name))
+/// An expression over the columns of the row `NEW` or `OLD`. The table's own name may stand before a column.
+pub(crate) fn over_row(row: &str, table: &Name, expression: &str) -> String {
+    format!("(SELECT ({expression}) FROM (SELECT {row}.*) AS {})", q(&table.name))
 }
 
 /// True when two values are not the same, to the byte: needs no operator of their type, and no search path.
@@ -102,6 +92,5 @@ pub(crate) fn unless(condition: &str, statements: &[String]) -> String {
         None => format!("  {statement};\n"),
     };
     let body: String = statements.iter().map(say).collect();
-    let block = format!("\nBEGIN\n  IF {condition} THEN\n    RETURN;\n  END IF;\n{body}END ");
-    do_block(&block)
+    do_block(&format!("\nBEGIN\n  IF {condition} THEN\n    RETURN;\n  END IF;\n{body}END "))
 }

@@ -1,8 +1,11 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
-use crate::name::{self, quote as q};
+use crate::catalog::postgres::outside_quotes;
+use crate::name::{self, BYTES_MAX, joined, quote as q};
 use crate::wording::{Refused, refusal};
-use sqlparser::ast::{Ident, ObjectName, ObjectNamePart};
+use lockstep_core::schema::Table;
+use lockstep_sql::unquoted;
+use sqlparser::ast::{Ident, ObjectName};
 use std::fmt::{self, Display};
 
 /// Where unqualified names are looked for and made: what comes after `"$user"` in the server's default search path.
@@ -49,17 +52,35 @@ impl Name {
         name::own(purpose, &[&self.schema, &self.name, part])
     }
 
+    /// The name that the server chooses for something of this table: `table_columns_label`, numbered if it is taken.
+    pub(crate) fn default_name(&self, columns: &str, label: &str, is_taken: impl Fn(&str) -> bool) -> String {
+        let mut name = fitting(&self.name, columns, label);
+        let mut number = 0;
+        while is_taken(&name) {
+            number += 1;
+            name = fitting(&self.name, columns, &format!("{label}{number}"));
+        }
+        name
+    }
+
+    /// The same for an index or a constraint of `table`, which share their names.
+    pub(crate) fn default_index_name(&self, table: &Table, columns: &str, label: &str) -> String {
+        self.default_name(columns, label, |name| {
+            table.indexes.contains_key(name) || table.constraints.contains_key(name)
+        })
+    }
+
     /// For the syntax tree.
     pub(crate) fn object(&self) -> ObjectName {
-        let part = |text: &str| ObjectNamePart::Identifier(quoted(text));
-        ObjectName(vec![part(&self.schema), part(&self.name)])
+        vec![quoted(&self.schema), quoted(&self.name)].into()
     }
 
     /// Reads a key back.
     pub(crate) fn from_key(key: &str) -> Option<Self> {
-        let (schema, rest) = part_of(key)?;
-        let (table, rest) = part_of(rest.strip_prefix('.')?)?;
-        rest.is_empty().then(|| Self::new(&schema, &table))
+        let dot = outside_quotes(key, ".")?;
+        let (schema, name) = (&key[..dot], &key[dot + 1..]);
+        let has_two_parts = !schema.is_empty() && !name.is_empty() && outside_quotes(name, ".").is_none();
+        has_two_parts.then(|| Self::new(&unquoted(schema), &unquoted(name)))
     }
 }
 
@@ -95,31 +116,26 @@ impl Name {
         self.alter(format!("RENAME CONSTRAINT {} TO {}", q(from), q(to)))
     }
 
+    /// Of the index of this name.
+    pub(crate) fn rename_index(&self, to: &str) -> String {
+        format!("ALTER INDEX {} RENAME TO {}", self.sql(), q(to))
+    }
+
     /// `ALTER TABLE ... words name`, e.g. with `DROP COLUMN`.
     pub(crate) fn alter_part(&self, words: &str, name: &str) -> String {
         self.alter(format!("{words} {}", q(name)))
     }
 }
 
-fn part_of(text: &str) -> Option<(String, &str)> {
-    let Some(quoted) = text.strip_prefix('"') else {
-        let end = text.find('.').unwrap_or(text.len());
-        return (end > 0).then(|| (text[..end].to_owned(), &text[end..]));
-    };
-    let mut part = String::new();
-    let mut rest = quoted;
-    loop {
-        let end = rest.find('"')?;
-        part.push_str(&rest[..end]);
-        rest = &rest[end + 1..];
-        match rest.strip_prefix('"') {
-            Some(more) => {
-                part.push('"');
-                rest = more;
-            }
-            None => return Some((part, rest)),
-        }
+/// Cuts the longer of the two names until all fits, as `makeObjectName` does in the server's source.
+fn fitting(mut table: &str, mut columns: &str, label: &str) -> String {
+    let room = BYTES_MAX.saturating_sub(label.len() + 1 + usize::from(!columns.is_empty()));
+    let (mut one, mut two) = (table.len(), columns.len());
+    while one + two > room {
+        if one > two { one -= 1 } else { two -= 1 }
     }
+    (table, columns) = (&table[..table.floor_char_boundary(one)], &columns[..columns.floor_char_boundary(two)]);
+    joined([table, columns, label].into_iter().filter(|part| !part.is_empty()), "_", str::to_owned)
 }
 
 /// A quoted identifier for the syntax tree.
@@ -156,6 +172,15 @@ const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric auth
 #[cfg(test)]
 mod tests {
     use super::Name;
+
+    #[test]
+    fn default_names_are_the_servers() {
+        let (users, long) = (Name::new("public", "users"), Name::new("public", &"x".repeat(60)));
+        assert_eq!(users.default_name("email", "key", |_| false), "users_email_key");
+        assert_eq!(users.default_name("", "pkey", |_| false), "users_pkey");
+        assert_eq!(users.default_name("a", "check", |name| name == "users_a_check"), "users_a_check1");
+        assert_eq!(long.default_name("email", "key", |_| false), format!("{}_email_key", "x".repeat(53)));
+    }
 
     #[test]
     fn keys_are_what_the_server_prints_and_read_back() {

@@ -8,18 +8,21 @@ use crate::rules::postgres::table_name::Name;
 /// between its statements.
 const NOTES: &str = include_str!("undo_log.sql");
 
-/// A change of rights: what runs, and what undoes it.
-pub(crate) fn rights(rule: &mut Rule<'_>, statement: &str) -> (Vec<String>, Vec<String>) {
+/// The statements that run, and those that revert them.
+type Noted = (Vec<String>, Vec<String>);
+
+/// A change of rights.
+pub(crate) fn rights(rule: &mut Rule<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_rights({})", literal(statement)))
 }
 
 /// A comment.
-pub(crate) fn comment(rule: &mut Rule<'_>, statement: &str) -> (Vec<String>, Vec<String>) {
+pub(crate) fn comment(rule: &mut Rule<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_comment({})", literal(statement)))
 }
 
 /// A change of settings behind `head`, as `ALTER TABLE name`.
-pub(crate) fn settings(rule: &mut Rule<'_>, head: &str, name: &Name, change: &str) -> (Vec<String>, Vec<String>) {
+pub(crate) fn settings(rule: &mut Rule<'_>, head: &str, name: &Name, change: &str) -> Noted {
     let statement = format!("{head} {change}");
     let [head, relation] = [head, &name.sql()].map(literal);
     let call = format!("lockstep.change_settings({head}, {relation}, {})", literal(&statement));
@@ -27,18 +30,13 @@ pub(crate) fn settings(rule: &mut Rule<'_>, head: &str, name: &Name, change: &st
 }
 
 /// A change of settings of a column.
-pub(crate) fn column(
-    rule: &mut Rule<'_>,
-    name: &Name,
-    column: &str,
-    statement: &str,
-) -> (Vec<String>, Vec<String>) {
+pub(crate) fn column(rule: &mut Rule<'_>, name: &Name, column: &str, statement: &str) -> Noted {
     let [relation, column] = [&name.sql(), column].map(literal);
     noted(rule, statement, &format!("lockstep.change_column({relation}, {column}, {})", literal(statement)))
 }
 
 /// Where a directive says what undoes it, nothing need be noted.
-fn noted(rule: &mut Rule<'_>, statement: &str, call: &str) -> (Vec<String>, Vec<String>) {
+fn noted(rule: &mut Rule<'_>, statement: &str, call: &str) -> Noted {
     if let Some(reverts) = rule.statement.directed_revert() {
         return (vec![statement.to_owned()], reverts);
     }
@@ -66,29 +64,22 @@ fn restoring(statement: &str) -> String {
     format!("SELECT lockstep.restore({})", literal(statement))
 }
 
-/// What is made again after the statement dropped it belongs to whom it did, with its rights and comments: what runs before the object
-/// goes, and what after it is back. Nothing for what has no owner of its own.
-pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> Option<(Vec<String>, String)> {
-    const KINDS: [(&str, &str, &str); 8] = [
-        ("VIEW", "pg_class", "regclass"),
-        ("MATERIALIZED VIEW", "pg_class", "regclass"),
-        ("SEQUENCE", "pg_class", "regclass"),
-        ("FUNCTION", "pg_proc", "regprocedure"),
-        ("TYPE", "pg_type", "regtype"),
-        ("DOMAIN", "pg_type", "regtype"),
-        ("SCHEMA", "pg_namespace", "regnamespace"),
-        ("STATISTICS", "pg_statistic_ext", ""),
-    ];
-    let of_kind = |(kind, class, alias): (&str, &'static str, &'static str)| {
-        let name = drop.strip_prefix("DROP ")?.strip_prefix(kind)?.strip_prefix(' ')?;
-        Some((literal(name), class, alias))
-    };
-    let (name, class, alias) = KINDS.into_iter().find_map(of_kind)?;
-    let id = match alias {
-        "" => {
-            format!("(SELECT objid FROM pg_get_object_address('statistics object', parse_ident({name}), '{{}}'))")
+/// Keeps the owner, rights and comments of an object that `drop` takes away, and that a revert creates again. Returns what runs before
+/// the drop, and what runs once the object is back; nothing for an object without an owner of its own.
+pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<String>) {
+    let dropped = drop.trim_start_matches("DROP ").trim_start_matches("MATERIALIZED ");
+    let (kind, name) = dropped.split_once(' ').unwrap_or_default();
+    let name = literal(name);
+    let (class, id) = match kind {
+        "VIEW" | "SEQUENCE" => ("pg_class", format!("{name}::regclass")),
+        "FUNCTION" => ("pg_proc", format!("{name}::regprocedure")),
+        "TYPE" | "DOMAIN" => ("pg_type", format!("{name}::regtype")),
+        "SCHEMA" => ("pg_namespace", format!("{name}::regnamespace")),
+        "STATISTICS" => {
+            let address = format!("pg_get_object_address('statistics object', parse_ident({name}), '{{}}')");
+            ("pg_statistic_ext", format!("(SELECT objid FROM {address})"))
         }
-        _ => format!("{name}::{alias}"),
+        _ => return (Vec::new(), None),
     };
-    Some((noting(rule, &format!("lockstep.keep({}, '{class}', {id})", literal(drop))), restoring(drop)))
+    (noting(rule, &format!("lockstep.keep({}, '{class}', {id})", literal(drop))), Some(restoring(drop)))
 }

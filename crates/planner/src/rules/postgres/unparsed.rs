@@ -1,9 +1,9 @@
 //! Statements that the parser does not know, by their first words.
 
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::index::{self, alter_index, reindex};
+use crate::rules::postgres::index::{self, alter_index};
 use crate::rules::postgres::object::{
-    alter_object, analyze, comment, create_object, policy, publication, rewrite_rule, rights, statistics, view,
+    alter_object, comment, create_object, policy, publication, rewrite_rule, rights, statistics, view,
 };
 use crate::rules::postgres::refused;
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
@@ -20,14 +20,14 @@ const RULES: &[(&[&str], Plan)] = &[
     (&["ALTER", "DEFAULT", "PRIVILEGES"], |rule, _| rights::to_come(rule)),
     (&["ALTER", "INDEX"], alter_index::plan),
     (&["ALTER", "POLICY"], policy::alter),
-    (&["ALTER", "PUBLICATION"], |rule, words| publication::alter(rule, words)),
+    (&["ALTER", "PUBLICATION"], publication::alter),
     (&["ALTER", "TABLE"], alter_table_unparsed::plan),
     (&["ALTER"], alter_object::plan),
-    (&["ANALYZE"], analyze::each),
+    (&["ANALYZE"], statistics::analyze_each),
     (&["COMMENT", "ON"], |rule, _| comment::remark(rule, None)),
     (&["CREATE", "FOREIGN", "TABLE"], foreign_table::create),
     (&["CREATE", "OR", "REPLACE", "RULE"], rewrite_rule::create),
-    (&["CREATE", "PUBLICATION"], |rule, words| publication::create(rule, words)),
+    (&["CREATE", "PUBLICATION"], publication::create),
     (&["CREATE", "RULE"], rewrite_rule::create),
     (&["CREATE", "STATISTICS"], statistics::create),
     (&["CREATE"], create_object::plan),
@@ -38,9 +38,9 @@ const RULES: &[(&[&str], Plan)] = &[
     (&["DROP", "RULE"], rewrite_rule::drop),
     (&["DROP", "STATISTICS"], statistics::drop),
     (&["GRANT"], |rule, _| rights::grant_unparsed(rule)),
-    (&["REFRESH", "MATERIALIZED", "VIEW", "CONCURRENTLY"], refresh),
-    (&["REFRESH", "MATERIALIZED", "VIEW"], refresh),
-    (&["REINDEX"], |rule, words| reindex::plan(rule, words)),
+    (&["REFRESH", "MATERIALIZED", "VIEW", "CONCURRENTLY"], view::refresh),
+    (&["REFRESH", "MATERIALIZED", "VIEW"], view::refresh),
+    (&["REINDEX"], alter_index::reindex),
     (&["REVOKE"], |rule, _| rights::revoke_unparsed(rule)),
 ];
 
@@ -67,8 +67,4 @@ fn drop_index(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let name = words.name().or(Err(Unreadable))?;
     words.expect_end()?;
     index::drop(rule, &[name.object()], if_exists)
-}
-
-fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    words.name().and_then(|name| view::refresh(rule, &name))
 }

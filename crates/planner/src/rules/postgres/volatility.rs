@@ -1,7 +1,7 @@
 //! Whether a default is the same for all rows of a statement: then the server computes it once and notes it in its catalog.
 
 use crate::rules::postgres::words;
-use sqlparser::ast::{Expr, FunctionArguments};
+use sqlparser::ast::{Expr, Function, FunctionArg, FunctionArgExpr, FunctionArguments};
 
 /// Functions that are stable or immutable, and usual in defaults. What is not here counts as volatile.
 const STABLE: [&str; 22] = [
@@ -43,22 +43,24 @@ pub(crate) fn is_stable(expression: &Expr) -> bool {
         Expr::Function(function) => {
             let name = function.name.to_string().to_lowercase();
             let name = name.strip_prefix("pg_catalog.").unwrap_or(&name);
-            STABLE.contains(&name) && arguments(&function.args)
+            STABLE.contains(&name) && has_stable_arguments(function)
         }
         _ => false,
     }
 }
 
-fn arguments(arguments: &FunctionArguments) -> bool {
-    use sqlparser::ast::{FunctionArg, FunctionArgExpr};
-    match arguments {
-        FunctionArguments::None => true,
-        FunctionArguments::Subquery(_) => false,
-        FunctionArguments::List(list) => list.args.iter().all(|argument| match argument {
-            FunctionArg::Unnamed(FunctionArgExpr::Expr(expression)) => is_stable(expression),
-            _ => false,
-        }),
+fn has_stable_arguments(function: &Function) -> bool {
+    match &function.args {
+        FunctionArguments::List(list) => {
+            list.args.iter().all(|argument| positional(argument).is_some_and(is_stable))
+        }
+        other => *other == FunctionArguments::None,
     }
+}
+
+/// The expression of an argument that is given by position.
+pub(crate) fn positional(argument: &FunctionArg) -> Option<&Expr> {
+    if let FunctionArg::Unnamed(FunctionArgExpr::Expr(expression)) = argument { Some(expression) } else { None }
 }
 
 /// True when a default as the server prints it is the same for all rows of a statement.

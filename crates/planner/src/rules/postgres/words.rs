@@ -4,7 +4,7 @@ use crate::name::joined;
 use crate::rules::postgres::table_name::{Name, quoted};
 use crate::rules::reader::{Lexeme, Reader};
 use crate::wording::Refused;
-use sqlparser::ast::{self, ObjectName, ObjectNamePart};
+use sqlparser::ast;
 use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::parser::Parser;
 use sqlparser::tokenizer::{Token, Tokenizer, Word};
@@ -38,6 +38,11 @@ pub(crate) fn spaced(tokens: &[Token]) -> String {
 /// A text with single spaces between its tokens.
 pub(crate) fn normalized(sql: &str) -> String {
     spaced(&significant(sql))
+}
+
+/// Tokens as SQL, with the white space that they have.
+pub(crate) fn verbatim(tokens: &[Token]) -> String {
+    joined(tokens, "", ToString::to_string)
 }
 
 /// Names without their quotes and symbols, in lower case, also those of a function's body; no literals.
@@ -99,18 +104,23 @@ impl Words<'_> {
     }
 
     pub(crate) fn ident(&mut self) -> Result<String, Refused> {
-        let Some(Token::Word(word)) = self.rest.first() else {
-            return Err(Refused::NameOmitted);
-        };
+        let Some(Token::Word(word)) = self.rest.first() else { return Err(Refused::NameOmitted) };
         self.skip();
         Ok(meant(word))
     }
 
+    /// Takes `from TO to`.
+    pub(crate) fn renaming(&mut self) -> Result<(String, String), Refused> {
+        let from = self.ident()?;
+        self.word("TO");
+        Ok((from, self.ident()?))
+    }
+
     pub(crate) fn name(&mut self) -> Result<Name, Refused> {
-        let mut parts = vec![self.ident()?];
+        let mut parts = vec![quoted(&self.ident()?)];
         while self.symbol(".") {
-            parts.push(self.ident()?);
+            parts.push(quoted(&self.ident()?));
         }
-        Name::of(&ObjectName(parts.iter().map(|part| ObjectNamePart::Identifier(quoted(part))).collect()))
+        Name::of(&parts.into())
     }
 }

@@ -1,12 +1,11 @@
 //! ALTER COLUMN: defaults and NOT NULL.
 
-use crate::draft::{Draft, switch};
+use crate::draft::switch;
 use crate::name;
 use crate::rules::postgres::column::alter_type::{self, NewDefault};
-use crate::rules::postgres::column::{Identity, fill, identity_change, not_null, time_zone, types};
+use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{hazard, refusal};
@@ -41,10 +40,12 @@ pub(crate) fn plan(
             }
             Ok(drafts)
         }
-        AlterColumnOperation::AddGenerated { generated_as, sequence_options } => {
-            let identity = Identity::read(generated_as.as_ref(), sequence_options.as_deref());
-            identity_change::add(rule, found, &column, &identity)
-        }
+        AlterColumnOperation::AddGenerated { generated_as, sequence_options } => identity::add(
+            rule,
+            found,
+            &column,
+            &Identity::read(generated_as.as_ref(), sequence_options.as_deref()),
+        ),
     }
 }
 
@@ -64,15 +65,15 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     let is_missed = value.is_none() && known.default.is_some() && !known.nullable && !found.is_new;
     let forward = change(value.map(ToString::to_string));
     let phase = if is_missed { Phase::Contract } else { Phase::Expand };
-    let mut step = found
+    let step = found
         .ddl(format!("{verb} {shown}"), phase, forward, change(known.default))
         .why("A default counts for rows to come: no row is looked at.");
     if !is_missed {
         return Ok(on(found, vec![step]));
     }
     // Whoever leaves the column out fails from then on.
-    step = step.restored_at_once();
-    Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step]))
+
+    Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
 }
 
 fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
@@ -82,7 +83,9 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     }
     rule.edit_column(found, column, |mine| mine.nullable = false);
     if found.is_new {
-        return Ok(on(found, vec![at_once(found, column)]));
+        let [set, drop] = ["SET NOT NULL", "DROP NOT NULL"].map(|change| found.name.alter_column(column, change));
+        let step = found.ddl(format!("not null {}", found.shown(column)), Phase::Expand, set, drop);
+        return Ok(on(found, vec![step.why("The table is new: nobody waits for it.")]));
     }
     dependents::refuse_composite(rule, found, &known)?;
     let directive = rule.statement.backfill_of(column);
@@ -91,15 +94,7 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
     };
-    let as_written = Some(ACCESS_EXCLUSIVE.scanning(found, found.rows));
-    Ok(on(found, steps).instead_of(as_written))
-}
-
-fn at_once(found: &Found, column: &str) -> Draft {
-    let change = |verb: &str| found.name.alter_column(column, format!("{verb} NOT NULL"));
-    found
-        .ddl(format!("not null {}", found.shown(column)), Phase::Expand, change("SET"), change("DROP"))
-        .why("The table is new: nobody waits for it.")
+    Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)))
 }
 
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {

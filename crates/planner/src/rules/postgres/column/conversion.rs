@@ -5,9 +5,8 @@
 
 use crate::catalog::Catalog;
 use crate::name::quote as q;
-use crate::rules::postgres::column::widening::{grows, is_citext, parts};
 use crate::rules::postgres::dialect::Found;
-use crate::rules::postgres::table_name;
+use crate::rules::postgres::table_name::as_printed;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
 
@@ -17,7 +16,7 @@ const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 1
 /// Refuses a plain cast of a column that could change a value, or fail.
 pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     let from = &there.data_type;
-    let (shown, name, plain) = (found.shown(&there.name), table_name::as_printed(&there.name), q(&there.name));
+    let (shown, name, plain) = (found.shown(&there.name), as_printed(&there.name), q(&there.name));
     if depends_on_session(from, to) {
         return Err(match (parts(from).0.as_str(), parts(to).0.as_str()) {
             ("timestamp without time zone", "timestamp with time zone")
@@ -45,7 +44,7 @@ pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) 
 }
 
 pub(crate) fn is_text(data_type: &str) -> bool {
-    matches!(parts(data_type).0.as_str(), "text" | "character varying" | "character") || is_citext(data_type)
+    kind(data_type) == Kind::Text
 }
 
 pub(crate) fn is_of_time(data_type: &str) -> bool {
@@ -88,12 +87,10 @@ pub(crate) fn keeps_every_value(catalog: &Catalog, from: &str, to: &str) -> bool
     };
     match (one.as_str(), other.as_str()) {
         (_, "numeric") if room.is_empty() => one == "numeric" || digits(&one).is_some(),
-        (_, "smallint" | "integer" | "bigint" | "numeric") => match (exact(&one, &size), exact(&other, &room)) {
-            (Some((before, behind)), Some((before_there, behind_there))) => {
-                before <= before_there && behind <= behind_there
-            }
-            _ => false,
-        },
+        (_, "smallint" | "integer" | "bigint" | "numeric") => {
+            let sizes = exact(&one, &size).zip(exact(&other, &room));
+            sizes.is_some_and(|(digits, room)| digits.0 <= room.0 && digits.1 <= room.1)
+        }
         ("smallint", "real") | ("smallint" | "integer" | "real", "double precision") => true,
         // Blanks at the end count in one of the two only.
         ("text" | "character varying", "character") => false,
@@ -120,18 +117,85 @@ fn has_room(to: &str, length: usize) -> bool {
     parts(to).1.first().is_none_or(|room| length <= *room as usize)
 }
 
+/// True when every value of `from` is one of `to` as it stands, bit by bit (PostgreSQL 13 to 18).
+pub(crate) fn is_widening(from: &str, to: &str) -> bool {
+    let ((from_base, from_size), (to_base, to_size)) = (parts(from), parts(to));
+    let grows = grows(&from_size, &to_size);
+    match (from_base.as_str(), to_base.as_str()) {
+        ("character varying", "text") | ("text", "character varying") => to_size.is_empty(),
+        ("cidr", "inet") => true,
+        // The digits behind the point stay.
+        ("numeric", "numeric") => grows && (to_size.is_empty() || from_size.get(1) == to_size.get(1)),
+        ("character varying", "character varying") | ("bit varying", "bit varying") => grows,
+        (one, other) => one == other && is_of_time(one) && one != "date" && grows,
+    }
+}
+
+/// True when a length or precision does not shrink; without one there is no limit.
+fn grows(size: &[u32], room: &[u32]) -> bool {
+    room.first().is_none_or(|room| size.first().is_some_and(|size| size <= room))
+}
+
+/// True for text without regard to case, of the extension of that name.
+pub(crate) fn is_citext(data_type: &str) -> bool {
+    data_type == "citext" || data_type.ends_with(".citext")
+}
+
+/// `numeric(10,2)`: `numeric` and its numbers; `timestamp(3) with time zone`: `timestamp with time zone` and 3.
+fn parts(data_type: &str) -> (String, Vec<u32>) {
+    let Some((head, rest)) = data_type.split_once('(') else { return (data_type.to_owned(), Vec::new()) };
+    let Some((numbers, tail)) = rest.split_once(')') else { return (data_type.to_owned(), Vec::new()) };
+    let numbers = numbers.split(',').filter_map(|number| number.trim().parse().ok()).collect();
+    (format!("{head}{tail}"), numbers)
+}
+
+/// True when a value of `from` may be assigned to a column of type `to` without a cast.
+pub(crate) fn is_assignable(from: &str, to: &str) -> bool {
+    if let (Some(from), Some(to)) = (from.strip_suffix("[]"), to.strip_suffix("[]")) {
+        return is_assignable(from, to);
+    }
+    let (from, to) = (parts(from).0, parts(to).0);
+    // Everything becomes text.
+    from == to || kind(&to) == Kind::Text || (kind(&from) == kind(&to) && !matches!(kind(&to), Kind::Other(_)))
+}
+
+/// Types whose values are compared with each other.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Number,
+    Text,
+    Time,
+    Json,
+    Bits,
+    Address,
+    Other(String),
+}
+
+pub(crate) fn kind(data_type: &str) -> Kind {
+    let base = parts(data_type).0;
+    match base.as_str() {
+        "smallint" | "integer" | "bigint" | "numeric" | "real" | "double precision" => Kind::Number,
+        "text" | "character varying" | "character" => Kind::Text,
+        _ if is_citext(&base) => Kind::Text,
+        "date" | "timestamp without time zone" | "timestamp with time zone" => Kind::Time,
+        "json" | "jsonb" => Kind::Json,
+        "bit" | "bit varying" => Kind::Bits,
+        "inet" | "cidr" => Kind::Address,
+        _ => Kind::Other(base),
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{depends_on_session, keeps_every_value};
+    use super::{depends_on_session, is_assignable, is_widening, keeps_every_value};
     use crate::catalog::Catalog;
 
     #[test]
     fn no_value_is_changed_or_refused() {
         let mut catalog = Catalog::default();
-        let types = catalog.schema.objects.entry("type".to_owned()).or_default();
-        for (name, labels) in [("few", "enum 'a', 'b'"), ("more", "enum 'a', 'b', 'long'")] {
-            types.insert(name.to_owned(), labels.to_owned());
-        }
+
+        catalog.put_object("type", "few", "enum 'a', 'b'".to_owned());
+        catalog.put_object("type", "more", "enum 'a', 'b', 'long'".to_owned());
         for (from, to, expected) in [
             ("integer", "bigint", true),
             ("bigint", "integer", false),
@@ -180,5 +244,27 @@ mod tests {
         ] {
             assert_eq!(depends_on_session(from, to), expected, "{from} to {to}");
         }
+    }
+
+    #[test]
+    fn the_server_looks_at_no_row() {
+        for (from, to, expected) in [
+            ("character varying(10)", "character varying(20)", true),
+            ("character varying(20)", "character varying(10)", false),
+            ("character varying(20)", "text", true),
+            ("text", "character varying", true),
+            ("text", "character varying(9)", false),
+            ("character(3)", "character varying(3)", false),
+            ("numeric(10,2)", "numeric(12,2)", true),
+            ("numeric(10,2)", "numeric(12,3)", false),
+            ("numeric(10,2)", "numeric", true),
+            ("timestamp(3) without time zone", "timestamp without time zone", true),
+            ("timestamp without time zone", "timestamp with time zone", false),
+            ("integer", "bigint", false),
+        ] {
+            assert_eq!(is_widening(from, to), expected, "{from} to {to}");
+        }
+        assert!(is_assignable("integer", "text") && !is_assignable("text", "integer"));
+        assert!(is_assignable("integer[]", "bigint[]") && !is_assignable("text[]", "integer[]"));
     }
 }

@@ -1,38 +1,33 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::Known;
+use crate::catalog::column::{Attributes, generated_clause};
 use crate::catalog::postgres::{IndexDefinition, outside_quotes};
-use crate::draft::{Draft, Drafts};
+use crate::draft::Draft;
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
+use crate::rules::postgres::dialect::{self, Found, Rule};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{dependents, references};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index};
+use lockstep_core::schema::{Column, Constraint, Index};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::Ident;
 
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    written: &Ident,
-    if_exists: bool,
-    cascade: bool,
-) -> Planned {
-    let name = name::meant(written);
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists: bool, cascade: bool) -> Planned {
+    let name = name::meant(column);
     if if_exists && found.column(&name).is_err() {
         return Ok(nothing(found, hazard!(NoColumn(found.shown(&name)))));
     }
     let known = found.column(&name)?.clone();
     if found.is_new {
         forget(rule, found, &name);
-        return Ok(at_once(found, &known));
+        let drop = found.name.alter_part("DROP COLUMN", &name);
+        let step = found.ddl(format!("drop {}", found.shown(&name)), Phase::Expand, drop, add(found, &known));
+        return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]));
     }
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
@@ -62,27 +57,31 @@ fn stands_alone(found: &Found, known: &Column) -> bool {
     let is_free = shadow::carried(found, &known.name, &known.name, str::to_owned)
         .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
     let is_plain = known.generated.is_none() && !move_sequence::is_numbered(known);
-    is_free && is_plain && !is_of_key(found, known) && has_stable_value(known.default.as_deref())
+    is_free
+        && is_plain
+        && found.primary_key_over(&known.name).is_none()
+        && has_stable_value(known.default.as_deref())
 }
 
-fn at_once(found: &Found, known: &Column) -> Drafts {
-    let (name, drop) =
-        (format!("drop {}", found.shown(&known.name)), found.name.alter_part("DROP COLUMN", &known.name));
-    let step = found.ddl(name, Phase::Expand, drop, add(found, known));
-    on(found, vec![step.why("The table is new: nobody uses the column.")])
-}
-
+/// The statement that adds a column of the catalog.
 fn add(found: &Found, column: &Column) -> String {
-    found.name.alter(format!("ADD COLUMN {} {}", q(&column.name), column::definition_of(column)))
+    let Attributes { identity, collation, generated, .. } = Attributes::of(column);
+    let mut parts = vec![q(&column.name), column.data_type.clone()];
+    parts.extend(identity.map(|generation| format!("GENERATED {generation} AS IDENTITY")));
+    parts.extend(collation.map(|collation| format!("COLLATE {collation}")));
+    parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {default}")));
+    parts.extend(generated.map(generated_clause));
+    parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
+    found.name.alter(format!("ADD COLUMN {}", parts.join(" ")))
 }
 
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refused> {
     let shown = found.shown(&known.name);
-    if is_of_key(found, known) && known.default.is_none() && known.options.is_empty() {
+    if found.primary_key_over(&known.name).is_some() && known.default.is_none() && known.options.is_empty() {
         return Err(refusal!(DropKeyColumn(shown)));
     }
-    if let Some((other, name)) = shadow::pointing_at(rule, &found.name, Some(&known.name)) {
-        return Err(refusal!(DropReferenced(name, other, shown)));
+    if let Some(key) = foreign_key::pointing_at_column(rule.catalog, &found.name, &known.name).first() {
+        return Err(refusal!(DropReferenced(key.name, key.of, shown)));
     }
     if let Some(what) = shadow::mentioned_elsewhere(rule, found, &known.name) {
         return Err(refusal!(DropUsed(what, shown)));
@@ -107,8 +106,7 @@ fn domain_needs_value(rule: &Rule<'_>, data_type: &str) -> bool {
 
 /// Partitions and heirs, at any depth, that need a value in the column although their parent does not.
 fn stricter_children(rule: &Rule<'_>, parent: &Found, column: &Column) -> Vec<Found> {
-    let tables = rule.catalog.schema.tables.iter();
-    let children = tables.filter(|(_, table)| table.parents().any(|key| key == parent.name.key()));
+    let children = dialect::children(rule.catalog, &parent.name.key()).into_iter();
     let children = children.filter_map(|(key, _)| Some(rule.assumed(Name::from_key(key)?)));
     let stricter = |child: Found| match child.column(&column.name) {
         Ok(own) if !own.nullable && (own.default.is_none() || column.default.is_none()) => vec![child],
@@ -121,21 +119,9 @@ fn hidden_name(found: &Found, column: &str) -> String {
     found.name.own("dropped", column)
 }
 
-/// Who leaves it out cannot write.
+/// True when an INSERT without the column fails.
 fn needs_value(known: &Column) -> bool {
     !known.nullable && known.default.is_none() && known.options.is_empty()
-}
-
-fn is_of_key(found: &Found, known: &Column) -> bool {
-    constraint::primary_key(Known::Table(&found.table)).is_some_and(|key| key.contains(&known.name))
-}
-
-/// The primary key goes with its column; by itself, so that it can be brought back online.
-fn without_key(found: &Found, known: &Column) -> Option<Draft> {
-    let (name, key) = found.table.constraints.iter().find(|(_, constraint)| {
-        constraint.kind == ConstraintKind::PrimaryKey && constraint.columns.contains(&known.name)
-    })?;
-    Some(drop_constraint::dropped(found, name, key))
 }
 
 fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> Result<Vec<Draft>, Refused> {
@@ -157,12 +143,10 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> 
         leave.require([unused.clone()]);
     }
     steps.push(leave);
-    steps.extend(without_key(found, known));
-    let hidden = Column {
-        name: hidden_name(found, column),
-        nullable: known.nullable || needs_value(known),
-        ..known.clone()
-    };
+    // The primary key goes in a step of its own, so that it can be restored online.
+    steps.extend(found.primary_key_over(column).map(|(name, key)| drop_constraint::dropped(found, name, key)));
+    let nullable = known.nullable || needs_value(known);
+    let hidden = Column { name: hidden_name(found, column), nullable, ..known.clone() };
     let statements = removal::DropColumn {
         hide: table.rename_column(column, &hidden.name),
         show: table.rename_column(&hidden.name, column),
@@ -185,7 +169,7 @@ fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
 }
 
 fn constraint_uses(constraint: &Constraint, column: &str) -> bool {
-    let own = ForeignKey::of(constraint).map_or(constraint.definition.as_str(), |key| key.own);
+    let own = foreign_key::own_part(constraint);
     constraint.columns.iter().any(|known| known == column) || references::mentions(own, column)
 }
 

@@ -4,8 +4,7 @@
 use crate::draft::{Draft, switch};
 use crate::name::quote as q;
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::references;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::strategy::backfill;
@@ -44,7 +43,7 @@ pub(crate) fn hazard(found: &Found, column: &str, expression: &str) -> Option<Ha
 
 fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
     let column = format!("NEW.{}", q(name));
-    let value = sync::over_new(&found.name, expression);
+    let value = sync::over_row("NEW", &found.name, expression);
     let filled = format!("  IF {column} IS NULL THEN\n    {column} := {value};\n");
     if !follows_source(found, name, expression) {
         return Trigger::new(&found.name, "fill", name, "", &format!("{filled}  END IF;\n"));
@@ -56,7 +55,7 @@ fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
         "{filled}  ELSIF TG_OP = 'UPDATE' AND NOT ({}) THEN\n    {was} := {};\n    IF NOT ({}) THEN\n      {column} := {value};\n    \
          END IF;\n  END IF;\n",
         sync::differs(&column, &before),
-        sync::over_old(&found.name, expression),
+        sync::over_row("OLD", &found.name, expression),
         sync::differs(&before, was)
     );
     Trigger::new(&found.name, "fill", name, &format!("  {was} {type_of};\n"), &body)

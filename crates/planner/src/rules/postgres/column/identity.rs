@@ -1,52 +1,224 @@
-//! GENERATED AS IDENTITY on a table in use: numbered by a sequence of our own first, which then hands over.
+//! An identity on an existing column: added, dropped, made stricter, or made from a `serial`. Clients are notified before their
+//! writes must change.
 
-use crate::draft::Draft;
-use crate::rules::postgres::column::{self, Identity, New, add_sql, fill, not_null};
+use crate::catalog::column::{Attributes, Generation, set_identity};
+use crate::catalog::postgres::Sequence;
+use crate::draft::{Draft, Drafts, one_by_one, switch};
+use crate::name::{self, quote as q};
+use crate::rules::postgres::column::{self, Identity, Numbering, move_sequence};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::table_name;
-use crate::wording::Refused;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{object, sync, undo_log};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::script::Statement;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, ObjectName, ObjectType, Statement as Ast};
 
-/// The column, numbers for rows to come, numbers for the rows that are there, NOT NULL, and then the identity in the place of the
-/// default.
-pub(crate) fn steps(
-    rule: &Rule<'_>,
-    found: &Found,
-    new: &New,
-    identity: &Identity,
-) -> Result<Vec<Draft>, Refused> {
-    let own = found.name.beside(&found.name.own("numbers", &new.name));
-    let options = if identity.options.is_empty() { String::new() } else { format!(" {}", identity.options) };
-    let (forward, next) = add_sql::numbering(&own, found, new, &options);
+fn step(found: &Found, name: &str, phase: Phase, forward: String, revert: String) -> Draft {
+    found.ddl(name, phase, forward, revert).why("The server changes its catalog only: no row is looked at.")
+}
+
+/// Which kind it is from here on, and from when clients must leave the column out.
+fn kind(found: &Found, column: &str, to: Generation) -> Vec<Draft> {
+    let other = if to == Generation::Always { Generation::ByDefault } else { Generation::Always };
+    let set = |kind: Generation| found.name.alter_column(column, format!("SET GENERATED {kind}"));
+    let shown = found.shown(column);
+    let name = format!("identity of {shown} {}", to.words());
+    if to != Generation::Always || found.is_new {
+        return vec![step(found, &name, Phase::Expand, set(to), set(other))];
+    }
+    vec![
+        switch(Phase::SwitchWrites, format!("leave {shown} out")),
+        step(found, &name, Phase::Contract, set(to), set(other)),
+    ]
+}
+
+/// Notes a new identity and its sequence in the catalog.
+fn note(rule: &mut Rule<'_>, found: &Found, column: &Column, generation: Generation) {
+    rule.edit_column(found, &column.name, |mine| set_identity(mine, Some(generation)));
+    let sequence = column::sequence_of(&found.name, &column.name);
+    object::put(rule, "sequence", &sequence.key(), Sequence::plain(&column.data_type).to_string());
+}
+
+/// SET GENERATED.
+pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generation) -> Planned {
+    let known = found.column(column)?;
+    let shown = found.shown(column);
+    match Attributes::of(known).identity {
+        None => Err(refusal!(NoIdentity(shown))),
+        Some(kind) if kind == to => Ok(nothing(found, hazard!(AlreadyGenerated(shown, to.words())))),
+        Some(_) => {
+            rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
+            Ok(on(found, kind(found, column, to)))
+        }
+    }
+}
+
+/// ADD GENERATED.
+pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, identity: &Identity) -> Planned {
+    let known = found.column(column)?.clone();
+    let shown = found.shown(column);
+    if known.nullable || known.default.is_some() || known.generated.is_some() || !known.options.is_empty() {
+        return Err(refusal!(CannotBeIdentity(shown)));
+    }
+    // Clients that write the column go on doing so until they know.
+    let generation = if found.is_new { identity.generation } else { Generation::ByDefault };
+    let forward =
+        found.name.alter_column(column, format!("ADD {}", Identity { generation, ..identity.clone() }.sql()));
+    let revert = found.name.alter_column(column, "DROP IDENTITY");
+    let mut steps = vec![step(found, &format!("identity of {shown}"), Phase::Expand, forward, revert)];
+    if generation != identity.generation {
+        steps.extend(kind(found, column, Generation::Always));
+    }
+    note(rule, found, &known, identity.generation);
+    let sequence = column::sequence_of(&found.name, column);
+    Ok(on(found, steps).with_hazards((!found.is_new).then(|| hazard!(IdentityStartsOver(sequence)))))
+}
+
+/// DROP IDENTITY.
+pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool) -> Planned {
+    let known = found.column(column)?.clone();
+    let shown = found.shown(column);
+    let Some(identity) = Attributes::of(&known).identity else {
+        return if if_exists {
+            Ok(nothing(found, hazard!(NoIdentity(shown))))
+        } else {
+            Err(refusal!(NoIdentity(shown)))
+        };
+    };
+    let mut steps = Vec::new();
+    if identity == Generation::Always {
+        steps.extend(kind(found, column, Generation::ByDefault));
+    }
+    steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
+    let revert = made_again(rule, found, &known)?;
+    let forward = found.name.alter_column(column, "DROP IDENTITY");
+    let dropped = found.ddl(format!("no identity of {shown}"), Phase::Contract, forward, None);
+    let why = "No client is left that leaves the column out. A rollback makes it again behind the highest number.";
+    steps.push(dropped.reverted_by(one_by_one(revert)).why(why));
+    rule.edit_column(found, column, |mine| set_identity(mine, None));
+    rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
+    Ok(on(found, steps))
+}
+
+/// The identity with the sequence that it has now, by what the catalog says of it.
+fn made_again(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<String>, Refused> {
+    let sequence = column::sequence_of(&found.name, &column.name);
+    let known = rule.catalog.sequence(&sequence.key());
+    let options = known.ok_or_else(|| refusal!(UnknownSequence(found.shown(&column.name))))?.options();
+    let add = format!("ADD GENERATED BY DEFAULT AS IDENTITY (SEQUENCE NAME {} {options})", sequence.sql());
+    let (table, quoted) = (found.sql(), q(&column.name));
     Ok(vec![
-        add_sql::expand(found, new, forward)
-            .why("First without numbers, so that no row is written; rows to come get theirs from a sequence."),
-        fill::backfill(rule, found, &new.name, &next)?,
-        not_null::step(found, &new.name),
-        handed_over(found, new, identity, &own, &options),
+        found.name.alter_column(&column.name, add),
+        format!(
+            "SELECT pg_catalog.setval({}::pg_catalog.regclass, highest) FROM (SELECT max({quoted}) AS highest FROM {table}) AS of_rows \
+             WHERE highest IS NOT NULL",
+            literal(&sequence.sql())
+        ),
     ])
 }
 
-fn handed_over(found: &Found, new: &New, identity: &Identity, own: &table_name::Name, options: &str) -> Draft {
-    let alter = |change: &str| found.name.alter_column(&new.name, change);
-    let (create, next, owned) = column::numbers(own, found, new, options);
-    let theirs =
-        format!("pg_catalog.pg_get_serial_sequence({}, {})::regclass", literal(&found.sql()), literal(&new.name));
-    let forward = vec![
-        alter("DROP DEFAULT"),
-        alter(&format!("ADD {}", identity.sql())),
-        format!("SELECT pg_catalog.setval({theirs}, {next}, false)"),
-        format!("DROP SEQUENCE {}", own.sql()),
+/// What the statements say, in whatever order.
+#[derive(Default)]
+struct Said<'a> {
+    table: Option<&'a ObjectName>,
+    column: Option<String>,
+    drops_default: bool,
+    drops: Option<&'a ObjectName>,
+    identity: Option<Identity>,
+}
+
+impl<'a> Said<'a> {
+    /// False when the statement is about something else.
+    fn take(&mut self, statement: &'a Statement) -> bool {
+        match statement.parsed() {
+            Some(Ast::Drop { object_type: ObjectType::Sequence, names, cascade: false, .. }) => {
+                let is_first = self.drops.is_none() && names.len() == 1;
+                self.drops = names.first();
+                is_first
+            }
+            Some(Ast::AlterTable(alter)) => {
+                let is_same = self.table.is_none_or(|table| *table == alter.name);
+                self.table = Some(&alter.name);
+                is_same && alter.operations.iter().all(|operation| self.alter(operation))
+            }
+            _ => false,
+        }
+    }
+
+    fn alter(&mut self, operation: &AlterTableOperation) -> bool {
+        let AlterTableOperation::AlterColumn { column_name, op } = operation else { return false };
+        let column = name::meant(column_name);
+        let is_same = self.column.as_ref().is_none_or(|known| *known == column);
+        self.column = Some(column);
+        match op {
+            AlterColumnOperation::DropDefault => self.drops_default = true,
+            AlterColumnOperation::AddGenerated { generated_as, sequence_options } if self.drops_default => {
+                self.identity = Some(Identity::read(generated_as.as_ref(), sequence_options.as_deref()));
+            }
+            _ => return false,
+        }
+        is_same
+    }
+}
+
+/// A `serial` becomes an identity: DROP DEFAULT, DROP SEQUENCE and ADD GENERATED run in one transaction. Between them, an INSERT
+/// without the column would fail, and a new sequence would repeat numbers. Also returns how many statements it takes.
+pub(crate) fn from_serial(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Planned)> {
+    let mut said = Said::default();
+    let length = rest.iter().take(3).position(|statement| {
+        let goes_on = said.take(statement);
+        !goes_on || (said.identity.is_some() && said.drops.is_some())
+    })? + 1;
+    let (table, column, identity) = (said.table?, said.column?, said.identity?);
+    let found = rule.found(table).ok().filter(|found| !found.is_new)?;
+    let sequence = Name::of(said.drops?).ok()?;
+    let default = Some(format!("nextval('{sequence}'::regclass)"));
+    let known = found.column(&column).ok().filter(|known| known.default == default)?;
+    Some((length, Ok(serial_replaced(rule, &found, known, &sequence, identity)?)))
+}
+
+fn serial_replaced(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    known: &Column,
+    sequence: &Name,
+    identity: Identity,
+) -> Option<Drafts> {
+    let options = rule.catalog.sequence(&sequence.key())?.options();
+    let alter = |change: &str| found.name.alter_column(&known.name, change);
+    let theirs = format!("{}::pg_catalog.regclass", move_sequence::serial_sequence(&found.name, &known.name));
+    let old = format!("{}::pg_catalog.regclass", literal(&sequence.sql()));
+    // The number is read while the table is locked, and given once more.
+    let moved = |from: &str, to: &str, [drop, create]: [String; 2]| {
+        sync::do_block(&format!(
+            "\nDECLARE\n  next bigint := pg_catalog.nextval({from});\nBEGIN\n  {drop};\n  {create};\n  PERFORM pg_catalog.setval({to}, next, false);\nEND "
+        ))
+    };
+    let drop = format!("DROP SEQUENCE {}", sequence.sql());
+    let (mut forward, restore) = undo_log::keeping(rule, &drop);
+    // Clients that write the column go on doing so until they know.
+    let add = alter(&format!("ADD {}", Identity { generation: Generation::ByDefault, ..identity }.sql()));
+    forward.extend([alter("DROP DEFAULT"), moved(&old, &theirs, [drop, add])]);
+    let Numbering { create, next, own } = Numbering::new(sequence, found, &known.name, &known.data_type, &options);
+    let mut revert = vec![
+        format!("LOCK TABLE {} IN ACCESS EXCLUSIVE MODE", found.sql()),
+        moved(&theirs, &old, [alter("DROP IDENTITY"), create]),
+        found.name.set_default(&known.name, &next),
+        own,
     ];
-    let revert = vec![
-        create,
-        format!("SELECT pg_catalog.setval({}::regclass, nextval({theirs}), false)", literal(&own.sql())),
-        alter("DROP IDENTITY"),
-        alter(&format!("SET DEFAULT {next}")),
-        owned,
-    ];
-    let shown = found.shown(&new.name);
-    found.ddl(format!("identity {shown}"), Phase::Validate, forward, revert).why(
-        "The sequence of the identity goes on where the first one stopped: the server changes its catalog only.",
-    )
+    revert.extend(restore);
+    let step = found
+        .ddl(format!("identity of {}", found.shown(&known.name)), Phase::Expand, forward, revert)
+        .why("The identity goes on where the sequence stopped: the server changes its catalog only.");
+    let mut steps = vec![step];
+    if identity.generation == Generation::Always {
+        steps.extend(kind(found, &known.name, Generation::Always));
+    }
+    rule.edit_column(found, &known.name, |mine| mine.default = None);
+    rule.catalog.drop_object("sequence", &sequence.key());
+    note(rule, found, known, identity.generation);
+    Some(on(found, steps))
 }

@@ -8,196 +8,105 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
-use crate::rules::postgres::column::incoming_keys::{self, IncomingKey};
-use crate::rules::postgres::column::move_sequence::{self, Move};
+use crate::rules::postgres::column::move_sequence;
+use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dialect::{Found, Rule, regclass};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, regclass};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::sync::unless;
 use crate::rules::postgres::{dependents, references};
 use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, ClientRequirement, Phase};
+use lockstep_core::schema::Column;
+use lockstep_core::step::{Action, Phase};
 
-/// A primary key over the column, and who points at it.
+/// A primary key over the column, and the foreign keys that point at it.
 pub(crate) struct Key {
     name: String,
-    definition: String,
-    pointing: Vec<IncomingKey>,
+    pub(crate) definition: String,
+    pub(crate) pointing: Vec<IncomingKey>,
 }
 
-/// A column before and after the exchange: in its own type, under the names that both forms have then.
-pub(crate) struct Sides<'a> {
-    /// The old form before and after.
-    pub(crate) old: [&'a str; 2],
-    /// The new form before and after.
-    pub(crate) new: [&'a str; 2],
-    /// Types of the old and the new form.
-    pub(crate) types: [&'a str; 2],
-}
-
-/// The primary key, if the column is of it.
+/// The primary key, if the column is part of it.
 pub(crate) fn key(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Key> {
-    let (name, known) =
-        primary(&found.table).filter(|(_, known)| known.columns.iter().any(|one| one == column))?;
-    let mut pointing = incoming_keys::at(rule.catalog, &found.name, column);
-    pointing.retain(|key| key.is_at(&found.name, &known.columns));
+    let (name, known) = found.primary_key_over(column)?;
+    let pointing = foreign_key::pointing_at(rule.catalog, &found.name, |columns| {
+        columns == constraint::list(&known.columns) && references::mentions(columns, column)
+    });
     Some(Key { name: name.clone(), definition: known.definition.clone(), pointing })
 }
 
-fn primary(table: &Table) -> Option<(&String, &lockstep_core::schema::Constraint)> {
-    table.constraints.iter().find(|(_, constraint)| constraint.kind == ConstraintKind::PrimaryKey)
-}
-
 impl Key {
-    fn own(&self, found: &Found, form: &str) -> String {
-        found.name.own(form, &self.name)
-    }
-
-    fn over(&self, column: &str, other: &str) -> Result<String, Refused> {
-        references::with_column(&self.definition, column, other)
-            .ok_or_else(|| refusal!(UnreadablePrimaryKey(self.name)))
-    }
-
-    fn index(&self, found: &Found, form: &str, column: &str, other: &str) -> Result<(String, String), Refused> {
-        let (name, definition) = (self.own(found, form), self.over(column, other)?);
-        let [build, _] = constraint::key_statements(found, &name, &definition, ConstraintKind::PrimaryKey);
+    /// A unique index like that of the key, over `other` instead of `column`: its name, and the statement that builds it.
+    pub(crate) fn index(
+        &self,
+        found: &Found,
+        purpose: &str,
+        column: &str,
+        other: &str,
+    ) -> Result<(String, String), Refused> {
+        let definition = references::with_column(&self.definition, column, other);
+        let definition = definition.ok_or_else(|| refusal!(UnreadablePrimaryKey(self.name)))?;
+        let name = found.name.own(purpose, &self.name);
+        let [build, _] = constraint::key_statements(found, &name, &name, &definition);
         Ok((name, build))
     }
-
-    /// The unique index on the new form, by its name before the exchange.
-    pub(crate) fn coming(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
-        self.index(found, "new_key", column, other)
-    }
-
-    /// The unique index on the old form, by the name that it has when the index is built.
-    pub(crate) fn going(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
-        self.index(found, "old_key", column, other)
-    }
-
-    /// A name for an index over a second column, and the key as it would be over it.
-    pub(crate) fn second(&self, found: &Found, column: &str, other: &str) -> Result<(String, String), Refused> {
-        Ok((self.own(found, "second_key"), self.over(column, other)?))
-    }
-
-    /// True for a foreign key that goes with the primary key.
-    pub(crate) fn takes_along(&self, other: &IncomingKey) -> bool {
-        self.pointing.iter().any(|mine| mine.of == other.of && mine.name == other.name)
-    }
 }
 
-/// The steps of the exchange: `also`, which is one transaction, with what is handed over in the same. `column` is the old form as
-/// it is known in the catalog.
+/// The steps that hand the key and the numbering over from `old` to `new`, in the transaction of the step `also`.
 pub(crate) fn steps(
     found: &Found,
-    column: &Column,
+    [old, new]: [&Column; 2],
     key: Option<&Key>,
-    sides: &Sides<'_>,
     mut also: Draft,
 ) -> Result<Vec<Draft>, Refused> {
-    let [mut forward, mut revert] = numbers_moved(found, column, sides);
-    if let Action::Statements { statements, .. } = &mut also.step.forward {
-        forward.append(statements);
-    }
-    if let Some(Action::Statements { statements, .. }) = &mut also.step.revert {
-        revert.splice(0..0, statements.drain(..));
-    }
+    // Forward before `also` renames the columns, back after it has restored their names.
+    let forward =
+        [Vec::from_iter(move_sequence::moved(&found.name, old, [old, new])), statements(Some(&also.step.forward))]
+            .concat();
+    let mut revert = statements(also.step.revert.as_ref());
+    revert.extend(move_sequence::moved(&found.name, old, [new, old]));
     let Some(key) = key else {
-        if forward.is_empty() {
-            return Ok(Vec::new());
-        }
-        also.step.forward = together(forward);
-        also.step.revert = Some(together(revert));
-        return Ok(vec![also]);
+        let is_needed = !forward.is_empty();
+        (also.step.forward, also.step.revert) = (together(forward), Some(together(revert)));
+        return Ok(Vec::from_iter(is_needed.then_some(also)));
     };
-    let (spare, build) = key.going(found, &column.name, sides.old[0])?;
-    let index = found.name.beside(&spare);
-    let mut spare = build::build(&found.name, build, &index)
-        .why("A unique index on the old form, by which a rollback makes it the primary key again.");
+    let (going, build_going) = key.index(found, "old_key", &old.name, &old.name)?;
+    let (coming, build_coming) = key.index(found, "new_key", &old.name, &new.name)?;
+    let mut spare = build::build(&found.name, build_going.clone(), &found.name.beside(&going))
+        .why("A unique index on the old form, by which a rollback makes it the primary key again.")
+        .requires_understanding();
     spare.step.phase = Phase::Contract;
-    spare.step.requires = ClientRequirement::Understands;
-    also.step.forward = one_by_one(vec![exchanged(found, key, column, sides, &forward)?]);
-    also.step.revert = Some(one_by_one(exchanged_back(found, key, column, sides, &revert)?));
-    let others = key.pointing.iter().filter(|pointing| pointing.of != found.name);
-    let exchange = also.holds_all(others.map(|pointing| &pointing.of), ACCESS_EXCLUSIVE);
-    Ok(vec![spare, exchange])
-}
 
-fn numbers_moved(found: &Found, column: &Column, sides: &Sides<'_>) -> [Vec<String>; 2] {
-    if !move_sequence::is_numbered(column) {
-        return [Vec::new(), Vec::new()];
-    }
-    let [old_type, new_type] = sides.types;
-    // Forward before other names are given, back after they are: by the names before the exchange.
-    let there = Move { table: &found.name, from: sides.old[0], to: sides.new[0] };
-    let back = Move { table: &found.name, from: sides.new[0], to: sides.old[0] };
-    [
-        vec![move_sequence::moved(&there, column, [old_type, new_type])],
-        vec![move_sequence::moved(&back, column, [new_type, old_type])],
-    ]
-}
-
-/// One statement, and so one transaction. Done once more, it finds no index to exchange and does nothing.
-fn exchanged(
-    found: &Found,
-    key: &Key,
-    column: &Column,
-    sides: &Sides<'_>,
-    also: &[String],
-) -> Result<String, Refused> {
-    let (coming, _) = key.coming(found, &column.name, sides.new[0])?;
-    let mut statements: Vec<String> = key.pointing.iter().map(dropped).collect();
-    statements.push(taken_over(found, key, &coming));
-    statements.extend(key.pointing.iter().map(|key| key.renamed(&key.own(), &key.name)));
-    statements.extend(also.iter().cloned());
-    Ok(unless(&format!("{} IS NULL", regclass(found, &coming)), &statements))
-}
-
-fn exchanged_back(
-    found: &Found,
-    key: &Key,
-    column: &Column,
-    sides: &Sides<'_>,
-    also: &[String],
-) -> Result<Vec<String>, Refused> {
-    let (coming, build) = key.coming(found, &column.name, sides.new[0])?;
-    let (going, rebuild) = key.going(found, &column.name, sides.old[0])?;
-    let mut statements: Vec<String> = key.pointing.iter().map(dropped).collect();
-    statements.extend(also.iter().cloned());
-    statements.push(taken_over(found, key, &going));
-    let not_valid = |definition: &str| format!("{} NOT VALID", Checking::of(definition).validated);
-    statements.extend(key.pointing.iter().map(|key| {
-        let definition = not_valid(&key.constraint.definition);
-        key.of.alter(format!("ADD CONSTRAINT {} {definition}", q(&key.name)))
-    }));
-    let mut all = vec![
-        unless(
-            &format!("{} IS NOT NULL OR {} IS NULL", regclass(found, &coming), regclass(found, &going)),
-            &statements,
-        ),
-        or_there(&build),
-        or_there(&rebuild),
-    ];
+    // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.
+    let (is_coming, is_going) = (regclass(found, &coming), regclass(found, &going));
+    let dropped: Vec<String> =
+        key.pointing.iter().map(|key| key.of.alter_part("DROP CONSTRAINT", &key.name)).collect();
+    let renamed = key.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)).collect();
+    let forward = [dropped.clone(), vec![taken_over(found, key, &coming)], renamed, forward].concat();
+    also.step.forward = one_by_one(unless(&format!("{is_coming} IS NULL"), &forward));
+    let added = key.pointing.iter().map(|key| {
+        key.of
+            .add_constraint(&key.name, format!("{} NOT VALID", Checking::of(&key.constraint.definition).validated))
+    });
+    let back = [dropped, revert, vec![taken_over(found, key, &going)], added.collect()].concat();
+    let mut revert = vec![unless(&format!("{is_coming} IS NOT NULL OR {is_going} IS NULL"), &back)];
+    let or_there = |build: String| build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
+    revert.extend([build_coming, build_going].map(or_there));
     for pointing in &key.pointing {
-        let own = pointing.own();
-        let shadow = pointing.at(&found.name, &column.name, sides.new[0], &own);
+        let twin = pointing.at(&found.name, &old.name, &new.name, &pointing.own());
         // Left by work that stopped half-way.
-        all.push(pointing.of.alter_part("DROP CONSTRAINT IF EXISTS", &own));
-        all.extend(drop_constraint::back(&shadow.found(), &own, &shadow.constraint));
+        revert.push(twin.of.alter_part("DROP CONSTRAINT IF EXISTS", &twin.name));
+        revert.extend(drop_constraint::back(&Found::unknown(twin.of), &twin.name, &twin.constraint));
         if Checking::of(&pointing.constraint.definition).is_valid {
-            all.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
+            revert.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
         }
     }
-    Ok(all)
+    let others = key.pointing.iter().map(|pointing| &pointing.of).filter(|table| **table != found.name);
+    Ok(vec![spare, also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)])
 }
 
-fn or_there(build: &str) -> String {
-    build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1)
-}
-
-fn dropped(key: &IncomingKey) -> String {
-    key.of.alter_part("DROP CONSTRAINT", &key.name)
+fn statements(action: Option<&Action>) -> Vec<String> {
+    if let Some(Action::Statements { statements, .. }) = action { statements.clone() } else { Vec::new() }
 }
 
 fn taken_over(found: &Found, key: &Key, index: &str) -> String {
@@ -205,12 +114,34 @@ fn taken_over(found: &Found, key: &Key, index: &str) -> String {
     found.name.alter(format!("DROP CONSTRAINT {key}, ADD CONSTRAINT {key} PRIMARY KEY USING INDEX {index}"))
 }
 
-/// Refuses primary keys that cannot be exchanged.
-pub(crate) fn check(found: &Found, column: &str) -> Result<(), Refused> {
-    let key = primary(&found.table).filter(|(_, key)| key.columns.iter().any(|one| one == column));
-    let Some((name, key)) = key else { return Ok(()) };
-    if Checking::of(&key.definition).deferral.is_some() {
-        return Err(refusal!(DeferrablePrimaryKey(found.shown(column))));
+/// Refuses a primary key that cannot be exchanged, and foreign keys that cannot point at both forms of the column.
+pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
+    if let Some((name, key)) = found.primary_key_over(&column.name) {
+        if Checking::of(&key.definition).deferral.is_some() {
+            return Err(refusal!(DeferrablePrimaryKey(found.shown(&column.name))));
+        }
+        dependents::refuse_identity(found, name)?;
     }
-    dependents::refuse_identity(&found.name, &found.table, name)
+    for key in foreign_key::pointing_at_column(rule.catalog, &found.name, &column.name) {
+        let shown = format!("foreign key {} of {}", key.name, key.of);
+        if rule.assumed(key.of.clone()).table.is_partitioned() {
+            return Err(refusal!(PartitionedChild(shown)));
+        }
+        if key.of == found.name && key.constraint.columns.contains(&column.name) {
+            return Err(refusal!(SelfReference(shown, found.shown(&column.name))));
+        }
+        if family(&column.data_type) != family(to) {
+            return Err(refusal!(ForeignKeyCannotCompare(shown, column.data_type, to)));
+        }
+    }
+    Ok(())
+}
+
+/// Types that a foreign key compares with each other by an index.
+fn family(data_type: &str) -> &str {
+    match data_type.split('(').next().unwrap_or(data_type) {
+        "smallint" | "integer" | "bigint" => "integer",
+        "text" | "character varying" => "text",
+        other => other,
+    }
 }

@@ -1,36 +1,33 @@
 //! Columns as they are written, and as the server has them.
 
 pub(crate) mod add_column;
-pub(crate) mod add_sql;
+
 pub(crate) mod alter_column;
 pub(crate) mod alter_type;
 pub(crate) mod conversion;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
+
 pub(crate) mod identity;
-pub(crate) mod identity_change;
-pub(crate) mod incoming_keys;
+
 pub(crate) mod key_swap;
 pub(crate) mod move_sequence;
 pub(crate) mod not_null;
 pub(crate) mod order;
-pub(crate) mod owned_sequences;
 pub(crate) mod rename_column;
 pub(crate) mod replace_column;
-pub(crate) mod serial_to_identity;
 pub(crate) mod shadow;
 pub(crate) mod time_zone;
 pub(crate) mod types;
-pub(crate) mod widening;
 
 use crate::catalog::Catalog;
-use crate::catalog::column::{Attributes, Generation, generated_clause, set_collation, set_identity};
+use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
 use crate::name::{self, joined, quote as q};
 use crate::plan::Target;
 use crate::rules::postgres::dialect::{Found, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{constraint, default_name, sync};
+use crate::rules::postgres::{constraint, sync};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use sqlparser::ast::{
@@ -67,10 +64,8 @@ impl Identity {
     pub(crate) fn read(generated_as: Option<&GeneratedAs>, options: Option<&[SequenceOptions]>) -> Self {
         let is_by_default = generated_as == Some(&GeneratedAs::ByDefault);
         let generation = if is_by_default { Generation::ByDefault } else { Generation::Always };
-        Self {
-            generation,
-            options: joined(options.unwrap_or_default(), "", ToString::to_string).trim().to_owned(),
-        }
+        let options = joined(options.unwrap_or_default(), "", ToString::to_string);
+        Self { generation, options: options.trim().to_owned() }
     }
 
     /// As a statement says it.
@@ -81,20 +76,15 @@ impl Identity {
 }
 
 impl New {
-    /// The default as a statement says it.
-    pub(crate) fn default_sql(&self) -> Option<String> {
-        self.default.as_ref().map(ToString::to_string)
-    }
-
     /// As the catalog has it. A column of a primary key is to be made NOT NULL by the caller.
-    pub(crate) fn in_catalog(&self, table: &Name) -> Column {
+    fn in_catalog(&self, table: &Name) -> Column {
         let serial =
             self.is_serial.then(|| format!("nextval('{}'::regclass)", sequence_of(table, &self.name).key()));
         let default = self.default.as_ref().and_then(|default| types::kept_default(default, &self.data_type));
         let mut column = Column {
             name: self.name.clone(),
             data_type: self.data_type.clone(),
-            nullable: !(self.not_null || self.is_serial || self.identity.is_some()),
+            nullable: !(self.not_null || self.has_sequence()),
             default: default.or(serial),
             generated: self.generated.as_ref().map(|(expression, stored)| {
                 format!("({expression}) {}", if *stored { "stored" } else { "virtual" })
@@ -125,48 +115,35 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
         ..New::default()
     };
     for option in &written.options {
-        let named = |name: &Option<sqlparser::ast::Ident>| option.name.clone().or_else(|| name.clone());
-        match &option.option {
-            ColumnOption::Null => {}
-            ColumnOption::NotNull => new.not_null = true,
-            ColumnOption::Default(expression) => new.default = Some(expression.clone()),
+        let mut option = option.clone();
+        // `CONSTRAINT name` stands before the option.
+        if let ColumnOption::PrimaryKey(PrimaryKeyConstraint { name, .. })
+        | ColumnOption::Unique(UniqueConstraint { name, .. })
+        | ColumnOption::ForeignKey(ForeignKeyConstraint { name, .. })
+        | ColumnOption::Check(CheckConstraint { name, .. }) = &mut option.option
+        {
+            *name = option.name.or(name.take());
+        }
+        new.not_null |= matches!(option.option, ColumnOption::NotNull | ColumnOption::PrimaryKey(_));
+        match option.option {
+            ColumnOption::Null | ColumnOption::NotNull => {}
+            ColumnOption::Default(expression) => new.default = Some(expression),
             ColumnOption::Collation(collation) => new.collation = Some(collation.to_string()),
-            ColumnOption::PrimaryKey(key) => {
-                let key = PrimaryKeyConstraint { name: named(&key.name), ..key.clone() };
-                new.not_null = true;
-                new.constraints.push(TableConstraint::PrimaryKey(key));
-            }
-            ColumnOption::Unique(unique) => {
-                let unique = UniqueConstraint { name: named(&unique.name), ..unique.clone() };
-                new.constraints.push(TableConstraint::Unique(unique));
-            }
-            ColumnOption::ForeignKey(key) => {
-                let key = ForeignKeyConstraint { name: named(&key.name), ..key.clone() };
-                new.constraints.push(TableConstraint::ForeignKey(key));
-            }
-            ColumnOption::Check(check) => {
-                let check = CheckConstraint { name: named(&check.name), ..check.clone() };
-                new.constraints.push(TableConstraint::Check(check));
-            }
-            ColumnOption::Generated {
-                generated_as,
-                sequence_options,
-                generation_expr,
-                generation_expr_mode,
-                ..
-            } => match generation_expr {
-                Some(expression) => {
-                    let is_stored = *generation_expr_mode == Some(GeneratedExpressionMode::Stored);
-                    if !is_stored && target.version < VIRTUAL_SINCE {
-                        return Err(refusal!(VirtualColumn(new.name, VIRTUAL_SINCE)));
-                    }
-                    new.generated = Some((expression.to_string(), is_stored));
+            ColumnOption::PrimaryKey(key) => new.constraints.push(key.into()),
+            ColumnOption::Unique(key) => new.constraints.push(key.into()),
+            ColumnOption::ForeignKey(key) => new.constraints.push(key.into()),
+            ColumnOption::Check(check) => new.constraints.push(check.into()),
+            ColumnOption::Generated { generation_expr: Some(expression), generation_expr_mode, .. } => {
+                let is_stored = generation_expr_mode == Some(GeneratedExpressionMode::Stored);
+                if !is_stored && target.version < VIRTUAL_SINCE {
+                    return Err(refusal!(VirtualColumn(new.name, VIRTUAL_SINCE)));
                 }
-                None => new.identity = Some(Identity::read(Some(generated_as), sequence_options.as_deref())),
-            },
-            other => {
-                return Err(refusal!(UnknownColumnOption(other, new.name)));
+                new.generated = Some((expression.to_string(), is_stored));
             }
+            ColumnOption::Generated { generated_as, sequence_options, .. } => {
+                new.identity = Some(Identity::read(Some(&generated_as), sequence_options.as_deref()));
+            }
+            other => return Err(refusal!(UnknownColumnOption(other, new.name))),
         }
     }
     Ok(new)
@@ -174,30 +151,32 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
 
 /// The sequence that `serial` or an identity makes.
 pub(crate) fn sequence_of(table: &Name, column: &str) -> Name {
-    table.beside(&default_name::choose(&table.name, column, "seq", |_| false))
+    table.beside(&table.default_name(column, "seq", |_| false))
 }
 
-/// What makes a sequence for a column, the expression that gives a number, and what gives the one to the other.
-pub(crate) fn numbers(sequence: &Name, found: &Found, new: &New, options: &str) -> (String, String, String) {
-    let quoted = sequence.sql();
-    (
-        format!("CREATE SEQUENCE {quoted} AS {}{options}", new.data_type),
-        format!("nextval({}::regclass)", literal(&quoted)),
-        owned(sequence, found, &new.name),
-    )
+/// The SQL for a sequence that numbers a column.
+pub(crate) struct Numbering {
+    pub(crate) create: String,
+    /// The expression that gives a number.
+    pub(crate) next: String,
+    /// Makes the sequence belong to the column.
+    pub(crate) own: String,
 }
 
-/// Gives a sequence to a column. Both must have one owner, and the agent that made the sequence need not own the table.
-fn owned(sequence: &Name, found: &Found, column: &str) -> String {
-    let (quoted, table) = (sequence.sql(), found.sql());
-    let body = format!(
-        "\nBEGIN\n  EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNER TO %s', {}, (SELECT relowner::pg_catalog.regrole FROM pg_catalog.pg_class \
-         WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\nEND ",
-        literal(&quoted),
-        literal(&table),
-        q(column)
-    );
-    sync::do_block(&body)
+impl Numbering {
+    pub(crate) fn new(sequence: &Name, found: &Found, column: &str, data_type: &str, options: &str) -> Self {
+        let (quoted, table) = (sequence.sql(), found.sql());
+        // Both must have one owner, and the agent that made the sequence need not own the table.
+        let own = sync::do_block(&format!(
+            "\nBEGIN\n  EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNER TO %s', {}, (SELECT relowner::pg_catalog.regrole FROM pg_catalog.pg_class \
+             WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\nEND ",
+            literal(&quoted),
+            literal(&table),
+            q(column)
+        ));
+        let create = format!("CREATE SEQUENCE {quoted} AS {data_type} {options}").trim_end().to_owned();
+        Self { create, next: format!("nextval({}::regclass)", literal(&quoted)), own }
+    }
 }
 
 /// Puts a column, its sequence and its constraints into a table of the catalog.
@@ -212,16 +191,4 @@ pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &N
         into.constraints.insert(constraint.name.clone(), constraint.in_catalog());
     }
     Ok(())
-}
-
-/// What follows the name in a definition: type, collation, default, NOT NULL.
-pub(crate) fn definition_of(column: &Column) -> String {
-    let Attributes { identity, collation, generated, .. } = Attributes::of(column);
-    let mut parts = vec![column.data_type.clone()];
-    parts.extend(identity.map(|generation| format!("GENERATED {generation} AS IDENTITY")));
-    parts.extend(collation.map(|collation| format!("COLLATE {collation}")));
-    parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {default}")));
-    parts.extend(generated.map(generated_clause));
-    parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
-    parts.join(" ")
 }

@@ -3,18 +3,13 @@
 
 use crate::catalog::column::{Attributes, Generation};
 use crate::catalog::postgres::bounds;
-use crate::rules::postgres::dialect::{Found, literal};
-use crate::rules::postgres::sync;
+use crate::draft::Draft;
+use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{column, sync};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::Column;
-
-/// From one column to another, which has its own type.
-pub(crate) struct Move<'a> {
-    pub(crate) table: &'a Name,
-    pub(crate) from: &'a str,
-    pub(crate) to: &'a str,
-}
+use lockstep_core::step::Action;
 
 /// True when an identity or a sequence numbers it.
 pub(crate) fn is_numbered(column: &Column) -> bool {
@@ -22,13 +17,19 @@ pub(crate) fn is_numbered(column: &Column) -> bool {
         || column.default.as_ref().is_some_and(|default| default.contains("nextval("))
 }
 
-/// One statement that moves it; `column` says what numbers it, `types` are those of both columns.
-pub(crate) fn moved(of: &Move<'_>, column: &Column, types: [&str; 2]) -> String {
+/// One statement that moves what numbers `column` between two of its forms; `None` when nothing numbers it.
+pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> Option<String> {
     let body = match Attributes::of(column).identity {
-        Some(kind) => identity_moved(of, kind, types),
-        None => sequence_moved(of),
+        Some(kind) => identity_moved(table, kind, from, to),
+        None => format!(
+            "\nDECLARE\n  numbers text := {};\nBEGIN\n  IF numbers IS NOT NULL THEN\n    \
+             EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNED BY %s.%I', numbers, {}, {});\n  END IF;\nEND ",
+            serial_sequence(table, &from.name),
+            literal(&table.sql()),
+            literal(&to.name)
+        ),
     };
-    sync::do_block(&body)
+    is_numbered(column).then(|| sync::do_block(&body))
 }
 
 /// What a person should know when such a column gets another type.
@@ -38,26 +39,16 @@ pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<Hazard>
     Some(hazard!(SequenceKeepsType(shown, sequence, to)))
 }
 
-fn owned(of: &Move<'_>) -> String {
-    format!("pg_catalog.pg_get_serial_sequence({}, {})", literal(&of.table.sql()), literal(of.from))
-}
-
-/// It belongs to the other column, and goes when that goes.
-fn sequence_moved(of: &Move<'_>) -> String {
-    format!(
-        "\nDECLARE\n  numbers text := {};\nBEGIN\n  IF numbers IS NOT NULL THEN\n    \
-         EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNED BY %s.%I', numbers, {}, {});\n  END IF;\nEND ",
-        owned(of),
-        literal(&of.table.sql()),
-        literal(of.to)
-    )
+/// SQL for the name of the sequence that belongs to a column.
+pub(crate) fn serial_sequence(table: &Name, column: &str) -> String {
+    format!("pg_catalog.pg_get_serial_sequence({}, {})", literal(&table.sql()), literal(column))
 }
 
 /// An identity cannot move: it is made again, with all that its sequence had.
-fn identity_moved(of: &Move<'_>, kind: Generation, [from_type, to_type]: [&str; 2]) -> String {
-    let alter = |column: &str| of.table.alter_part("ALTER COLUMN", column);
+fn identity_moved(table: &Name, kind: Generation, from: &Column, to: &Column) -> String {
+    let alter = |column: &str| table.alter_part("ALTER COLUMN", column);
     let bound = |column: &str, index: usize| {
-        let (then, now) = (bounds(from_type)[index], bounds(to_type)[index]);
+        let (then, now) = (bounds(&from.data_type)[index], bounds(&to.data_type)[index]);
         if then == now {
             format!("it.{column}")
         } else {
@@ -73,15 +64,15 @@ fn identity_moved(of: &Move<'_>, kind: Generation, [from_type, to_type]: [&str; 
          numbers, it.seqstart, it.seqincrement, {min}, {max}, it.seqcache, CASE WHEN it.seqcycle THEN 'CYCLE' ELSE 'NO CYCLE' END);\n  \
          PERFORM pg_catalog.setval(numbers::pg_catalog.regclass, last, called);\n  \
          given := {taken} || given;\n  FOREACH line IN ARRAY given LOOP\n    EXECUTE line;\n  END LOOP;\nEND ",
-        owned = owned(of),
+        owned = serial_sequence(table, &from.name),
         // Whoever may use the sequence still can, and nobody else whom the agent's role gives rights by default.
         given = said_of_sequence(
             "pg_catalog.format('GRANT %s ON SEQUENCE %s TO %s%s', one.privilege_type, numbers, whom, CASE WHEN one.is_grantable THEN ' WITH GRANT OPTION' ELSE '' END)"
         ),
         taken = said_of_sequence("pg_catalog.format('REVOKE ALL ON SEQUENCE %s FROM %s', numbers, whom)"),
-        drop = alter(of.from),
+        drop = alter(&from.name),
         // Percent signs of names are none of the format's.
-        add = literal(&format!("{} ADD GENERATED {kind} AS IDENTITY", alter(of.to).replace('%', "%%"))),
+        add = literal(&format!("{} ADD GENERATED {kind} AS IDENTITY", alter(&to.name).replace('%', "%%"))),
         min = bound("seqmin", 0),
         max = bound("seqmax", 1),
     )
@@ -94,4 +85,47 @@ fn said_of_sequence(statement: &str) -> String {
          LATERAL (SELECT CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END) AS role (whom)\n    \
          WHERE known.oid = numbers::pg_catalog.regclass AND one.grantee <> known.relowner)"
     )
+}
+
+/// Sequences that belong to a column go when it is dropped, even those that number nothing; later statements may name them. `adding`
+/// adds the column `going`, and its revert is what drops it: these sequences go over to `staying` before, and come back with it.
+pub(crate) fn hand_over(rule: &Rule<'_>, table: &Name, (going, staying): (&str, &str), adding: &mut Draft) {
+    if !may_have_one(rule) {
+        return;
+    }
+    if let Action::Statements { statements, .. } = &mut adding.step.forward {
+        statements.push(owned_moved(table, staying, going));
+    }
+    if let Some(Action::Statements { statements, .. }) = &mut adding.step.revert {
+        statements.insert(0, owned_moved(table, going, staying));
+    }
+}
+
+/// True when a sequence is known that numbers no column. Whose it is, the catalog does not say.
+fn may_have_one(rule: &Rule<'_>) -> bool {
+    let numbers = |key: &str, table: &str, known: &Column| {
+        let is_own = |table: Name| column::sequence_of(&table, &known.name).key() == key;
+        let by_identity = !known.options.is_empty() && Name::from_key(table).is_some_and(is_own);
+        by_identity || known.default.as_ref().is_some_and(|text| text.contains(&format!("nextval('{key}'::")))
+    };
+    let tables = &rule.catalog.schema.tables;
+    let is_used =
+        |key| tables.iter().any(|(name, table)| table.columns.iter().any(|known| numbers(key, name, known)));
+    rule.catalog.objects("sequence").any(|(key, _)| !is_used(key))
+}
+
+/// What makes every sequence that belongs to `from` belong to `to`.
+fn owned_moved(table: &Name, from: &str, to: &str) -> String {
+    let body = format!(
+        "\nDECLARE\n  owned record;\nBEGIN\n  FOR owned IN\n    SELECT link.objid::pg_catalog.regclass AS sequence\n    \
+         FROM pg_catalog.pg_depend AS link, pg_catalog.pg_class AS known, pg_catalog.pg_attribute AS owner\n    \
+         WHERE link.classid = 'pg_catalog.pg_class'::pg_catalog.regclass AND link.refclassid = link.classid AND link.deptype = 'a'\n      \
+         AND known.oid = link.objid AND known.relkind = 'S' AND owner.attrelid = {regclass}::pg_catalog.regclass\n      \
+         AND link.refobjid = owner.attrelid AND link.refobjsubid = owner.attnum AND owner.attname = {from}\n  LOOP\n    \
+         EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNED BY %s.%I', owned.sequence, {regclass}, {to});\n  END LOOP;\nEND ",
+        regclass = literal(&table.sql()),
+        from = literal(from),
+        to = literal(to),
+    );
+    sync::do_block(&body)
 }

@@ -3,8 +3,7 @@
 
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote as q;
-use crate::rules::postgres::dialect::Found;
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found};
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::step::{Action, Phase};
 

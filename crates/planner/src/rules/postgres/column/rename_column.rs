@@ -4,36 +4,36 @@ use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
-use crate::draft::{Draft, Drafts, Role};
+use crate::draft::{Draft, Role};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
-use crate::rules::postgres::column::{incoming_keys, key_swap, order};
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::column::{key_swap, order};
+use crate::rules::postgres::constraint::{self, foreign_key};
+use crate::rules::postgres::dialect::{Found, Rule, is_key};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{constraint, dependents, references, sync};
+use crate::rules::postgres::{dependents, references, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Ident;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident) -> Planned {
     let (from, to) = (name::meant(from), name::meant(to));
     let there = found.column(&from)?.clone();
-    if found.table.columns.iter().any(|known| known.name == to) {
+    if found.column(&to).is_ok() {
         return Err(refusal!(NewNameExists(found.shown(&to), to)));
     }
-    let drafts = if found.is_new { at_once(found, &from, &to) } else { in_place(rule, found, &there, &to)? };
+    let drafts = if found.is_new {
+        let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
+        removal::rename_new(found, found.shown(&from), forward, revert)
+    } else {
+        in_place(rule, found, &there, &to)?
+    };
     rename_in_catalog(rule.catalog, &found.name, &from, &to);
     Ok(drafts)
-}
-
-fn at_once(found: &Found, from: &str, to: &str) -> Drafts {
-    let (forward, revert) = (found.name.rename_column(from, to), found.name.rename_column(to, from));
-    removal::rename_new(found, found.shown(from), forward, revert)
 }
 
 /// The column itself stays, with everything that is on it and uses it: keys, indexes, views, policies, statistics, grants. While releases of both
@@ -57,33 +57,27 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Flow::Both);
     let following =
         shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Flow::Forward(Misfit::Fails));
-    let second_of = |there, new: Column, using: &str, trigger, other: &str| -> Result<Shadow<'_>, Refused> {
-        let (shown, carried) = (found.shown(&new.name), lookups(rule, found, from, other)?);
-        Ok(Shadow { found, original: from, there, new, shown, using: q(using), trigger, carried })
-    };
-    let shown = found.shown(to);
-    let mut built = shadow::build(rule, &second_of(&before, coming, from, &trigger, to)?)?;
+    let (shown, carried) = (found.shown(to), &lookups(rule, found, from, to)?);
+    let second = Shadow { there: &before, new: &coming, using: &q(from), trigger: &trigger, carried };
+    let mut built = shadow::build(rule, found, from, &shown, second)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     steps.push(shadow::hide(found, [from, &spare], [&exchanged, &following]));
-    let hidden = Shadow { shown: found.shown(from), ..second_of(&after, hidden, to, &following, &spare)? };
-    steps.extend(shadow::build(rule, &hidden)?.retire().of_hidden_copy().steps([]).map(Draft::housekeeping));
-    let mut drafts = removal::of_name(found, found.shown(from), steps)
-        .with_hazards([
-            hazard!(TwoForms(shown)),
-            hazard!(InsertOfBothNames(from, to)),
-            hazard!(PreparedSelectAll(found)),
-            dependents::subscribers(found, &[to, &spare]),
-        ])
+    let carried = &lookups(rule, found, from, &spare)?;
+    let hidden = Shadow { there: &after, new: &hidden, using: &q(to), trigger: &following, carried };
+    let retired = shadow::build(rule, found, from, &found.shown(from), hidden)?.retire();
+    steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
+    let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
+    Ok(removal::of_name(found, found.shown(from), steps)
+        .with_hazards([hazard!(TwoForms(shown)), hazard!(InsertOfBothNames(from, to))])
+        .with_hazards([hazard!(PreparedSelectAll(found)), dependents::subscribers(found, &[to, &spare])])
         .with_hazards(order::hazards(rule, found))
         .with_hazards(shadow::racing_upserts(found, from))
-        .with_hazards(functions);
-    if !can_be_on_both(there.default.as_deref()) && there.nullable {
-        drafts.warn(hazard!(NullBecomesDefault(shown)));
-    }
-    Ok(drafts.of_columns(&[from, to]))
+        .with_hazards(functions)
+        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
+        .of_columns(&[from, to]))
 }
 
 /// Refuses columns that cannot have a second one beside them.
@@ -102,25 +96,22 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> 
 
 /// Indexes by which clients find rows under the other name, and by which ON CONFLICT does.
 fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refused> {
-    let mut carried = shadow::carried(found, column, other, |name| shadow::own(found, name))?;
-    let is_unique = |constraint: &Constraint| constraint.kind == ConstraintKind::Unique;
-    for (name, constraint) in
-        std::mem::take(&mut carried.constraints).into_iter().filter(|(_, one)| is_unique(one))
-    {
-        carried.indexes.push((name.clone(), lookup(found, &name, &constraint.definition, ConstraintKind::Unique)));
+    let Carried { mut indexes, constraints, .. } =
+        shadow::carried(found, column, other, |name| found.name.own("twin", name))?;
+    // An index checks at once, so that of a deferrable key cannot be unique.
+    let lookup = |definition: &str, build: String| match Checking::of(definition).deferral {
+        Some(_) => build.replacen("CREATE UNIQUE ", "CREATE ", 1),
+        None => build,
+    };
+    for (name, key) in constraints.into_iter().filter(|(_, constraint)| is_key(constraint)) {
+        let [build, _] = constraint::key_statements(found, &name, &name, &key.definition);
+        indexes.push((name, lookup(&key.definition, build)));
     }
     if let Some(key) = key_swap::key(rule, found, column) {
-        let (name, definition) = key.second(found, column, other)?;
-        carried.indexes.push((name.clone(), lookup(found, &name, &definition, ConstraintKind::PrimaryKey)));
+        let (name, build) = key.index(found, "second_key", column, other)?;
+        indexes.push((name, lookup(&key.definition, build)));
     }
-    Ok(carried)
-}
-
-/// An index checks at once: what a constraint checks late is only found by it.
-fn lookup(found: &Found, name: &str, definition: &str, kind: ConstraintKind) -> String {
-    let [build, _] = constraint::key_statements(found, name, definition, kind);
-    let is_late = Checking::of(definition).deferral.is_some();
-    if is_late { build.replacen("CREATE UNIQUE ", "CREATE ", 1) } else { build }
+    Ok(Carried { indexes, ..Carried::default() })
 }
 
 /// The column takes the new name, and the second one the old.
@@ -136,17 +127,14 @@ fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Strin
         .role(Role::Hiding)
 }
 
-/// What follows from the second form, which comes last. An INSERT may give fewer values than there are columns.
-pub(crate) fn two_forms(found: &Found, there: &Column, shown: &str) -> Hazard {
-    if order::is_last(found, &there.name) { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }
-}
-
 /// The new name everywhere in the catalog.
 pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
     if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
         rename_in_table(known, from, to);
     }
-    incoming_keys::rename_in_catalog(catalog, table, from, to);
+    for constraint in catalog.schema.tables.values_mut().flat_map(|known| known.constraints.values_mut()) {
+        constraint.definition = foreign_key::with_target(constraint, table, from, to);
+    }
     let is_of_table = |text: &&mut String| references::mentions(text, &table.name);
     for kind in ["view", "statistics"] {
         let texts = catalog.schema.objects.get_mut(kind).into_iter().flat_map(|all| all.values_mut());
@@ -171,24 +159,13 @@ fn rename_in_table(table: &mut Table, from: &str, to: &str) {
     let of_columns = |name: &String| name.starts_with("policy ") || name == PARTITION_BY;
     table.options.iter_mut().filter(|(name, _)| of_columns(name)).for_each(|(_, text)| replace(text));
     for constraint in table.constraints.values_mut() {
-        for column in constraint.columns.iter_mut().filter(|column| *column == from) {
-            to.clone_into(column);
-        }
-        let renamed = ForeignKey::of(constraint).map(|key| {
-            let mut own = key.own.to_owned();
-            replace(&mut own);
-            ForeignKey { own: &own, ..key }.definition()
-        });
-        match renamed {
-            Some(definition) => constraint.definition = definition,
-            None => replace(&mut constraint.definition),
+        if let Some(renamed) = foreign_key::with_own_column(constraint, from, to) {
+            *constraint = renamed;
         }
     }
-    for index in table.indexes.values_mut() {
-        *index = IndexDefinition::edited(index, |index| {
-            if !index.is_only {
-                replace(&mut index.body);
-            }
-        });
+    for index in
+        table.indexes.values_mut().filter(|index| IndexDefinition::of(index).is_some_and(|read| !read.is_only))
+    {
+        *index = IndexDefinition::edited(index, |index| replace(&mut index.body));
     }
 }

@@ -1,109 +1,262 @@
-//! A column in another form, under another name: both work until every client uses the new one.
+//! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
+//! a name of its own; then both work until every client uses the new one.
 
-use crate::draft::Draft;
-use crate::name::quote as q;
-use crate::rules::postgres::column::key_swap::{self, Sides};
-use crate::rules::postgres::column::order;
-use crate::rules::postgres::column::rename_column::two_forms;
+use crate::draft::{Draft, assertion, step};
+use crate::name::{joined, quote as q};
+use crate::rules::postgres::column::conversion::{self, is_citext, is_zoned};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, is_key};
+use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{dependents, references, sync};
-use crate::rules::rule::Planned;
+use crate::rules::postgres::{constraint, dependents, references};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
+use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
-use lockstep_core::step::Phase;
+use lockstep_core::step::{ClientRequirement, Phase};
 
-/// The second column `new` (its default and NOT NULL as they are to be in the end), the switches, and the end of the first.
-/// `using` gives `new` and `back` gives the old form, over the columns of the row.
-pub(crate) fn plan(
-    rule: &Rule<'_>,
-    found: &Found,
-    there: &Column,
-    new: Column,
-    using: &str,
-    back: &str,
-) -> Planned {
-    let functions = dependents::functions_that_say(rule, found, &there.name, Some(&new.name))?;
-    shadow::check(rule, found, there, &new.data_type)?;
-    let by_position = order::check(rule, found, &there.name)?;
-    let key = key_swap::key(rule, found, &there.name);
-    let to = new.name.clone();
-    let mut new = Column { nullable: true, ..new };
-    let hidden = found.name.own("old", &there.name);
-    let mut old = Column { name: hidden.clone(), ..there.clone() };
-    if !can_be_on_both(new.default.as_deref()) {
-        // It stands on one of the two only, and moves before the old one goes.
-        new.default = None;
-        old.default = None;
-    }
-    let trigger = shadow::trigger(found, [there, &new], [using, back], &there.name, Flow::Both);
-    let over_hidden = |sql| {
-        references::with_column(sql, &there.name, &hidden).ok_or_else(|| refusal!(UnreadableExpression(sql)))
-    };
-    let back = &over_hidden(back)?;
-    let following =
-        shadow::trigger(found, [&old, &new], [&over_hidden(using)?, back], &there.name, Flow::Back(Misfit::Fails));
-    let [carried, kept] = shadow::both(rule, found, key.as_ref(), &there.name, [&to, &hidden])?;
-    let after = Column { nullable: there.nullable, ..new.clone() };
-    let moves_default = new.default.is_none();
-    let proven = format!("({using})::{}", new.data_type);
-    let shown = found.shown(&to);
-    let original = &there.name;
-    let shadow = |there, new: Column, using: &str, carried: &shadow::Carried| Shadow {
-        found,
-        original,
-        there,
-        shown: found.shown(&new.name),
-        new,
-        using: using.to_owned(),
-        trigger: &trigger,
-        carried: carried.clone(),
-    };
-    let come = shadow(there, new, using, &carried);
-    let go = Shadow { shown: found.shown(&there.name), trigger: &following, ..shadow(&after, old, back, &kept) };
-    let mut built = shadow::build(rule, &come)?;
-    built.add.require([
-        dependents::column_is_free(found, &there.name),
-        dependents::no_trigger_uses(found, &there.name),
-    ]);
-    built.add.require(dependents::partitions_are_plain(found, &there.name));
-    built.add.require(dependents::default_fits(found, there, &after.data_type));
-    let compare = shadow::proof(found, &shown, [&to, &there.name], &sync::differs(&q(&to), &proven));
-    let mut steps = built.introduce(compare, &shown);
-    let default = there.default.as_deref().filter(|_| moves_default);
-    let sides =
-        Sides { old: [&there.name, &there.name], new: [&to, &to], types: [&there.data_type, &after.data_type] };
-    let mut moved = moved_default(found, &there.name, &to, default);
-    shadow::hand_over(found, [&carried, &kept], &mut moved);
-    steps.extend(key_swap::steps(found, there, key.as_ref(), &sides, moved)?);
-    steps.push(shadow::hide(found, [&there.name, &hidden], [&trigger, &following]));
-    let renamed = shadow::renamed(found, &carried, &kept);
-    steps.extend(shadow::retire_owner(rule, &go)?.steps(renamed).map(Draft::housekeeping));
-    let mut drafts = removal::of_name(found, found.shown(&there.name), steps)
-        .with_hazards([two_forms(found, there, &shown), hazard!(PreparedSelectAll(found))])
-        .with_hazards(shadow::racing_upserts(found, &there.name))
-        .with_hazard(dependents::subscribers(found, &[&to, &hidden]))
-        .with_hazards(by_position)
-        .with_hazards(functions);
-    if moves_default && there.default.is_some() && there.nullable {
-        drafts.warn(hazard!(NullBecomesDefault(shown)));
-    }
-    Ok(drafts.of_columns(&[&there.name, &to]))
+/// How values are converted, as SQL over the columns of the row.
+pub(crate) struct Ways {
+    pub(crate) using: String,
+    pub(crate) back: String,
+    /// What becomes of a value that goes back and comes again. `None`: a directive says how values go, whatever is lost.
+    pub(crate) again: Option<String>,
 }
 
-/// A default that is another for every row can stand on one of the two columns only.
+/// Replaces the column `there` by `wanted`. `keeps_default`: the statement says nothing of the default.
+pub(crate) fn plan(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    there: &Column,
+    wanted: &Column,
+    ways: &Ways,
+    keeps_default: bool,
+) -> Planned {
+    let drafts = if wanted.name == there.name {
+        swapped(rule, found, [there, wanted], ways, keeps_default)?
+    } else {
+        renamed(rule, found, [there, wanted], ways)?
+    };
+    rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
+    Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)))
+}
+
+/// The new column has a name of its own, and keeps it.
+fn renamed(rule: &mut Rule<'_>, found: &Found, [there, wanted]: [&Column; 2], ways: &Ways) -> Planned {
+    let (from, to, shown) = (&*there.name, &*wanted.name, found.shown(&wanted.name));
+    let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
+    shadow::check(rule, found, there, &wanted.data_type)?;
+    let by_position = order::check(rule, found, from)?;
+    let hidden = &found.name.own("old", from);
+    // A volatile default stands on one of the two only, and moves before the old one goes.
+    let shared = |column: &Column| column.default.clone().filter(|_| can_be_on_both(wanted.default.as_deref()));
+    let after = Column { default: shared(wanted), ..wanted.clone() };
+    let new = Column { nullable: true, ..after.clone() };
+    let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
+    let both_ways = shadow::trigger(found, [there, &new], [&ways.using, &ways.back], from, Flow::Both);
+    let (back, forth) = (over(&ways.back, from, hidden)?, over(&ways.using, from, hidden)?);
+    let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
+    let [carried, kept] = shadow::both(rule, found, from, to, hidden)?;
+
+    let come = Shadow { there, new: &new, using: &ways.using, trigger: &both_ways, carried: &carried };
+    let mut built = shadow::build(rule, found, from, &shown, come)?;
+    built.add.require([dependents::column_is_free(found, from), dependents::no_trigger_uses(found, from)]);
+    built.add.require(dependents::partitions_are_plain(found, from));
+    built.add.require(dependents::default_fits(found, there, &new.data_type));
+    let differs = sync::differs(&q(to), &format!("({})::{}", ways.using, new.data_type));
+    let mut steps = built.introduce(shadow::proof(found, &shown, [to, from], &differs), &shown);
+    let moving_default = there.default.as_deref().filter(|_| new.default.is_none());
+    let mut moved = moved_default(found, from, to, moving_default);
+    shadow::hand_over(found, [&carried, &kept], &mut moved);
+    steps.extend(key_swap::steps(found, [there, &new], key_swap::key(rule, found, from).as_ref(), moved)?);
+    steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]));
+    let go = Shadow { there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
+    let retired = retire(rule, found, from, &found.shown(from), go)?;
+    steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
+
+    rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
+    Ok(removal::of_name(found, found.shown(from), steps)
+        .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
+        .with_hazards(shadow::racing_upserts(found, from))
+        .with_hazard(dependents::subscribers(found, &[to, hidden]))
+        .with_hazards(by_position.into_iter().chain(functions))
+        .with_hazards((moving_default.is_some() && there.nullable).then(|| hazard!(NullBecomesDefault(shown))))
+        .with_hazard(hazard!(KeepsNewName(shown)))
+        .of_columns(&[from, to]))
+}
+
+/// The step in which a volatile default moves to the new column. Without one it is empty, for the key and the numbering to fill.
 fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> Draft {
-    let set = |column: &str, default: &str| found.name.set_default(column, default);
+    let step = |what: &str, forward: Vec<String>, revert: Vec<String>| {
+        found.ddl(format!("{what} of {}", found.shown(to)), Phase::Contract, forward, revert).restored_at_once()
+    };
+    let Some(default) = default else {
+        let why =
+            "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
+        return step("key and numbers", Vec::new(), Vec::new()).why(why);
+    };
+    let set = |column: &str| found.name.set_default(column, default);
     let drop = |column: &str| found.name.alter_column(column, "DROP DEFAULT");
-    let what = if default.is_some() { "default" } else { "key and numbers" };
-    found.ddl(format!("{what} of {}", found.shown(to)), Phase::Contract, default.map_or_else(Vec::new, |default| vec![set(to, default), drop(from)]), default.map_or_else(Vec::new, |default| vec![drop(to), set(from, default)]))
-    .why(match default {
-        Some(_) => "The default is another for every row: it can stand on one of the two columns only.",
-        None => {
-            "What one of the two columns only can have goes to the new one: the server changes its catalog only."
+    step("default", vec![set(to), drop(from)], vec![drop(to), set(from)])
+        .why("The default is another for every row: it can stand on one of the two columns only.")
+}
+
+/// The new column takes the name over.
+fn swapped(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    [there, wanted]: [&Column; 2],
+    ways: &Ways,
+    keeps_default: bool,
+) -> Planned {
+    let (name, to, shown) = (&*there.name, &*wanted.data_type, found.shown(&there.name));
+    shadow::check(rule, found, there, to)?;
+    let by_position = order::check(rule, found, name)?;
+    let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
+    // A volatile default stands on one of the two only.
+    let is_stable = can_be_on_both(wanted.default.as_deref());
+    let after =
+        Column { default: wanted.default.clone().filter(|_| is_stable), options: Vec::new(), ..wanted.clone() };
+    let new = Column { name: coming.clone(), nullable: true, ..after.clone() };
+    let old =
+        Column { name: going.clone(), default: there.default.clone().filter(|_| is_stable), ..there.clone() };
+    let (back_from_new, forth_from_old) = (over(&ways.back, name, coming)?, over(&ways.using, name, going)?);
+    let forward =
+        |misfit| shadow::trigger(found, [there, &new], [&ways.using, &back_from_new], name, Flow::Forward(misfit));
+    let back =
+        |misfit| shadow::trigger(found, [&old, &after], [&forth_from_old, &ways.back], name, Flow::Back(misfit));
+    let at_first = Misfit::of_new(there, &new);
+    let (first, before_swap, after_swap) = (forward(at_first), forward(Misfit::Fails), back(Misfit::Fails));
+    let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
+    let last = back(if holds_more { Misfit::BecomesNull } else { Misfit::Fails });
+    let [carried, kept] = shadow::both(rule, found, name, coming, going)?;
+
+    let new_form = format!("the new form of {shown}");
+    let come = Shadow { there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
+    let mut built = shadow::build(rule, found, name, &new_form, come)?;
+    built.add.require([dependents::column_is_free(found, name)]);
+    built.add.require(dependents::partitions_are_plain(found, name));
+    built.add.require(dependents::default_fits(found, there, to).filter(|_| keeps_default));
+    if is_citext(to) && !is_citext(&there.data_type) {
+        guard_unique_keys(found, name, to, &mut built);
+    }
+    let mut differs = sync::differs(&q(coming), &format!("({})::{to}", ways.using));
+    if is_zoned(&there.data_type) != is_zoned(to) {
+        // Where clocks are put forward, an hour has no moment of its own.
+        differs += &format!(" OR {}", sync::differs(&q(name), &format!("({back_from_new})::{}", there.data_type)));
+    }
+    let mut steps =
+        built.introduce(shadow::proof(found, &new_form, [coming, name], &differs), &format!("{shown} as {to}"));
+
+    let moved = (!is_stable).then_some([there.default.as_deref(), wanted.default.as_deref()]);
+    let mut swap = swap(found, [name, coming, going], moved, [&before_swap, &after_swap]);
+    if matches!(at_first, Misfit::BecomesNull) {
+        let strict =
+            step(format!("take only {to} in {shown}"), Phase::Contract, before_swap.replace(), first.replace());
+        steps.push(strict.why("Writes of other values fail from here on, so that the swap loses none."));
+        let is_missing = format!("{} IS NOT NULL AND {} IS NULL", q(name), q(coming));
+        swap.require([found.no_row(format!("every value of {shown} is one of {to}"), is_missing)]);
+        swap.step.needs_approval = false;
+    }
+    // A job may have created partitions in the meantime.
+    swap.require(dependents::partitions_are_plain(found, name));
+    shadow::hand_over(found, [&carried, &kept], &mut swap);
+    if let Some(reload) = dependents::reload_functions(rule, found) {
+        swap.append(reload.clone(), reload);
+    }
+    steps.extend(key_swap::steps(found, [there, &new], key_swap::key(rule, found, name).as_ref(), swap)?);
+
+    let came_back = sync::differs(&q(name), &format!("({forth_from_old})::{to}"));
+    let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
+    steps.push(shadow_column::came_back(found, name, &came_back).why(why));
+    let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
+    let fits = shadow::fits(found, name, &ways.back, &there.data_type, again.as_deref());
+    let go = Shadow { there: &after, new: &old, using: &ways.back, trigger: &last, carried: &kept };
+    let mut retired = retire(rule, found, name, &format!("the old form of {shown}"), go)?;
+    if holds_more {
+        // Clients need not wait for the rest, which takes longer to restore.
+        steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
+        let lenient =
+            step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), after_swap.replace())
+                .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
+        steps.extend([lenient.restored_at_once(), fits.clone()]);
+    }
+    steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).chain([fits]).map(Draft::housekeeping));
+
+    rule.edit_column(found, name, |mine| mine.default.clone_from(&wanted.default));
+    Ok(on(found, steps)
+        .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap(shown, there.data_type))))
+        .with_hazards((there.data_type == "json" && to == "jsonb").then(|| hazard!(JsonbNormalizes(shown))))
+        .with_hazards(move_sequence::hazard(found, there, to))
+        .with_hazards(shadow::racing_upserts(found, name))
+        .with_hazards([two_forms(found, name, &shown), hazard!(PreparedSelectAll(found))])
+        .with_hazards([hazard!(PreparedResultType(shown)), hazard!(BothTypes(shown, there.data_type, to))])
+        .with_hazard(dependents::subscribers(found, &[coming, going]))
+        .with_hazards(by_position)
+        .of_columns(&[name]))
+}
+
+/// Both names move in one transaction, and the trigger with them. `moved` has the old and the new default, if only one column can have it.
+fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, triggers: [&Trigger; 2]) -> Draft {
+    let ([name, coming, going], [before, after], table) = (names, triggers, &found.name);
+    let mut forward = vec![table.rename_column(name, going), table.rename_column(coming, name)];
+    let mut revert = vec![table.rename_column(name, coming), table.rename_column(going, name)];
+    if let Some([old, new]) = moved {
+        let set = |default: &str| table.set_default(name, default);
+        let drop = |column: &str| table.alter_column(column, "DROP DEFAULT");
+        forward.extend(new.map(set).into_iter().chain([drop(going)]));
+        revert.extend([drop(coming)].into_iter().chain(old.map(set)));
+    }
+    // Rights may have been granted while the change waited.
+    forward.extend([after.replace(), shadow::copy_of_grants(table, going, name)]);
+    revert.extend([before.replace(), shadow::copy_of_grants(table, coming, name)]);
+    let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
+    found.ddl(format!("swap the forms of {}", found.shown(name)), Phase::Contract, forward, revert).why(why)
+}
+
+/// Distinct values may be equal in the new type: existing rows are checked, and clients know before a new key rejects their writes.
+fn guard_unique_keys(found: &Found, column: &str, to: &str, built: &mut ShadowColumn) {
+    let keys = found.table.constraints.iter().filter(|(_, constraint)| is_key(constraint));
+    let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique);
+    let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(&index.definition, found)));
+    let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
+    for (name, parts) in keys.filter(|(_, parts)| parts.iter().any(|part| part == column)) {
+        let values =
+            joined(&parts, ", ", |part| if part == column { format!("{}::{to}", q(part)) } else { q(part) });
+        let filled = joined(&parts, " AND ", |part| format!("{} IS NOT NULL", q(part)));
+        let query = format!(
+            "SELECT {values}, count(*) FROM {} WHERE {filled} GROUP BY {values} HAVING count(*) > 1",
+            found.sql()
+        );
+        built.add.require([assertion(format!("no two rows are equal by {name} as {to}"), query)]);
+        for step in built.not_null.iter_mut().chain(&mut built.attach) {
+            step.step.requires = ClientRequirement::Understands;
         }
-    })
-    .restored_at_once()
+    }
+}
+
+/// The expression over `other` instead of `column`.
+fn over(sql: &str, column: &str, other: &str) -> Result<String, Refused> {
+    references::with_column(sql, column, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
+}
+
+/// Takes the old column away, by the reverse of the steps that would build it. Its sequences go over to the other one.
+fn retire(
+    rule: &Rule<'_>,
+    found: &Found,
+    name: &str,
+    shown: &str,
+    old: Shadow<'_>,
+) -> Result<Retirement, Refused> {
+    let (going, staying) = (old.new, old.there);
+    let mut built = shadow::build(rule, found, name, shown, old)?;
+    move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);
+    Ok(built.retire())
+}
+
+/// The second column comes last, and an INSERT may give fewer values than there are columns.
+fn two_forms(found: &Found, column: &str, shown: &str) -> Hazard {
+    if order::is_last(found, column) { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }
 }

@@ -5,21 +5,19 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
 use crate::draft::{Draft, step};
 use crate::name::quote as q;
-use crate::plan::Target;
-use crate::rules::postgres::column::incoming_keys::{self, IncomingKey};
-use crate::rules::postgres::column::key_swap::{self, Key};
-use crate::rules::postgres::column::{not_null, owned_sequences};
+use crate::rules::postgres::column::{key_swap, not_null};
 use crate::rules::postgres::constraint::drop_constraint;
-use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal,
+};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references};
-use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::{backfill, removal};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -28,21 +26,16 @@ use std::collections::BTreeSet;
 
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {
-    pub(crate) found: &'a Found,
-    /// The name that `found` has for the column.
-    pub(crate) original: &'a str,
-    /// The column that is there.
+    /// The existing column.
     pub(crate) there: &'a Column,
-    /// The column that comes beside it.
-    pub(crate) new: Column,
-    /// The second column, for messages.
-    pub(crate) shown: String,
+    /// The column that is added beside it.
+    pub(crate) new: &'a Column,
     /// What fills `new`, over the columns of the row.
-    pub(crate) using: String,
-    /// What `new` is called by, and what makes and drops the trigger that keeps both in step.
+    pub(crate) using: &'a str,
+    /// Keeps both in sync.
     pub(crate) trigger: &'a Trigger,
     /// Indexes and constraints that `new` gets.
-    pub(crate) carried: Carried,
+    pub(crate) carried: &'a Carried,
 }
 
 /// Indexes and constraints on a column, as they are to be on another one.
@@ -80,37 +73,29 @@ pub(crate) fn carried(
         }
     }
     for (name, known) in &found.table.constraints {
-        let key = ForeignKey::of(known);
-        let own = key.map_or(known.definition.as_str(), |key| key.own);
         // There is one primary key: it is handed over.
-        if known.kind != ConstraintKind::PrimaryKey && references::mentions(own, column) {
-            let own = references::with_column(own, column, other).ok_or_else(|| unreadable(name))?;
-            let renamed = |known: &String| if known == column { other.to_owned() } else { known.clone() };
-            let columns = known.columns.iter().map(renamed).collect();
-            let definition = match key {
-                Some(key) => ForeignKey { own: &own, ..key }.definition(),
-                None => own,
-            };
-            carried.constraints.push((naming(name), Constraint { kind: known.kind, columns, definition }));
+        if known.kind != ConstraintKind::PrimaryKey && references::mentions(foreign_key::own_part(known), column) {
+            let constraint = foreign_key::with_own_column(known, column, other).ok_or_else(|| unreadable(name))?;
+            carried.constraints.push((naming(name), constraint));
         }
     }
     Ok(carried)
 }
 
-/// What the new form gets under names of our own, and what the old form has; `others` are the names of the new form before the old
-/// one goes, and of the old form then.
+/// What the column `new` gets under names of our own, and what the old column keeps once it is called `old`.
 pub(crate) fn both(
     rule: &Rule<'_>,
     found: &Found,
-    key: Option<&Key>,
     column: &str,
-    [new, old]: [&str; 2],
+    new: &str,
+    old: &str,
 ) -> Result<[Carried; 2], Refused> {
-    let mut come = carried(found, column, new, |name| own(found, name))?;
+    let key = key_swap::key(rule, found, column);
+    let mut come = carried(found, column, new, |name| found.name.own("twin", name))?;
     let mut kept = carried(found, column, old, str::to_owned)?;
-    for pointing in incoming_keys::at(rule.catalog, &found.name, column) {
+    for pointing in foreign_key::pointing_at_column(rule.catalog, &found.name, column) {
         come.pointing.push(pointing.at(&found.name, column, new, &pointing.own()));
-        if !key.is_some_and(|key| key.takes_along(&pointing)) {
+        if !key.as_ref().is_some_and(|key| key.pointing.contains(&pointing)) {
             kept.pointing.push(pointing.at(&found.name, column, old, &pointing.name));
         }
     }
@@ -119,16 +104,15 @@ pub(crate) fn both(
         kept.statistics.push(going);
     }
     if let Some(key) = key {
-        come.keys.push(key.coming(found, column, new)?);
-        kept.keys.push(key.going(found, column, old)?);
+        come.keys.push(key.index(found, "new_key", column, new)?);
+        kept.keys.push(key.index(found, "old_key", column, old)?);
     }
     Ok([come, kept])
 }
 
 /// ON CONFLICT waits for a concurrent insert on the one index that it names, and a shadow has a second one.
 pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
-    let is_key = |kind| matches!(kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey);
-    let keys = found.table.constraints.values().filter(|key| is_key(key.kind)).map(|key| &key.definition);
+    let keys = found.table.constraints.values().filter(|key| is_key(key)).map(|key| &key.definition);
     let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
     keys.chain(indexes)
         .any(|key| references::mentions(key, column))
@@ -137,12 +121,10 @@ pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
 
 /// Refuses what cannot have a shadow of the type `to`.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
-    let shown = found.shown(&column.name);
     if column.generated.is_some() {
-        return Err(refusal!(ComputedColumn(shown)));
+        return Err(refusal!(ComputedColumn(found.shown(&column.name))));
     }
-    key_swap::check(found, &column.name)?;
-    incoming_keys::check(rule, found, column, to)?;
+    key_swap::check(rule, found, column, to)?;
     refuse_within_partitions(rule, found, &column.name)?;
     refuse_own_of_partitions(rule, &found.name.key(), &found.table, column)?;
     refuse_used(rule, found, &column.name)?;
@@ -151,8 +133,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
 
 /// What a partition has on a column, and its parent has not, would be dropped with the old column.
 fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: &Column) -> Result<(), Refused> {
-    let tables = rule.catalog.schema.tables.iter();
-    for (partition, table) in tables.filter(|(_, table)| table.parents().any(|parent| parent == name)) {
+    for (partition, table) in children(rule.catalog, name) {
         let indexes = table.indexes.iter().map(|(own, index)| (own, &index.definition));
         let constraints = table.constraints.iter().filter(|(own, _)| !whole.constraints.contains_key(*own));
         let mut parts = indexes.chain(constraints.map(|(own, constraint)| (own, &constraint.definition)));
@@ -179,10 +160,7 @@ pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Resul
         let (table, name) = (found.sql(), q(&computed.name));
         return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
     }
-    match mentioned_elsewhere(rule, found, column) {
-        Some(what) => Err(refusal!(ChangeUsed(what, shown))),
-        None => Ok(()),
-    }
+    mentioned_elsewhere(rule, found, column).map_or(Ok(()), |what| Err(refusal!(ChangeUsed(what, shown))))
 }
 
 /// What belongs to a whole of several tables cannot be built online, and a trigger of one does not work for the others.
@@ -191,30 +169,19 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
     if let Some(whole) = found.table.parents().next() {
         return Err(refusal!(InheritedColumn(shown, whole)));
     }
-    let has_heirs =
-        rule.catalog.schema.tables.values().any(|table| table.parents().any(|parent| parent == found.name.key()));
-    let is_indexed = {
-        let carried = carried(found, column, column, str::to_owned)?;
-        let is_key = key_swap::key(rule, found, column).is_some();
-        is_key
-            || !carried.indexes.is_empty()
-            || !incoming_keys::at(rule.catalog, &found.name, column).is_empty()
-            || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check)
-    };
+    let carried = carried(found, column, column, str::to_owned)?;
+    let is_indexed = found.primary_key_over(column).is_some()
+        || !carried.indexes.is_empty()
+        || !foreign_key::pointing_at_column(rule.catalog, &found.name, column).is_empty()
+        || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check);
     let by = Options::of(&found.table).partitioning.map(|by| by.text);
     if by.is_some_and(|by| is_indexed || references::mentions(by, column)) {
         return Err(refusal!(IndexedOverPartitions(shown)));
     }
-    if by.is_none() && has_heirs {
+    if by.is_none() && !children(rule.catalog, &found.name.key()).is_empty() {
         return Err(refusal!(ColumnHasHeirs(shown)));
     }
     Ok(())
-}
-
-/// A foreign key of any table that points at this one: its table and its name.
-pub(crate) fn pointing_at(rule: &Rule<'_>, target: &Name, column: Option<&str>) -> Option<(String, String)> {
-    let is_meant = |key: ForeignKey<'_>| column.is_none_or(|column| references::mentions(key.columns, column));
-    foreign_key::pointing_at(rule.catalog, target, is_meant).next()
 }
 
 /// A view, trigger, policy or computed column that uses the column.
@@ -244,25 +211,30 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
     view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
 }
 
-/// The steps that make the second column, all of its rows filled and everything on it.
-pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn, Refused> {
-    let Shadow { found, there, new, .. } = shadow;
+/// The steps that add the second column, fill it, and build everything on it. `original` is the name that `found` has for the
+/// column, and `shown` stands for the second one in messages.
+pub(crate) fn build(
+    rule: &Rule<'_>,
+    found: &Found,
+    original: &str,
+    shown: &str,
+    shadow: Shadow<'_>,
+) -> Result<ShadowColumn, Refused> {
+    let Shadow { there, new, using, trigger, carried } = shadow;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
         return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
     }
     let table = &found.name;
-    let shown = &shadow.shown;
-    let collation = Attributes::of(new).collation.map(|name| format!(" COLLATE {name}")).unwrap_or_default();
+
+    let collation = clause("COLLATE", Attributes::of(new).collation);
     let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
-    if let Some(default) = &new.default {
-        make.push(table.set_default(&new.name, default));
-    }
-    make.extend(shadow.trigger.create());
+    make.extend(new.default.as_ref().map(|default| table.set_default(&new.name, default)));
+    make.extend(trigger.create());
     make.push(copy_of_grants(table, &there.name, &new.name));
-    make.extend(shadow.carried.statistics.iter().flat_map(Statistics::create));
-    let mut unmake = shadow.trigger.drop();
-    unmake.extend(shadow.carried.statistics.iter().map(Statistics::drop));
+    make.extend(carried.statistics.iter().flat_map(Statistics::create));
+    let mut unmake = trigger.drop();
+    unmake.extend(carried.statistics.iter().map(Statistics::drop));
     unmake.push(table.alter_part("DROP COLUMN", &new.name));
     let add = found
         .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
@@ -270,34 +242,33 @@ pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn
         .as_scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
-    let Carried { indexes, keys, constraints, pointing, .. } = &shadow.carried;
+    let Carried { indexes, keys, constraints, pointing, .. } = carried;
     let index = |(name, sql): &(String, String)| {
         let step = build::build(table, sql.clone(), &table.beside(name));
         step.scans(found.rows).why("What the old form has, the new one has too; built online.")
     };
     let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
     attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
-    attach.extend(pointing.iter().map(|key| carried_constraint(&key.found(), &key.name, &key.constraint)));
-    let (fill, not_null) = (filled(rule.target, shadow)?, (!there.nullable).then_some(not_null));
-    Ok(ShadowColumn { shown: shown.clone(), add, fill, not_null, attach })
-}
-
-fn filled(target: Target, shadow: &Shadow<'_>) -> Result<Draft, Refused> {
-    // The key is on the form that is there.
-    let in_force = |column: String| if column == shadow.original { shadow.there.name.clone() } else { column };
-    let key = shadow.found.key_or_place(target)?.into_iter().map(in_force).collect();
-    let column = q(&shadow.new.name);
-    let write = RowWrite::Copy(format!("{column} = {}", shadow.using));
-    Ok(backfill::fill(
-        shadow.found,
-        &shadow.shown,
-        shadow.found.batches(key, write, Some(format!("{column} IS NULL"))),
-    ))
+    for key in pointing {
+        attach.push(carried_constraint(&Found::unknown(key.of.clone()), &key.name, &key.constraint));
+    }
+    // The key is on the existing column.
+    let in_force = |column: String| if column == original { there.name.clone() } else { column };
+    let key = found.key_or_place(rule.target)?.into_iter().map(in_force).collect();
+    let write = RowWrite::Copy(format!("{} = {using}", q(&new.name)));
+    let fill = backfill::fill(found, shown, found.batches(key, write, Some(format!("{} IS NULL", q(&new.name)))));
+    Ok(ShadowColumn {
+        shown: shown.to_owned(),
+        add,
+        fill,
+        not_null: (!there.nullable).then_some(not_null),
+        attach,
+    })
 }
 
 fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Draft {
     let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
-    if matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey) {
+    if is_key(constraint) {
         revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
     }
     let forward = drop_constraint::back(found, name, constraint);
@@ -317,13 +288,6 @@ pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], diff
 pub(crate) fn hide(found: &Found, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
     let rename = |from, to, trigger: &Trigger| vec![found.name.rename_column(from, to), trigger.replace()];
     removal::hiding(found, found.shown(column), rename(column, hidden, after), rename(hidden, column, before))
-}
-
-/// Takes a column away. Sequences that belong to it go over to the other one.
-pub(crate) fn retire_owner(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<Retirement, Refused> {
-    let mut built = build(rule, shadow)?;
-    owned_sequences::hand_over(rule, &shadow.found.name, (&shadow.new.name, &shadow.there.name), &mut built.add);
-    Ok(built.retire())
 }
 
 /// The names of each index and constraint on the new column and on the old one, and true for an index.
@@ -352,19 +316,16 @@ pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &m
 fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
     let table = found.sql();
     let (remark, target) = if is_index {
-        let index = literal(&found.name.beside(from).sql());
-        (
-            format!("pg_catalog.obj_description({index}::pg_catalog.regclass, 'pg_class')"),
-            format!("INDEX {}", found.name.beside(to).sql()),
-        )
+        let [from, to] = [from, to].map(|index| found.name.beside(index).sql());
+        let remark = format!("pg_catalog.obj_description({}::pg_catalog.regclass, 'pg_class')", literal(&from));
+        (remark, format!("INDEX {to}"))
     } else {
-        let constraint = format!(
-            "SELECT pg_catalog.obj_description(known.oid, 'pg_constraint') FROM pg_catalog.pg_constraint AS known \
-             WHERE known.conrelid = {}::pg_catalog.regclass AND known.conname = {}",
-            literal(&table),
-            literal(from)
+        let [relation, from] = [&table, from].map(literal);
+        let remark = format!(
+            "(SELECT pg_catalog.obj_description(known.oid, 'pg_constraint') FROM pg_catalog.pg_constraint AS known \
+             WHERE known.conrelid = {relation}::pg_catalog.regclass AND known.conname = {from})"
         );
-        (format!("({constraint})"), format!("CONSTRAINT {} ON {table}", q(to)))
+        (remark, format!("CONSTRAINT {} ON {table}", q(to)))
     };
     let comment = literal(&format!("COMMENT ON {} IS %L", target.replace('%', "%%")));
     format!(
@@ -374,7 +335,7 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
 
 /// See [`shadow_column::fits`]. `again` is what becomes of a value that goes back and comes again.
 pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
-    let changes = again.map(|again| format!(" OR {}", sync::differs(&q(column), again))).unwrap_or_default();
+    let changes = clause("OR", again.map(|again| sync::differs(&q(column), again)));
     let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", q(column));
     shadow_column::fits(found, column, data_type, &misfits)
 }
@@ -382,13 +343,13 @@ pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, aga
 /// Gives what was carried its own names, now that they are free.
 pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
     let rename = |from: &str, to: &str, is_index: bool| match is_index {
-        true => format!("ALTER INDEX {} RENAME TO {}", found.name.beside(from).sql(), q(to)),
+        true => found.name.beside(from).rename_index(to),
         false => found.name.rename_constraint(from, to),
     };
     let both_ways = |(own, wanted, is_index)| (rename(own, wanted, is_index), rename(wanted, own, is_index));
     let (mut forward, mut revert): (Vec<_>, Vec<_>) = pairs(own, wanted).into_iter().map(both_ways).unzip();
-    forward.extend(wanted.pointing.iter().map(|key| key.renamed(&key.own(), &key.name)));
-    revert.extend(wanted.pointing.iter().map(|key| key.renamed(&key.name, &key.own())));
+    forward.extend(wanted.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)));
+    revert.extend(wanted.pointing.iter().map(|key| key.of.rename_constraint(&key.name, &key.own())));
     forward.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| own.renamed(wanted)));
     revert.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| wanted.renamed(own)));
     if forward.is_empty() {
@@ -403,27 +364,23 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
 
 /// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
 pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
-    let body = format!(
+    let [sql, from, to] = [&table.sql(), from, to].map(literal);
+    sync::do_block(&format!(
         "\nDECLARE\n  given record;\n  remark text;\n  setting text;\nBEGIN\n  FOR given IN\n    SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
          CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
          FROM pg_catalog.pg_attribute AS known, pg_catalog.aclexplode(known.attacl) AS one\n    \
-         WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
+         WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
          EXECUTE pg_catalog.format('GRANT %s (%I) ON %s TO %s%s', given.what, {to}, {sql}, given.whom,\n      \
          CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\n  \
          SELECT pg_catalog.col_description(known.attrelid, known.attnum) INTO remark FROM pg_catalog.pg_attribute AS known\n    \
-         WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from};\n  \
+         WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from};\n  \
          IF remark IS NOT NULL THEN\n    EXECUTE pg_catalog.format('COMMENT ON COLUMN %s.%I IS %L', {sql}, {to}, remark);\n  END IF;\n  \
          FOR setting IN\n    SELECT CASE WHEN known.attstattarget >= 0 THEN 'SET STATISTICS ' || known.attstattarget END\n    \
-         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n    \
+         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n    \
          UNION ALL SELECT 'SET (' || pg_catalog.array_to_string(known.attoptions, ', ') || ')'\n    \
-         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {regclass}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
-         IF setting IS NOT NULL THEN\n      EXECUTE pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I %s', {sql}, {to}, setting);\n    END IF;\n  END LOOP;\nEND ",
-        regclass = literal(&table.sql()),
-        sql = literal(&table.sql()),
-        from = literal(from),
-        to = literal(to),
-    );
-    sync::do_block(&body)
+         FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
+         IF setting IS NOT NULL THEN\n      EXECUTE pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I %s', {sql}, {to}, setting);\n    END IF;\n  END LOOP;\nEND "
+    ))
 }
 
 /// Which way values go. Only a column that applications know is a source: whoever writes whole rows puts anything into the other.
@@ -461,24 +418,11 @@ impl Misfit {
 }
 
 /// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
-pub(crate) fn trigger(
-    found: &Found,
-    [there, new]: [&Column; 2],
-    ways: [&str; 2],
-    of: &str,
-    flow: Flow,
-) -> Trigger {
+pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of: &str, flow: Flow) -> Trigger {
+    let [there, new] = columns;
     let (old_form, new_form) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&new.name)));
-    let over = |expression: &str| match found
-        .table
-        .columns
-        .iter()
-        .chain([new, there])
-        .find(|known| q(&known.name) == expression)
-    {
-        Some(_) => format!("NEW.{expression}"),
-        None => sync::over_new(&found.name, expression),
-    };
+    let is_column = |sql: &str| found.table.columns.iter().chain(columns).any(|known| q(&known.name) == sql);
+    let over = |sql| if is_column(sql) { format!("NEW.{sql}") } else { sync::over_row("NEW", &found.name, sql) };
     let [using, back] = ways.map(over);
     let mut is_other = sync::differs(&new_form, "lockstep_made");
     if using.starts_with('(') {
@@ -496,7 +440,7 @@ pub(crate) fn trigger(
         }
         Flow::Both => format!("{old_form} := {back}"),
     };
-    let initial = new.default.as_ref().map(|default| format!(" := {default}")).unwrap_or_default();
+    let initial = clause(":=", new.default.as_ref());
     let mut is_given = sync::differs(&new_form, "lockstep_initial");
     if new.default.is_some() && new.default == there.default && !using.starts_with('(') {
         // A whole row from a release that knows only the old column has NULL in the new one, not its default.
@@ -513,9 +457,4 @@ pub(crate) fn trigger(
          {set_old};\n  END IF;\n"
     );
     trigger(&format!("  lockstep_initial {}{initial};\n{made}", new.data_type), body)
-}
-
-/// A name of our own for something that takes the place of another.
-pub(crate) fn own(found: &Found, name: &str) -> String {
-    found.name.own("twin", name)
 }

@@ -5,10 +5,10 @@ use crate::catalog::Catalog;
 use crate::name;
 use crate::rules::postgres::column::conversion::{is_of_time, is_text, is_zoned};
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::words;
+use crate::rules::postgres::{volatility, words};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
-use sqlparser::ast::{BinaryOperator, Expr, Function, FunctionArg, FunctionArgExpr, FunctionArguments};
+use sqlparser::ast::{BinaryOperator, Expr, Function, FunctionArguments};
 
 const ZONED: &str = "timestamp with time zone";
 const LOCAL: &str = "timestamp without time zone";
@@ -76,11 +76,7 @@ impl Row<'_> {
 
     fn called(&self, function: &Function) -> Typed {
         let FunctionArguments::List(list) = &function.args else { return Ok(None) };
-        let arguments = list.args.iter().filter_map(|argument| match argument {
-            FunctionArg::Unnamed(FunctionArgExpr::Expr(expression)) => Some(expression),
-            _ => None,
-        });
-        let arguments: Vec<&Expr> = arguments.collect();
+        let arguments: Vec<&Expr> = list.args.iter().filter_map(volatility::positional).collect();
         match (name::parts(&function.name).pop().unwrap_or_default().as_str(), &arguments[..]) {
             ("timezone", [_, moment]) => self.moved(moment),
             ("date_part", [field, _]) if field.to_string().eq_ignore_ascii_case("'epoch'") => Ok(None),

@@ -1,7 +1,7 @@
 //! Types and default expressions as the server prints them.
 
 use crate::catalog::Catalog;
-use crate::name;
+use crate::name::{self, joined};
 use crate::rules::postgres::dialect::literal;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use sqlparser::ast::{
@@ -27,9 +27,10 @@ pub(crate) fn printed(catalog: &Catalog, data_type: &DataType) -> String {
         DataType::BitVarying(length) | DataType::VarBit(length) => format!("bit varying{}", in_brackets(*length)),
         DataType::Text => "text".to_owned(),
         DataType::Bool | DataType::Boolean => "boolean".to_owned(),
-        DataType::Numeric(info) | DataType::Decimal(info) | DataType::Dec(info) => {
-            format!("numeric{}", exact(info))
-        }
+        DataType::Numeric(info) | DataType::Decimal(info) | DataType::Dec(info) => match info {
+            ExactNumberInfo::Precision(precision) => format!("numeric({precision},0)"),
+            other => format!("numeric{other}"),
+        },
         DataType::Real | DataType::Float4 => "real".to_owned(),
         DataType::Float(ExactNumberInfo::Precision(digits)) if *digits <= 24 => "real".to_owned(),
         DataType::DoublePrecision | DataType::Float8 | DataType::Float(_) => "double precision".to_owned(),
@@ -49,21 +50,15 @@ fn custom(catalog: &Catalog, written: &ObjectName, modifiers: &[String]) -> Stri
     let modifiers = if modifiers.is_empty() { String::new() } else { format!("({})", modifiers.join(",")) };
     let made = Name::of(written).ok().map(|name| name.key());
     // A table is a type, too: that of its rows.
-    let is_known = |key: &String| {
-        let types = catalog.schema.objects.get("type");
-        types.is_some_and(|types| types.contains_key(key)) || catalog.schema.tables.contains_key(key)
-    };
-    match made.filter(is_known) {
-        Some(key) => format!("{key}{modifiers}"),
-        None => {
-            let mut parts: Vec<String> = name::parts(written).iter().map(|part| as_printed(part)).collect();
-            // A client's search path need not lead to an extension that is called like its type.
-            let extensions = catalog.schema.objects.get("extension");
-            let schema =
-                extensions.and_then(|extensions| extensions.get(parts.first()?)).filter(|_| parts.len() == 1);
-            parts.splice(0..0, schema.filter(|schema| !schema.is_empty()).cloned());
-            format!("{}{modifiers}", parts.join("."))
-        }
+    let is_known = |key: &String| catalog.object("type", key).is_some() || catalog.schema.tables.contains_key(key);
+    if let Some(key) = made.filter(is_known) {
+        return format!("{key}{modifiers}");
+    }
+    let written = joined(name::parts(written), ".", |part| as_printed(&part));
+    // A client's search path need not lead to an extension that is called like its type.
+    match catalog.object("extension", &written).filter(|schema| !schema.is_empty()) {
+        Some(schema) => format!("{schema}.{written}{modifiers}"),
+        None => format!("{written}{modifiers}"),
     }
 }
 
@@ -76,14 +71,6 @@ fn length_of(length: Option<&CharacterLength>, default: &str) -> String {
 
 fn in_brackets(number: Option<u64>) -> String {
     number.map(|number| format!("({number})")).unwrap_or_default()
-}
-
-fn exact(info: &ExactNumberInfo) -> String {
-    match info {
-        ExactNumberInfo::None => String::new(),
-        ExactNumberInfo::Precision(precision) => format!("({precision},0)"),
-        ExactNumberInfo::PrecisionAndScale(precision, scale) => format!("({precision},{scale})"),
-    }
 }
 
 fn zone_of(zone: TimezoneInfo) -> &'static str {
@@ -105,12 +92,10 @@ pub(crate) fn serial(data_type: &DataType) -> Option<&'static str> {
 }
 
 /// A default as the server prints it, as far as that is plain; otherwise as written.
-pub(crate) fn printed_default(expression: &Expr, data_type: &str) -> String {
+fn printed_default(expression: &Expr, data_type: &str) -> String {
     match expression {
         Expr::Value(value) => match &value.value {
-            Value::SingleQuotedString(text) => {
-                format!("{}::{}", literal(text), without_length(data_type))
-            }
+            Value::SingleQuotedString(text) => format!("{}::{}", literal(text), without_length(data_type)),
             Value::Boolean(value) => value.to_string(),
             Value::Null => format!("NULL::{}", without_modifiers(data_type)),
             other => other.to_string(),

@@ -3,19 +3,20 @@
 
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::draft::{Draft, Drafts, Mode, Role, assertion, step};
-use crate::name::{self, quote as q};
+use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
-use crate::rules::postgres::constraint::{self, New, columns_of, key_statements, key_statements_over};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::constraint::{self, New, columns_of};
+use crate::rules::postgres::dialect::{
+    self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE,
+};
 use crate::rules::postgres::index::{build, partition_index};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::ConstraintKind;
+use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::{Assertion, Phase};
-use sqlparser::ast::{Ident, TableConstraint};
+use sqlparser::ast::{ConstraintUsingIndex, Ident, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint, not_valid: bool) -> Planned {
     if let TableConstraint::UniqueUsingIndex(using) | TableConstraint::PrimaryKeyUsingIndex(using) = written {
@@ -51,29 +52,20 @@ pub(crate) fn steps(
     if found.table.constraints.contains_key(&new.name) {
         return Err(refusal!(ConstraintExists(new.name, found)));
     }
-    let drafts =
-        if found.is_new { on(found, vec![at_once(found, &new)]) } else { split(rule, found, &new, outgoing)? };
-    let table = rule.table_mut(found);
-    table.constraints.insert(new.name.clone(), new.in_catalog());
-    if new.kind == ConstraintKind::PrimaryKey {
-        let mine = |known: &&mut lockstep_core::schema::Column| new.columns.contains(&known.name);
-        table.columns.iter_mut().filter(mine).for_each(|column| column.nullable = false);
-    }
-    Ok(drafts)
-}
-
-fn split(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
-    match new.kind {
-        ConstraintKind::Check => Ok(check(found, new)),
-        ConstraintKind::ForeignKey => foreign_key(found, new),
-        ConstraintKind::Unique | ConstraintKind::PrimaryKey => key(rule, found, new, outgoing),
+    let drafts = match new.kind {
+        _ if found.is_new => on(found, vec![at_once(found, &new)]),
+        ConstraintKind::Check => check(found, &new),
+        ConstraintKind::ForeignKey => foreign_key(found, &new)?,
+        ConstraintKind::Unique | ConstraintKind::PrimaryKey => key(rule, found, &new, outgoing)?,
         ConstraintKind::Exclusion if found.is_empty_here() => {
             let why = "Its index would be built while writes wait, and is built only where the table is empty: then there is nothing to build.";
-            let step = at_once(found, new).with_precondition(found.without_rows()).why(why);
-            Ok(on(found, vec![step]).with_hazard(Hazard::OverlapsFail))
+            let step = at_once(found, &new).with_precondition(found.without_rows()).why(why);
+            on(found, vec![step]).with_hazard(Hazard::OverlapsFail)
         }
-        ConstraintKind::Exclusion => Err(refusal!(ExclusionBlocks(new.name, found))),
-    }
+        ConstraintKind::Exclusion => return Err(refusal!(ExclusionBlocks(new.name, found))),
+    };
+    constraint::put(rule.table_mut(found), &new.name, new.in_catalog());
+    Ok(drafts)
 }
 
 fn drop(found: &Found, new: &New) -> String {
@@ -108,27 +100,19 @@ fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Dr
 }
 
 fn foreign_key(found: &Found, new: &New) -> Planned {
-    let Some((_, there)) = &new.refers_to else {
-        return Err(Refused::ForeignKeyWithoutTable);
-    };
+    let (target, there) = new.refers_to.as_ref().ok_or(Refused::ForeignKeyWithoutTable)?;
     if found.table.is_partitioned() {
         return Err(refusal!(ForeignKeyOverPartitions(found)));
     }
+    let pairs = new.columns.iter().zip(there);
+    let equal = joined(pairs, " AND ", |(here, there)| format!("there.{} = here.{}", q(there), q(here)));
+    let filled = joined(&new.columns, " AND ", |column| format!("here.{} IS NOT NULL", q(column)));
+    let (table, target) = (found.sql(), target.sql());
+    let orphans = format!(
+        "SELECT here.* FROM {table} AS here WHERE {filled} AND NOT EXISTS (SELECT FROM {target} AS there WHERE {equal})"
+    );
     let name = format!("every row of {found} has what {} points at", new.name);
-    Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, assertion(name, orphans(found, new, there))))
-}
-
-fn orphans(found: &Found, new: &New, there: &[String]) -> String {
-    let target = new.refers_to.as_ref().map_or_else(String::new, |(target, _)| target.sql());
-    let pairs =
-        new.columns.iter().zip(there).map(|(here, there)| format!("there.{} = here.{}", q(there), q(here)));
-    let not_null = new.columns.iter().map(|column| format!("here.{} IS NOT NULL", q(column)));
-    format!(
-        "SELECT here.* FROM {} AS here WHERE {} AND NOT EXISTS (SELECT FROM {target} AS there WHERE {})",
-        found.sql(),
-        not_null.collect::<Vec<_>>().join(" AND "),
-        pairs.collect::<Vec<_>>().join(" AND ")
-    )
+    Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, assertion(name, orphans)))
 }
 
 fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
@@ -153,20 +137,16 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -
     let Checking { is_valid: false, validated, .. } = Checking::of(&known.definition) else {
         return Ok(nothing(found, hazard!(Already(name, "valid"))));
     };
-    let step = validation(found, &name, validated);
-    if let Some(mine) = rule.table_mut(found).constraints.get_mut(&name) {
-        validated.clone_into(&mut mine.definition);
-    }
-    Ok(on(found, vec![step]))
+    rule.redefine_constraint(found, &name, validated.to_owned());
+    Ok(on(found, vec![validation(found, &name, validated)]))
 }
 
 fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
     let mut steps = Vec::new();
-    let is_whole = found.table.is_partitioned();
+
     let partitions = partition_index::partitions(rule, found)?;
     if new.kind == ConstraintKind::PrimaryKey {
-        let is_primary = |(_, known): &(&String, &lockstep_core::schema::Constraint)| known.kind == new.kind;
-        if let Some((name, _)) = found.table.constraints.iter().find(is_primary) {
+        if let Some((name, _)) = dialect::primary_key(&found.table) {
             return Err(refusal!(SecondPrimaryKey(found, name)));
         }
         for column in &new.columns {
@@ -176,56 +156,45 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
             }
         }
     }
-    if is_whole {
-        let step = partition_index::key(found, &partitions, (&new.name, &new.definition, new.kind), &new.columns);
-        steps.push(step.with_precondition(proof_of_key(found, new)?));
-    } else if outgoing.is_empty() {
-        steps.push(by_index(found, new)?);
-    } else {
-        steps.extend(by_swap(found, new, outgoing)?);
-    }
+    let keys: Vec<String> = new.columns.iter().map(|column| q(column)).collect();
+    let duplicates = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct);
+    let duplicates = duplicates.ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
+    let (built, swap) = match outgoing {
+        _ if found.table.is_partitioned() => (partition_index::key(found, &partitions, new), None),
+        [] => (by_index(found, new), None),
+        _ => by_swap(found, new, outgoing),
+    };
+    steps.push(built.only_if(&format!("no two rows are equal by {}", new.name), duplicates));
+    steps.extend(swap);
     Ok(on(found, steps)
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
         .with_hazard(Hazard::DuplicatesFail))
 }
 
 /// One step, so that its revert leaves what was there before: the constraint takes its index along.
-fn by_index(found: &Found, new: &New) -> Result<Draft, Refused> {
-    let [build, attach] = key_statements(found, &new.name, &new.definition, new.kind);
-    let index = found.name.beside(&new.name).sql();
-    let revert = vec![
-        drop(found, new),
-        // Left by work that stopped half-way.
-        format!("DROP INDEX CONCURRENTLY IF EXISTS {index}"),
-    ];
-    Ok(Draft::autocommit(format!("add {} of {found}", new.name), Phase::Validate, vec![build, attach], revert)
+fn by_index(found: &Found, new: &New) -> Draft {
+    let forward = constraint::key_statements(found, &new.name, &new.name, &new.definition).to_vec();
+    // Left by work that stopped half-way.
+    let drop_index = format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(&new.name).sql());
+    let revert = vec![drop(found, new), drop_index];
+    Draft::autocommit(format!("add {} of {found}", new.name), Phase::Validate, forward, revert)
         .holds(found, ACCESS_EXCLUSIVE)
-        .with_precondition(proof_of_key(found, new)?)
         .makes("constraint", &new.name, Some(&found.name.key()))
-        .why("The index is built concurrently; then the constraint takes it over, which looks at no row."))
+        .why("The index is built concurrently; then the constraint takes it over, which looks at no row.")
 }
 
 /// The index is built while the old keys are in force.
-fn by_swap(found: &Found, new: &New, outgoing: &[Key]) -> Result<[Draft; 2], Refused> {
-    let over = |index: &str| key_statements_over(found, [&new.name, index], &new.definition, new.kind);
+fn by_swap(found: &Found, new: &New, outgoing: &[Key]) -> (Draft, Option<Draft>) {
+    let over = |index: &str| constraint::key_statements(found, &new.name, index, &new.definition);
     let index = &found.name.own("new_key", &new.name);
     let [create, add] = over(index);
     let mut built = build::build(&found.name, create, &found.name.beside(index))
         .scans(found.rows)
-        .with_precondition(proof_of_key(found, new)?)
         .as_scaffolding()
         .why("The index of the new key is built concurrently, while the old key is in force.");
     built.step.phase = Phase::Validate;
     let incoming = Incoming { name: &new.name, index, build: &|other| over(other)[0].clone(), add };
-    Ok([built, replace_key::swap(found, outgoing, incoming)])
-}
-
-/// Asserts that no two rows are equal.
-fn proof_of_key(found: &Found, new: &New) -> Result<Assertion, Refused> {
-    let keys: Vec<String> = new.columns.iter().map(|column| q(column)).collect();
-    let query = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct)
-        .ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
-    Ok(assertion(format!("no two rows are equal by {}", new.name), query))
+    (built, Some(replace_key::swap(found, outgoing, incoming)))
 }
 
 /// A key over an index that is there.
@@ -233,22 +202,18 @@ fn using_index(
     rule: &mut Rule<'_>,
     found: &Found,
     written: &TableConstraint,
-    using: &sqlparser::ast::ConstraintUsingIndex,
+    using: &ConstraintUsingIndex,
 ) -> Planned {
     let (outgoing, found) = &replace_key::take(rule, found, written);
     let index = name::meant(&using.index_name);
-    let Some(known) = found.table.indexes.get(&index).cloned() else {
-        return Err(refusal!(NoIndexForKey(found, index)));
-    };
+    let known = found.table.indexes.get(&index).ok_or_else(|| refusal!(NoIndexForKey(found, index)))?;
     let name = using.name.as_ref().map_or_else(|| index.clone(), name::meant);
     let columns = columns_of(&known.definition, found);
     let is_primary = matches!(written, TableConstraint::PrimaryKeyUsingIndex(_));
-    let mut steps = Vec::new();
-    if is_primary && !found.is_new {
-        for column in columns.iter().filter(|column| found.column(column).is_ok_and(|column| column.nullable)) {
-            steps.push(not_null::step(found, column));
-        }
-    }
+    let is_nullable =
+        |column: &&String| is_primary && !found.is_new && found.column(column).is_ok_and(|known| known.nullable);
+    let mut steps: Vec<Draft> =
+        columns.iter().filter(is_nullable).map(|column| not_null::step(found, column)).collect();
     let add = found.name.alter(format!("ADD {written}"));
     steps.push(if outgoing.is_empty() {
         let revert = vec![found.name.alter_part("DROP CONSTRAINT", &name), build::concurrently(&known.definition)];
@@ -257,18 +222,14 @@ fn using_index(
             .why("The constraint takes the index over, which looks at no row.")
     } else {
         let build = |other: &str| {
-            build::concurrently(&IndexDefinition::edited(&known, |index| index.name = q(other)).definition)
+            build::concurrently(&IndexDefinition::edited(known, |index| index.name = q(other)).definition)
         };
         replace_key::swap(found, outgoing, Incoming { name: &name, index: &index, build: &build, add })
     });
     let kind = if is_primary { ConstraintKind::PrimaryKey } else { ConstraintKind::Unique };
     let head = if is_primary { "PRIMARY KEY" } else { "UNIQUE" };
     let definition = format!("{head} ({})", constraint::list(&columns));
-    let table = rule.table_mut(found);
-    table.indexes.remove(&index);
-    for column in table.columns.iter_mut().filter(|column| is_primary && columns.contains(&column.name)) {
-        column.nullable = false;
-    }
-    table.constraints.insert(name, lockstep_core::schema::Constraint { kind, columns, definition });
+    rule.table_mut(found).indexes.remove(&index);
+    constraint::put(rule.table_mut(found), &name, Constraint { kind, columns, definition });
     Ok(on(found, steps))
 }

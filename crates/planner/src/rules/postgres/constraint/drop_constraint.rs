@@ -1,15 +1,13 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
 use crate::catalog::postgres::Checking;
-use crate::catalog::table::Options;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
 use crate::rules::postgres::constraint::{self, replace_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
 use crate::rules::postgres::index::build::concurrently;
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{hazard, refusal};
@@ -17,14 +15,8 @@ use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 use sqlparser::ast::Ident;
 
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    written: &Ident,
-    if_exists: bool,
-    cascade: bool,
-) -> Planned {
-    let name = name::meant(written);
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: bool, cascade: bool) -> Planned {
+    let name = name::meant(name);
     if if_exists && found.constraint(&name).is_err() {
         return Ok(nothing(found, hazard!(NoConstraint(found, name))));
     }
@@ -32,42 +24,33 @@ pub(crate) fn plan(
     if cascade {
         return Err(refusal!(CascadeOfConstraint(name)));
     }
-    dependents::refuse_identity(&found.name, &found.table, &name)?;
+    dependents::refuse_identity(found, &name)?;
     let steps = if replace_key::postpone(rule, found, &(name.clone(), known.clone())) {
         Vec::new()
     } else {
         rule.table_mut(found).constraints.remove(&name);
         vec![dropped(found, &name, &known)]
     };
-    let is_key = matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
-    if let Some((other, key)) = pointing_by(rule, found, &known) {
-        return Err(refusal!(KeyReferenced(key, other, name)));
+
+    // A foreign key needs this key, unless another one has the same columns.
+    let alike = found.table.constraints.values().filter(|other| is_key(other) && other.columns == known.columns);
+    let pointing =
+        foreign_key::pointing_at(rule.catalog, &found.name, |columns| columns == constraint::list(&known.columns));
+    if is_key(&known)
+        && alike.count() == 1
+        && let Some(key) = pointing.first()
+    {
+        return Err(refusal!(KeyReferenced(key.name, key.of, name)));
     }
     Ok(on(found, steps)
         .with_hazard(hazard!(ViolationsBlockRollback(name)))
-        .with_hazards(is_key.then(|| hazard!(OnConflictFails(name)))))
-}
-
-/// A foreign key that needs this key to be there, as no other one has its columns.
-fn pointing_by(rule: &Rule<'_>, found: &Found, known: &Constraint) -> Option<(String, String)> {
-    if !matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique) {
-        return None;
-    }
-    let same = |other: &&Constraint| {
-        matches!(other.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique) && other.columns == known.columns
-    };
-    if found.table.constraints.values().filter(same).count() > 1 {
-        return None;
-    }
-    let columns = constraint::list(&known.columns);
-    foreign_key::pointing_at(rule.catalog, &found.name, |key| key.columns == columns).next()
+        .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails(name)))))
 }
 
 /// The step that drops it.
 pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
-    let is_key = matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
     let forward = vec![found.name.alter_part("DROP CONSTRAINT", name)];
-    let phase = if is_key { Phase::Contract } else { Phase::Expand };
+    let phase = if is_key(known) { Phase::Contract } else { Phase::Expand };
     let mut step = found
         .ddl(format!("drop {name} of {found}"), phase, forward, None)
         .drops_object("constraint", name, Some(&found.name.key()))
@@ -80,11 +63,11 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
 
 /// See [`removal::detach`]. What a rollback could not restore online stays.
 pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&str>) -> Vec<Draft> {
-    if found.table.is_partitioned() || Options::of(&found.table).bound.is_some() {
+    if found.is_in_partition_tree() {
         return Vec::new();
     }
     removal::detach(rule, found, column, |found, name| {
-        dependents::refuse_identity(&found.name, &found.table, name).ok()?;
+        dependents::refuse_identity(found, name).ok()?;
         if let Some(known) = found.table.constraints.get(name) {
             let has_target = target_of(known).is_none_or(|target| rule.has_table(target));
             return (has_target && known.kind != ConstraintKind::Exclusion).then(|| dropped(found, name, known));
@@ -103,7 +86,7 @@ pub(crate) fn back(found: &Found, name: &str, known: &Constraint) -> Vec<String>
             found.name.alter_part("VALIDATE CONSTRAINT", name),
         ],
         ConstraintKind::PrimaryKey | ConstraintKind::Unique => {
-            constraint::key_statements(found, name, &known.definition, known.kind).to_vec()
+            constraint::key_statements(found, name, name, &known.definition).to_vec()
         }
         _ => vec![found.name.add_constraint(name, &known.definition)],
     }

@@ -2,6 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
+use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
@@ -50,19 +51,72 @@ pub(crate) fn targets(table: &Table) -> Vec<Name> {
     table.constraints.values().filter_map(target_of).collect()
 }
 
-/// The foreign keys that point at `target` and that `is_meant` accepts: the table and the name of each.
-pub(crate) fn pointing_at(
-    catalog: &Catalog,
-    target: &Name,
-    is_meant: impl Fn(ForeignKey<'_>) -> bool,
-) -> impl Iterator<Item = (String, String)> {
-    let all = catalog
-        .schema
-        .tables
-        .iter()
-        .flat_map(|(table, known)| known.constraints.iter().map(move |one| (table, one)));
-    all.filter(move |(_, (_, known))| ForeignKey::of(known).is_some_and(|key| key.is_at(target) && is_meant(key)))
-        .map(|(table, (name, _))| (table.clone(), name.clone()))
+/// A foreign key that points at a table.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct IncomingKey {
+    /// The table that has it.
+    pub(crate) of: Name,
+    pub(crate) name: String,
+    pub(crate) constraint: Constraint,
+}
+
+impl IncomingKey {
+    /// The same key under another name, pointing at `other` instead of `column`.
+    pub(crate) fn at(&self, target: &Name, column: &str, other: &str, name: &str) -> Self {
+        let definition = with_target(&self.constraint, target, column, other);
+        Self {
+            of: self.of.clone(),
+            name: name.to_owned(),
+            constraint: Constraint { definition, ..self.constraint.clone() },
+        }
+    }
+
+    /// A name of our own for the one that takes its place.
+    pub(crate) fn own(&self) -> String {
+        self.of.own("twin", &self.name)
+    }
+}
+
+/// The foreign keys that point at `target`, in the order of their tables. `is_meant` gets the columns that each points at.
+pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&str) -> bool) -> Vec<IncomingKey> {
+    let mut keys = Vec::new();
+    for (table, known) in &catalog.schema.tables {
+        for (name, constraint) in &known.constraints {
+            if ForeignKey::of(constraint).is_some_and(|key| key.is_at(target) && is_meant(key.columns)) {
+                let key = |of| IncomingKey { of, name: name.clone(), constraint: constraint.clone() };
+                keys.extend(Name::from_key(table).map(key));
+            }
+        }
+    }
+    keys
+}
+
+/// Those that point at the column.
+pub(crate) fn pointing_at_column(catalog: &Catalog, target: &Name, column: &str) -> Vec<IncomingKey> {
+    pointing_at(catalog, target, |columns| references::mentions(columns, column))
+}
+
+/// The definition of a constraint, pointing at `other` where it pointed at `column` of the target.
+pub(crate) fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str) -> String {
+    let key = ForeignKey::of(constraint).filter(|key| key.is_at(target));
+    let columns = key.and_then(|key| references::with_column(key.columns, column, other));
+    match (key, columns) {
+        (Some(key), Some(columns)) => ForeignKey { columns: &columns, ..key }.definition(),
+        _ => constraint.definition.clone(),
+    }
+}
+
+/// The part of a definition that names columns of the constraint's own table.
+pub(crate) fn own_part(constraint: &Constraint) -> &str {
+    ForeignKey::of(constraint).map_or(&constraint.definition, |key| key.own)
+}
+
+/// The constraint over `other` instead of its own `column`; `None` when it cannot be read.
+pub(crate) fn with_own_column(constraint: &Constraint, column: &str, other: &str) -> Option<Constraint> {
+    let own = own_part(constraint);
+    let definition = references::with_column(own, column, other)? + &constraint.definition[own.len()..];
+    let columns = constraint.columns.iter().map(|known| if known == column { other } else { known }.to_owned());
+    Some(Constraint { kind: constraint.kind, columns: columns.collect(), definition })
 }
 
 /// The table that a foreign key points at.

@@ -1,15 +1,12 @@
 //! A primary key or unique constraint that is dropped for another one. The old key stays until the new index is built; then one
 //! transaction swaps them. Without a key in between, duplicates would get in, and a published table would reject UPDATE and DELETE.
 
-use crate::catalog::table::Options;
 use crate::draft::{Draft, one_by_one};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::column;
-use crate::rules::postgres::constraint::key_statements_over;
+use crate::name;
 use crate::rules::postgres::dialect::{Found, Rule, regclass};
-use crate::rules::postgres::references;
 use crate::rules::postgres::sync::unless;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{column, constraint, references};
 use crate::script::{Directive, Statement};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
@@ -20,7 +17,7 @@ pub(crate) type Key = (String, Constraint);
 
 /// Puts the drop of a key off, if the change replaces it and nothing before that needs it gone. False: it is dropped now.
 pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
-    let is_plain = !found.is_new && !found.table.is_partitioned() && Options::of(&found.table).bound.is_none();
+    let is_plain = !found.is_new && !found.is_in_partition_tree();
     let mut statements = [rule.statement].into_iter().chain(rule.later);
     let is_replaced = is_plain && statements.find_map(|statement| fate(rule, found, old, statement)) == Some(true);
     if is_replaced {
@@ -123,7 +120,7 @@ pub(crate) fn swap(found: &Found, outgoing: &[Key], new: Incoming<'_>) -> Draft 
     let mut swap = Vec::new();
     for (name, old) in outgoing {
         let index = found.name.own("old_key", name);
-        let [build, add] = key_statements_over(found, [name, &index], &old.definition, old.kind);
+        let [build, add] = constraint::key_statements(found, name, &index, &old.definition);
         forward.push(drop_index(&index));
         swap.push(found.name.alter_part("DROP CONSTRAINT", name));
         revert.push(build);
@@ -131,7 +128,7 @@ pub(crate) fn swap(found: &Found, outgoing: &[Key], new: Incoming<'_>) -> Draft 
     }
     swap.push(new.add);
     revert.push((new.build)(&spare));
-    back.push(format!("ALTER INDEX {} RENAME TO {}", found.name.beside(&spare).sql(), q(new.index)));
+    back.push(found.name.beside(&spare).rename_index(new.index));
     let is_swapped = format!(
         "{0} IS NULL OR EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE conindid = {0} AND contype IN ('p', 'u'))",
         regclass(found, new.index)

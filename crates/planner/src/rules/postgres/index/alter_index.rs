@@ -1,18 +1,18 @@
-//! Names and settings of indexes, and those of partitions.
+//! ALTER INDEX and REINDEX.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::EVERYTHING;
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::Rule;
+use crate::draft::{Draft, EVERYTHING, one_by_one};
+use crate::name;
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::index::{build, partition_index};
-use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
 use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
-use crate::wording::Refused::Unreadable;
-use crate::wording::hazard;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterIndexOperation, ObjectName};
 
 pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &AlterIndexOperation) -> Planned {
@@ -33,14 +33,11 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
             table.constraints.insert(to.clone(), key);
         }
         if let Some(index) = table.indexes.remove(&from.name) {
-            table
-                .indexes
-                .insert(to.clone(), IndexDefinition::edited(&index, |index| index.name = as_printed(&to)));
+            let renamed = IndexDefinition::edited(&index, |index| index.name = as_printed(&to));
+            table.indexes.insert(to.clone(), renamed);
         }
     }
-    let rename = |from: &Name, to: &str| format!("ALTER INDEX {} RENAME TO {}", from.sql(), q(to));
-    let forward = vec![rename(&from, &to)];
-    let revert = Some(vec![rename(&from.beside(&to), &from.name)]);
+    let (forward, revert) = (from.rename_index(&to), from.beside(&to).rename_index(&from.name));
     let why = "No statement of a client says an index's name.";
     let step =
         expand(format!("rename index {from}"), forward, revert, why).holds_all(&touches, SHARE_UPDATE_EXCLUSIVE);
@@ -58,13 +55,30 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     if !(words.word("SET") || words.word("RESET")) || words.bracketed().is_none() {
         return Err(Unreadable);
     }
-    settings(rule, &name, &change)
-}
 
-fn settings(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
-    let (forward, revert) = undo_log::settings(rule, &format!("ALTER INDEX {}", name.sql()), name, change);
+    let (forward, revert) = undo_log::settings(rule, &format!("ALTER INDEX {}", name.sql()), &name, &change);
     let why = "It counts for what is written from here on.";
     let step = expand(format!("settings of index {name}"), forward, revert, why);
-    let table = build::find(rule, name).map(|(table, _)| table);
+    let table = build::find(rule, &name).map(|(table, _)| table);
     Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)]))
+}
+
+/// REINDEX, always online.
+pub(crate) fn reindex(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    let what = ["INDEX", "TABLE"].into_iter().find(|what| words.word(what)).ok_or(Refused::ReindexMany)?;
+    words.word("CONCURRENTLY");
+    let name = words.name()?;
+    let table =
+        build::find(rule, &name).filter(|_| what == "INDEX").map_or_else(|| name.clone(), |(table, _)| table);
+    let found = rule.assumed(table.clone());
+    let parts = partition_index::partitions(rule, &found)?;
+    if found.table.is_partitioned() && rule.target.version < 14 {
+        return Err(refusal!(ReindexPartitioned(table)));
+    }
+    let forward = format!("REINDEX {what} CONCURRENTLY {}", name.sql());
+    let step = Draft::traceless(format!("reindex {name}"), Phase::Validate, one_by_one(forward))
+        .holds(&table, SHARE_UPDATE_EXCLUSIVE)
+        .holds_all(&parts, SHARE_UPDATE_EXCLUSIVE)
+        .why("Rebuilt online; a build that stopped half-way leaves an invalid index named *_ccnew.");
+    Ok(anywhere(vec![step]))
 }

@@ -1,11 +1,12 @@
 //! Statements that build an index, and the one of a name.
 
 use crate::draft::Draft;
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
-use crate::rules::postgres::table_name::Name;
+use crate::name::joined;
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE, clause};
+use crate::rules::postgres::table_name::{Name, quoted};
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
+use sqlparser::ast::CreateIndex;
 
 /// One concurrent build.
 pub(crate) fn build(table: &Name, forward: String, index: &Name) -> Draft {
@@ -22,18 +23,19 @@ pub(crate) fn duplicates_of(
     nulls_distinct: bool,
 ) -> Option<String> {
     let not_null = keys.iter().filter(|_| nulls_distinct).map(|key| format!("({key}) IS NOT NULL"));
-    let conditions: Vec<String> = condition.into_iter().chain(not_null).collect();
-    let filter =
-        if conditions.is_empty() { String::new() } else { format!(" WHERE {}", conditions.join(" AND ")) };
+    let conditions = joined(condition.into_iter().chain(not_null), " AND ", String::from);
+    let rows = table.sql() + &clause("WHERE", Some(conditions).filter(|conditions| !conditions.is_empty()));
     // By their places: a constant, which holds a table to one row, cannot stand in GROUP BY itself.
-    let places = (1..=keys.len()).map(|place| place.to_string()).collect::<Vec<_>>().join(", ");
-    let keys = keys.join(", ");
-    (!keys.is_empty()).then(|| {
-        format!(
-            "SELECT {keys}, count(*) AS rows FROM {}{filter} GROUP BY {places} HAVING count(*) > 1",
-            table.sql()
-        )
-    })
+    let places = joined(1..=keys.len(), ", ", |place| place.to_string());
+    let query =
+        format!("SELECT {}, count(*) AS rows FROM {rows} GROUP BY {places} HAVING count(*) > 1", keys.join(", "));
+    (!keys.is_empty()).then_some(query)
+}
+
+/// The same CREATE INDEX, with this name and on this table.
+pub(crate) fn named(create: &CreateIndex, index: &Name, table: &Name) -> CreateIndex {
+    let name = Some(quoted(&index.name).into());
+    CreateIndex { name, table_name: table.object(), if_not_exists: false, ..create.clone() }
 }
 
 /// An index's definition as a statement that builds it concurrently.

@@ -1,10 +1,10 @@
 //! ALTER DOMAIN and ALTER TYPE of composite types. What the server would prove of the rows of all tables that use a domain it proves
 //! while writes wait: that is done only where no table uses it.
 
-use crate::draft::{Drafts, step};
+use crate::draft::step;
 use crate::name::quote as q;
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::object::{self, one_step};
 use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
@@ -34,53 +34,44 @@ fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused
     user(rule, name).map(refusal).map_or(Ok(()), Err)
 }
 
-fn one(name: &str, forward: String, revert: Option<Vec<String>>) -> Drafts {
-    anywhere(vec![expand(name, forward, revert, NOTES)])
-}
-
 /// The words behind ALTER DOMAIN and its name.
 pub(crate) fn domain(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
-    let key = name.key();
-    let alter = |change: &str| format!("ALTER DOMAIN {} {change}", name.sql());
-    let not_null = |verb: &str| alter(&format!("{verb} NOT NULL"));
-    let step = format!("domain {key}");
     if words.words(&["ADD", "CONSTRAINT"]) {
         return added(rule, name, words);
     }
-    if words.words(&["DROP", "CONSTRAINT"]) {
+    let of_constraint = |verb: &str, constraint: String| {
+        let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
+        Ok::<_, Refused>((format!("{verb} CONSTRAINT {}", q(&constraint)), back))
+    };
+    let alter = |change: &str| format!("ALTER DOMAIN {} {change}", name.sql());
+    let upper = words.text().to_uppercase();
+    let (change, back) = if words.words(&["DROP", "CONSTRAINT"]) {
         words.words(&["IF", "EXISTS"]);
-        let constraint = words.ident()?;
-        let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
-        return Ok(one(&step, alter(&format!("DROP CONSTRAINT {}", q(&constraint))), back));
-    }
-    if words.words(&["RENAME", "CONSTRAINT"]) {
-        let from = words.ident()?;
-        words.word("TO");
-        let to = words.ident()?;
-        let rename = |from: &str, to: &str| alter(&format!("RENAME CONSTRAINT {} TO {}", q(from), q(to)));
-        return Ok(one(&step, rename(&from, &to), Some(vec![rename(&to, &from)])));
-    }
-    if words.words(&["VALIDATE", "CONSTRAINT"]) {
+        of_constraint("DROP", words.ident()?)?
+    } else if words.words(&["RENAME", "CONSTRAINT"]) {
+        let (from, to) = words.renaming()?;
+        let rename = |from: &str, to: &str| format!("RENAME CONSTRAINT {} TO {}", q(from), q(to));
+        (rename(&from, &to), Some(vec![alter(&rename(&to, &from))]))
+    } else if words.words(&["VALIDATE", "CONSTRAINT"]) {
         refuse_used(rule, name, |user| refusal!(ValidateUsedDomain(user, name)))?;
-        let constraint = words.ident()?;
-        let back = rule.statement.revert_or(refusal!(UnknownDomainConstraint(constraint)))?;
-        return Ok(one(&step, alter(&format!("VALIDATE CONSTRAINT {}", q(&constraint))), back));
-    }
-    if words.words(&["SET", "NOT", "NULL"]) {
+        of_constraint("VALIDATE", words.ident()?)?
+    } else if words.words(&["SET", "NOT", "NULL"]) {
         refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain(user, name)))?;
-        return Ok(one(&step, not_null("SET"), Some(vec![not_null("DROP")])));
-    }
-    let is_drop = words.words(&["DROP", "NOT", "NULL"]);
-    if is_drop && rule.catalog.is_complete && user(rule, name).is_none() {
-        return Ok(one(&step, not_null("DROP"), Some(vec![not_null("SET")])));
-    }
-    let rest = if is_drop { "DROP NOT NULL".to_owned() } else { words.text() };
-    let upper = rest.to_uppercase();
-    if is_drop || upper.starts_with("SET DEFAULT ") || upper == "DROP DEFAULT" {
-        let back = rule.statement.revert_or(Refused::UnknownDomain)?;
-        return Ok(one(&step, alter(&rest), back));
-    }
-    Err(Unreadable)
+        ("SET NOT NULL".to_owned(), Some(vec![alter("DROP NOT NULL")]))
+    } else if words.words(&["DROP", "NOT", "NULL"]) {
+        let is_unused = rule.catalog.is_complete && user(rule, name).is_none();
+        let back = if is_unused {
+            Some(vec![alter("SET NOT NULL")])
+        } else {
+            rule.statement.revert_or(Refused::UnknownDomain)?
+        };
+        ("DROP NOT NULL".to_owned(), back)
+    } else if upper.starts_with("SET DEFAULT ") || upper == "DROP DEFAULT" {
+        (words.text(), rule.statement.revert_or(Refused::UnknownDomain)?)
+    } else {
+        return Err(Unreadable);
+    };
+    one_step(format!("domain {name}"), alter(&change), back, NOTES)
 }
 
 fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
@@ -95,7 +86,7 @@ fn added(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> Planned {
     }
     let alter = |change: &str| format!("ALTER DOMAIN {} {change} CONSTRAINT {}", name.sql(), q(&constraint));
     let forward = format!("{} {definition}", alter("ADD"));
-    Ok(one(&format!("{constraint} of domain {name}"), forward, Some(vec![alter("DROP")]))
+    Ok(one_step(format!("{constraint} of domain {name}"), forward, alter("DROP"), NOTES)?
         .with_hazards(is_not_valid.then(|| hazard!(ViolationsFail(constraint)))))
 }
 
@@ -111,25 +102,17 @@ pub(crate) fn composite(rule: &mut Rule<'_>, name: &Name, mut words: Words) -> P
         }
         let forward = alter(&format!("ADD ATTRIBUTE {} {definition}", q(&attribute)));
         let back = vec![alter(&format!("DROP ATTRIBUTE {}", q(&attribute)))];
-        return Ok(one(&format!("attribute {attribute} of {key}"), forward, Some(back))
+        return Ok(one_step(format!("attribute {attribute} of {key}"), forward, back, NOTES)?
             .with_hazard(hazard!(RowNeedsAttribute(key)))
             .with_hazard(hazard!(RollbackDropsAttribute(attribute))));
     }
     if words.words(&["RENAME", "ATTRIBUTE"]) {
-        let from = words.ident()?;
-        words.word("TO");
-        let to = words.ident()?;
+        let (from, to) = words.renaming()?;
         let rename = |from: &str, to: &str| alter(&format!("RENAME ATTRIBUTE {} TO {}", q(from), q(to)));
-        let step = step(
-            format!("rename attribute {from} of {key}"),
-            Phase::Contract,
-            rename(&from, &to),
-            rename(&to, &from),
-        )
-        .why("No client is left that says the old name.")
-        .restored_at_once();
-        let told = removal::do_without(format!("attribute {from} of {key}"));
-        return Ok(anywhere(vec![told, step]));
+        let what = format!("attribute {from} of {key}");
+        let step = step(format!("rename {what}"), Phase::Contract, rename(&from, &to), rename(&to, &from))
+            .why("No client is left that says the old name.");
+        return Ok(anywhere(vec![removal::do_without(what), step.restored_at_once()]));
     }
     if words.words(&["DROP", "ATTRIBUTE"]) {
         words.words(&["IF", "EXISTS"]);

@@ -1,13 +1,12 @@
 //! COMMENT ON.
 
-use crate::draft::step;
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
+use crate::draft::{Draft, step, together};
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::Hazard;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::Phase;
 use sqlparser::ast::{CommentObject, ObjectName};
 
 /// COMMENT ON a table, or what the parser knows beside it.
@@ -27,18 +26,14 @@ pub(crate) fn remark(rule: &mut Rule<'_>, table: Option<Name>) -> Planned {
     // What belongs to the whole server is not noted in one of its databases.
     let is_shared = ["database", "role", "tablespace"].iter().any(|shared| kind.eq_ignore_ascii_case(shared));
     let is_new = table.as_ref().is_some_and(|table| rule.catalog.is_created_here(&table.key()));
-    let (forward, revert) = match (is_new || is_shared, rule.statement.directed_revert()) {
-        (_, Some(reverts)) => (vec![sql], Some(reverts)),
-        (true, None) => (vec![sql], None),
-        (false, None) => {
-            let (forward, revert) = undo_log::comment(rule, &sql);
-            (forward, Some(revert))
-        }
+    let is_kept = (is_new || is_shared) && rule.statement.directed_revert().is_none();
+    let step = if is_kept {
+        Draft::traceless("comment", Phase::Expand, together(sql))
+    } else {
+        let (forward, revert) = undo_log::comment(rule, &sql);
+        step("comment", Phase::Expand, forward, revert)
     };
-    let is_left = revert.is_none() && is_shared;
-    let mut step =
-        step("comment", Phase::Expand, forward, revert).why("A remark for people: it changes nothing else.");
-    step.step.revert.get_or_insert(Action::Nothing);
+    let step = step.why("A remark for people: it changes nothing else.");
     Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)])
-        .with_hazards(is_left.then_some(Hazard::RollbackKeepsComment)))
+        .with_hazards((is_kept && is_shared).then_some(Hazard::RollbackKeepsComment)))
 }

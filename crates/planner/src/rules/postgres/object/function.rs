@@ -4,13 +4,13 @@ use crate::catalog::trigger::State;
 use crate::draft::Drafts;
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::SHARE_ROW_EXCLUSIVE;
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::references::calls;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{hazard, refusal};
+use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
     ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, OperateFunctionArg,
@@ -21,9 +21,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateFunction) -> Planned {
     let key = signature(rule, &name, create.args.as_deref().unwrap_or_default());
     let sql = object::qualified(&rule.statement.sql, "FUNCTION", &create.name, &name)?;
     let revert = match rule.object("function", &key) {
-        Some(_) if !create.or_replace => {
-            return Err(refusal!(NeedsReplace("function", key)));
-        }
+        Some(_) if !create.or_replace => return Err(refusal!(NeedsReplace("function", key))),
         Some(old) => Some(vec![old]),
         None if create.or_replace && !rule.catalog.is_complete => {
             rule.statement.revert_or(refusal!(UnknownPrevious("function", key)))?
@@ -86,7 +84,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
 /// Triggers that call a function: their tables and their names.
 fn triggers_of(rule: &Rule<'_>, function: &Name) -> Vec<(Name, String)> {
     let tables = rule.catalog.schema.tables.iter().filter_map(|(key, table)| Some((Name::from_key(key)?, table)));
-    let of_table = |(table, known): (Name, &lockstep_core::schema::Table)| {
+    let of_table = |(table, known): (Name, &Table)| {
         let triggers = known.triggers.iter().filter(|(_, definition)| calls(definition, function));
         triggers.map(|(trigger, _)| (table.clone(), trigger.clone())).collect::<Vec<_>>()
     };
@@ -96,9 +94,8 @@ fn triggers_of(rule: &Rule<'_>, function: &Name) -> Vec<(Name, String)> {
 /// The signature of the only function of this name.
 fn only_one(rule: &Rule<'_>, name: &Name) -> String {
     let head = format!("{name}(");
-    let functions = rule.catalog.schema.objects.get("function");
-    let found = functions.and_then(|functions| functions.keys().find(|key| key.starts_with(&head)));
-    found.cloned().unwrap_or_else(|| format!("{head})"))
+    let mut keys = rule.catalog.objects("function").map(|(key, _)| key);
+    keys.find(|key| key.starts_with(&head)).cloned().unwrap_or_else(|| format!("{head})"))
 }
 
 pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
@@ -112,37 +109,28 @@ pub(crate) fn create_trigger(rule: &mut Rule<'_>, create: &CreateTrigger) -> Pla
         Some(old) if create.or_replace => {
             restored(&found, &trigger, &old.replacen("CREATE TRIGGER", "CREATE OR REPLACE TRIGGER", 1))
         }
-        Some(_) => {
-            return Err(refusal!(TriggerExists(trigger, found)));
-        }
+        Some(_) => return Err(refusal!(TriggerExists(trigger, found))),
         None => vec![drop],
     };
     let definition = sql.replacen("OR REPLACE ", "", 1);
     rule.table_mut(&found).triggers.insert(trigger.clone(), definition);
-    let step = expand(
-        format!("trigger {trigger} of {found}"),
-        sql,
-        revert,
-        "From here on it fires for every client, whatever release it is of.",
-    )
-    .holds(&found, SHARE_ROW_EXCLUSIVE)
-    .makes("trigger", &trigger, Some(&found.name.key()));
+    let why = "From here on it fires for every client, whatever release it is of.";
+    let step = expand(format!("trigger {trigger} of {found}"), sql, revert, why)
+        .holds(&found, SHARE_ROW_EXCLUSIVE)
+        .makes("trigger", &trigger, Some(&found.name.key()));
     Ok(anywhere(vec![step]).touching([&found]))
 }
 
 pub(crate) fn drop_trigger(rule: &mut Rule<'_>, dropped: &DropTrigger) -> Planned {
-    let Some(table) = &dropped.table_name else {
-        return Err(refusal!(TableOmitted("trigger", "DROP TRIGGER ... ON")));
-    };
+    let table =
+        dropped.table_name.as_ref().ok_or_else(|| refusal!(TableOmitted("trigger", "DROP TRIGGER ... ON")))?;
     let found = rule.found(table)?;
     let trigger = name::parts(&dropped.trigger_name).pop().unwrap_or_default();
-    if !found.table.triggers.contains_key(&trigger) {
-        if dropped.if_exists {
-            return Ok(nothing_at_all(hazard!(AbsentFrom("trigger", trigger, found))));
-        }
-        return Err(refusal!(NoTrigger(trigger, found)));
+    match found.table.triggers.get(&trigger) {
+        Some(_) => Ok(without_trigger(rule, &found, &trigger)),
+        None if dropped.if_exists => Ok(nothing_at_all(hazard!(AbsentFrom("trigger", trigger, found)))),
+        None => Err(refusal!(NoTrigger(trigger, found))),
     }
-    Ok(without_trigger(rule, &found, &trigger))
 }
 
 /// The statements that create a trigger of the catalog, in its state.

@@ -2,10 +2,8 @@
 
 pub(crate) mod alter_object;
 pub(crate) mod alter_user_type;
-pub(crate) mod analyze;
 pub(crate) mod comment;
 pub(crate) mod create_object;
-pub(crate) mod extension;
 pub(crate) mod function;
 pub(crate) mod policy;
 pub(crate) mod publication;
@@ -17,8 +15,8 @@ pub(crate) mod statistics;
 pub(crate) mod user_type;
 pub(crate) mod view;
 
-use crate::draft::{Draft, Drafts, Revert, Role, Sql, step};
-use crate::rules::postgres::dialect::Rule;
+use crate::draft::{Draft, Drafts, Revert, Sql, step};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
@@ -31,6 +29,11 @@ use std::fmt::Display;
 /// One step that changes the server's catalog only.
 pub(crate) fn expand(name: impl Display, forward: impl Sql, revert: impl Revert, why: &str) -> Draft {
     step(name, Phase::Expand, forward, revert).why(why)
+}
+
+/// The same as a whole plan, for an object that any table may use.
+pub(crate) fn one_step(name: impl Display, forward: impl Sql, revert: impl Revert, why: &str) -> Planned {
+    Ok(anywhere(vec![expand(name, forward, revert, why)]))
 }
 
 /// Creates an object that `DROP kind name` takes away again.
@@ -54,18 +57,15 @@ pub(crate) fn drop_if_there(
 }
 
 /// Nobody must need it, then it goes. `back` makes it again; without one nothing does.
-pub(crate) fn dropping(rule: &mut Rule<'_>, what: &str, forward: String, mut back: Option<Vec<String>>) -> Drafts {
-    let mut statements = Vec::new();
-    if let Some(reverts) = rule.statement.directed_revert() {
-        back = Some(reverts);
-    } else if let Some(back) = &mut back
-        && let Some((keep, restore)) = undo_log::keeping(rule, &forward)
-    {
-        statements = keep;
-        back.push(restore);
+pub(crate) fn dropping(rule: &mut Rule<'_>, what: &str, forward: String, back: Option<Vec<String>>) -> Drafts {
+    match (rule.statement.directed_revert(), back) {
+        (None, Some(mut back)) => {
+            let (keep, restore) = undo_log::keeping(rule, &forward);
+            back.extend(restore);
+            dropping_by(what, [keep, vec![forward]].concat(), Some(back))
+        }
+        (directed, _) => dropping_by(what, vec![forward], directed),
     }
-    statements.push(forward);
-    dropping_by(what, statements, back)
 }
 
 /// As [`dropping`], with exactly these statements.
@@ -76,46 +76,42 @@ pub(crate) fn dropping_by(what: &str, forward: Vec<String>, back: Option<Vec<Str
     anywhere(vec![removal::do_without(what), dropped]).with_hazards(is_lost.then_some(Hazard::ObjectLost))
 }
 
-/// As [`dropping`]; what this change itself made goes at once.
+/// As [`dropping`], for an object of the catalog: one that this change made goes at once.
 pub(crate) fn dropping_known(
     rule: &mut Rule<'_>,
-    (kind, key): (&str, &str),
-    what: &str,
-    forward: String,
+    kind: &str,
+    key: &str,
+    sql: String,
     back: Option<Vec<String>>,
 ) -> Drafts {
-    let mut drafts = dropping(rule, what, forward, back);
+    let mut drafts = dropping(rule, &format!("{kind} {key}"), sql, back);
     if rule.catalog.is_object_created_here(kind, key) {
-        drafts.steps.retain(|draft| draft.role != Some(Role::Switch));
-        drafts.steps.iter_mut().for_each(at_once);
+        drafts.steps = drafts.steps.pop().into_iter().map(at_once).collect();
     }
     drafts
 }
 
+/// Adds a lock to the last step, which is the one that drops an object.
+pub(crate) fn locking(mut dropping: Drafts, table: &Name) -> Drafts {
+    let drop = dropping.steps.pop().map(|drop| drop.holds(table, ACCESS_EXCLUSIVE));
+    dropping.steps.extend(drop);
+    dropping
+}
+
 /// Nobody uses it: no client has to know.
-pub(crate) fn at_once(draft: &mut Draft) {
-    draft.step.phase = Phase::Expand;
-    draft.step.requires = ClientRequirement::Nothing;
-    draft.is_of_own = true;
-    "This change made it: nobody uses it yet.".clone_into(&mut draft.why);
+pub(crate) fn at_once(mut draft: Draft) -> Draft {
+    (draft.step.phase, draft.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
+    draft.of_own().why("This change made it: nobody uses it yet.")
 }
 
 /// Another name for an object of which clients say the name, unless this change itself made it.
-pub(crate) fn renaming(
-    rule: &Rule<'_>,
-    kind: &str,
-    from: &str,
-    to: &str,
-    forward: String,
-    back: String,
-) -> Drafts {
+pub(crate) fn renaming(rule: &Rule<'_>, kind: &str, from: &str, to: &str, [forward, back]: [String; 2]) -> Drafts {
     let what = format!("{kind} {from}");
-    let mut renamed = step(format!("rename {what}"), Phase::Contract, forward, back)
+    let renamed = step(format!("rename {what}"), Phase::Contract, forward, back)
         .why("No client is left that says the old name.")
         .restored_at_once();
     if rule.catalog.is_object_created_here(kind, from) {
-        at_once(&mut renamed);
-        return anywhere(vec![renamed]);
+        return anywhere(vec![at_once(renamed)]);
     }
     anywhere(vec![removal::do_without(format!("the name of {what}")), renamed])
         .with_hazard(hazard!(NeitherName(from, to)))
@@ -131,10 +127,7 @@ pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String
 
 /// Refuses what the catalog has already.
 pub(crate) fn refuse_known(rule: &Rule<'_>, kind: &str, key: &str) -> Result<(), Refused> {
-    match rule.object(kind, key) {
-        Some(_) => Err(refusal!(ObjectExists(kind, key))),
-        None => Ok(()),
-    }
+    rule.object(kind, key).map_or(Ok(()), |_| Err(refusal!(ObjectExists(kind, key))))
 }
 
 /// The statement as written, with the object's name after `keyword` qualified and quoted.
@@ -142,9 +135,8 @@ pub(crate) fn qualified(sql: &str, keyword: &str, written: &ObjectName, name: &N
     let upper = sql.to_ascii_uppercase();
     let after = upper.find(keyword).map(|at| at + keyword.len());
     let text = written.to_string();
-    let at = after.and_then(|after| sql[after..].find(&text).map(|at| at + after));
-    match at {
-        Some(at) => Ok(format!("{}{}{}", &sql[..at], name.sql(), &sql[at + text.len()..])),
-        None => Err(refusal!(NameNotFound(text))),
-    }
+    let at = after
+        .and_then(|after| Some(after + sql[after..].find(&text)?))
+        .ok_or_else(|| refusal!(NameNotFound(text)))?;
+    Ok(format!("{}{}{}", &sql[..at], name.sql(), &sql[at + text.len()..]))
 }

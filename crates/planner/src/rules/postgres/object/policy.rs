@@ -1,12 +1,11 @@
 //! Policies of row security.
 
 use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, hazard};
 use sqlparser::ast::{CreatePolicy, DropPolicy};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
@@ -35,10 +34,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
 
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let policy = words.ident()?;
-    if !words.word("ON") {
-        return Err(refusal!(TableOmitted("policy", "ALTER POLICY ... ON")));
-    }
-    let found = rule.found_named(words.name()?)?;
+    let found = rule.table_behind_on(&mut words, "policy", "ALTER POLICY ... ON")?;
     let options = &mut rule.table_mut(&found).options;
     let alter = |policy: &str, change: &str| format!("ALTER POLICY {} ON {} {change}", q(policy), found.sql());
     let (forward, revert) = if words.words(&["RENAME", "TO"]) {

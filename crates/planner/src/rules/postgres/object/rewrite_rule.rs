@@ -1,14 +1,12 @@
 //! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
 
 use crate::name::quote as q;
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::step::Action;
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::{Refused, refusal};
 
 /// As the schema calls it.
 fn key(name: &str, table: &Name) -> String {
@@ -40,24 +38,14 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);
     let name = words.ident()?;
-    if !words.word("ON") {
-        return Err(refusal!(TableOmitted("rule", "DROP RULE ... ON")));
-    }
-    let found = rule.found_named(words.name()?)?;
+    let found = rule.table_behind_on(&mut words, "rule", "DROP RULE ... ON")?;
     let key = key(&name, &found.name);
-    let known = rule.object("rule", &key);
-    if known.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(hazard!(Absent("rule", key))));
-    }
-    let back = match known {
-        Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
-        None => rule.statement.revert_or(Refused::UnknownRule)?,
-    };
-    let forward = dropping(&name, &found.name);
-    let mut drafts = object::dropping_known(rule, ("rule", &key), &format!("rule {key}"), forward, back);
-    for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
-        *draft = draft.clone().holds(&found, ACCESS_EXCLUSIVE);
-    }
-    rule.catalog.drop_object("rule", &key);
-    Ok(drafts)
+    object::drop_if_there(rule, ("rule", &key), if_exists, |rule, known| {
+        let back = match known {
+            Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
+            None => rule.statement.revert_or(Refused::UnknownRule)?,
+        };
+        let drafts = object::dropping_known(rule, "rule", &key, dropping(&name, &found.name), back);
+        Ok(object::locking(drafts, &found.name))
+    })
 }

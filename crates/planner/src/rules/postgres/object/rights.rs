@@ -31,22 +31,19 @@ pub(crate) fn grant_unparsed(rule: &mut Rule<'_>) -> Planned {
 
 /// REVOKE in a form that the parser does not know.
 pub(crate) fn revoke_unparsed(rule: &mut Rule<'_>) -> Planned {
+    taken(rule, &without_cascade(rule)?)
+}
+
+/// The statement with single spaces between its tokens, unless it ends with CASCADE.
+fn without_cascade(rule: &Rule<'_>) -> Result<String, Refused> {
     let statement = words::normalized(&rule.statement.sql);
-    if statement.to_uppercase().ends_with(" CASCADE") {
-        Err(Refused::CascadeOfRights)
-    } else {
-        taken(rule, &statement)
-    }
+    if statement.to_uppercase().ends_with(" CASCADE") { Err(Refused::CascadeOfRights) } else { Ok(statement) }
 }
 
 /// Rights of objects that are made from here on.
 pub(crate) fn to_come(rule: &mut Rule<'_>) -> Planned {
-    let statement = words::normalized(&rule.statement.sql);
-    let upper = statement.to_uppercase();
-    if upper.ends_with(" CASCADE") {
-        return Err(Refused::CascadeOfRights);
-    }
-    let whom = whom(&statement, if upper.contains(" REVOKE ") { " FROM " } else { " TO " });
+    let statement = without_cascade(rule)?;
+    let whom = whom(&statement, if statement.to_uppercase().contains(" REVOKE ") { " FROM " } else { " TO " });
     let (forward, revert) = undo_log::rights(rule, &statement);
     let why = "It counts for objects to come: nobody has them yet.";
     let name = format!("rights of {whom} on what is made from here on");
@@ -70,8 +67,7 @@ fn taken(rule: &mut Rule<'_>, statement: &str) -> Planned {
 
 /// What is behind ON. Of large objects, table spaces and settings no notes are kept.
 fn on_what(statement: &str) -> Result<&str, Refused> {
-    let at = statement.to_uppercase().find(" ON ");
-    let at = at.ok_or(Refused::RoleMembership)?;
+    let at = statement.to_uppercase().find(" ON ").ok_or(Refused::RoleMembership)?;
     let objects = &statement[at + " ON ".len()..];
     let tokens = significant(objects);
     let mut words = Words::new(&tokens);

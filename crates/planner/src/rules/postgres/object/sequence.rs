@@ -1,19 +1,21 @@
-//! CREATE SEQUENCE and DROP SEQUENCE.
+//! CREATE, ALTER and DROP SEQUENCE.
 
 use crate::catalog::postgres::Sequence;
+use crate::draft::step;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, significant};
-use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::hazard;
+use lockstep_core::step::Phase;
 use sqlparser::ast::{DataType, ObjectName};
 
 pub(crate) fn create(
     rule: &mut Rule<'_>,
     written: &ObjectName,
-    data_type: Option<&DataType>,
+    of: Option<&DataType>,
     if_not_exists: bool,
 ) -> Planned {
     let name = Name::of(written)?;
@@ -24,8 +26,7 @@ pub(crate) fn create(
     object::refuse_known(rule, "sequence", &key)?;
     let sql =
         object::qualified(&rule.statement.sql, "SEQUENCE", written, &name)?.replacen("IF NOT EXISTS ", "", 1);
-    let data_type =
-        data_type.map_or_else(|| "bigint".to_owned(), |data_type| types::printed(rule.catalog, data_type));
+    let data_type = of.map_or_else(|| "bigint".to_owned(), |of| types::printed(rule.catalog, of));
     let tokens = significant(&sql);
     let mut options = Words::new(&tokens);
     options.words(&["CREATE", "SEQUENCE"]);
@@ -38,16 +39,33 @@ pub(crate) fn create(
 
 pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool) -> Planned {
     let name = Name::of(written)?;
-    let (key, back) = (name.key(), made_again(rule, &name));
+    let key = name.key();
+    // Only one that this change made can be restored: of others it is not known where they stand.
+    let was = rule.catalog.sequence(&key).filter(|_| rule.catalog.is_object_created_here("sequence", &key));
+    let back =
+        was.map(|was| vec![format!("CREATE SEQUENCE {} AS {} {}", name.sql(), was.data_type, was.options())]);
     object::drop_if_there(rule, ("sequence", &key), if_exists, |rule, _| {
-        let forward = format!("DROP SEQUENCE {}", name.sql());
-        Ok(object::dropping_known(rule, ("sequence", &key), &format!("sequence {key}"), forward, back))
+        Ok(object::dropping_known(rule, "sequence", &key, format!("DROP SEQUENCE {}", name.sql()), back))
     })
 }
 
-/// A sequence that the same change made, once more: of others it is not known where they stand.
-fn made_again(rule: &Rule<'_>, name: &Name) -> Option<Vec<String>> {
+/// What a sequence counts by, and to whom it belongs.
+pub(crate) fn alter(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let key = name.key();
-    let was = rule.catalog.sequence(&key).filter(|_| rule.catalog.is_object_created_here("sequence", &key))?;
-    Some(vec![format!("CREATE SEQUENCE {} AS {} {}", name.sql(), was.data_type, was.options())])
+    let forward = format!("ALTER SEQUENCE {} {change}", name.sql());
+    let upper = format!(" {} ", change.to_uppercase());
+    let is_restart = upper.contains(" RESTART ");
+    // Where it stands and to whom it belongs is not known.
+    let is_by_definition = [" RESTART ", " OWNED ", " SET "].iter().all(|word| !upper.contains(word));
+    let known = rule.catalog.sequence(&key).filter(|_| is_by_definition);
+    let back =
+        known.map(|was| vec![format!("ALTER SEQUENCE {} AS {} {}", name.sql(), was.data_type, was.options())]);
+    if let Some(after) = known.and_then(|was| was.altered(change)) {
+        object::put(rule, "sequence", &key, after);
+    }
+    let revert = rule.statement.directed_revert().or(back);
+    let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
+    let step = step(format!("sequence {key}"), phase, forward, revert)
+        .why("It counts for the numbers that are given from here on.");
+    Ok(anywhere(vec![step]).with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
 }

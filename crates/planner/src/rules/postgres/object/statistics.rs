@@ -1,14 +1,17 @@
-//! Extended statistics over a column, as they are to be over another one.
+//! ANALYZE and extended statistics, also as they are carried over to a second column.
 
+use crate::draft::{Draft, one_by_one};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::lock::SHARE_UPDATE_EXCLUSIVE;
-use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::Words;
-use crate::rules::postgres::{references, sync, undo_log};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Refused, hazard, refusal};
+use crate::rules::postgres::words::{Words, parsed};
+use crate::rules::postgres::{object, references, sync, undo_log};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::script::{Kind, Statement};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use sqlparser::ast::Analyze;
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]
@@ -87,8 +90,7 @@ fn parts(definition: &str) -> Option<(String, &str)> {
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     words.words(&["IF", "NOT", "EXISTS"]);
     let name = words.name()?;
-    let revert = Some(vec![format!("DROP STATISTICS {}", name.sql())]);
-    let forward = vec![rule.statement.sql.clone()];
+    let (forward, revert) = (rule.statement.sql.clone(), format!("DROP STATISTICS {}", name.sql()));
     object::put(rule, "statistics", &name.key(), rule.statement.sql.clone());
     let why = "The server notes it in its catalog; ANALYZE fills it.";
     let step = object::expand(format!("statistics {name}"), forward, revert, why);
@@ -107,18 +109,38 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let drop = format!("DROP STATISTICS {}", name.sql());
     let (mut forward, back) = match known.filter(|definition| !definition.is_empty()) {
         Some(definition) if rule.statement.directed_revert().is_none() => {
-            let (keep, restore) = undo_log::keeping(rule, &drop).unzip();
-            (keep.unwrap_or_default(), Some([definition].into_iter().chain(restore).collect()))
+            let (keep, restore) = undo_log::keeping(rule, &drop);
+            (keep, Some([definition].into_iter().chain(restore).collect()))
         }
         _ => (Vec::new(), rule.statement.revert_or(Refused::UnknownStatistics)?),
     };
     forward.push(drop);
     rule.catalog.drop_object("statistics", &name.key());
-    let step = expand(
-        format!("drop statistics {name}"),
-        forward,
-        back,
-        "The server plans queries without them from here on; after a rollback ANALYZE fills them again.",
-    );
-    Ok(anywhere(vec![step]))
+    let why = "The server plans queries without them from here on; after a rollback ANALYZE fills them again.";
+    object::one_step(format!("drop statistics {name}"), forward, back, why)
+}
+
+/// ANALYZE: the server looks at a sample of rows, online.
+pub(crate) fn analyze(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
+    let name = Name::of(analyze.table_name.as_ref().ok_or(Refused::AnalyzeAll)?)?;
+    let forward = rule.statement.sql.clone();
+    let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
+        .holds(&name, SHARE_UPDATE_EXCLUSIVE)
+        .why("The server looks at a sample of the rows, online.");
+    Ok(on(&name, vec![step]))
+}
+
+/// ANALYZE of several tables, each in a statement of its own.
+pub(crate) fn analyze_each(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    words.word("VERBOSE");
+    let parts = words.parts();
+    if parts.len() < 2 || parts.iter().any(|part| part.clone().name().is_err()) {
+        return Err(Unreadable);
+    }
+    let one = |part: Words| {
+        let sql = format!("ANALYZE {}", part.text());
+        let kind = Kind::Parsed(parsed(&sql).ok_or(Unreadable)?.into());
+        rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })
+    };
+    parts.into_iter().map(one).collect()
 }

@@ -1,7 +1,7 @@
 //! Types and domains.
 
 use crate::draft::{Draft, step, switch, together};
-use crate::name::{self, quote as q};
+use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::object::{self, expand};
@@ -21,8 +21,7 @@ pub(crate) fn create(
     object::refuse_known(rule, "type", &key)?;
     let definition = match representation {
         Some(UserDefinedTypeRepresentation::Enum { labels }) => {
-            let labels = labels.iter().map(|label| literal(&label.value)).collect::<Vec<_>>();
-            format!("enum {}", labels.join(", "))
+            format!("enum {}", joined(labels, ", ", |label| literal(&label.value)))
         }
         Some(other) => format!("composite {other}"),
         None => "shell".to_owned(),
@@ -72,10 +71,8 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
                 object::put(rule, "type", &key, labels.replacen(&from, &to, 1));
             }
             let say = |from: &str, to: &str| format!("ALTER TYPE {} RENAME VALUE {from} TO {to}", name.sql());
-            let (forward, back) = (say(&from, &to), say(&to, &from));
-            let mut step = expand(format!("value {to} of {key}"), forward, back, "");
-            object::at_once(&mut step);
-            Ok(anywhere(vec![step]))
+            let step = step(format!("value {to} of {key}"), Phase::Expand, say(&from, &to), say(&to, &from));
+            Ok(anywhere(vec![object::at_once(step)]))
         }
         AlterTypeOperation::RenameValue(rename) => Err(refusal!(RenameEnumValue(rename.from, key, rename.to))),
         AlterTypeOperation::Rename(rename) => renamed(rule, &name, &name::meant(&rename.new_name)),
@@ -93,9 +90,8 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
     let (forward, back) = (rename(name, to), rename(&after, &name.name));
     rename_in_catalog(rule, &key, &after.key(), is_new);
     if is_new {
-        let mut step = expand(format!("rename type {key}"), forward, back, "");
-        object::at_once(&mut step);
-        return Ok(anywhere(vec![step]));
+        let step = step(format!("rename type {key}"), Phase::Expand, forward, back);
+        return Ok(anywhere(vec![object::at_once(step)]));
     }
     let both = expand(
         format!("rename type {key}, and keep the old name"),
@@ -134,12 +130,6 @@ pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool, w
     object::drop_if_there(rule, ("type", &key), if_exists, |rule, _| {
         let labels = rule.catalog.labels(&key).map(|labels| labels.join(", "));
         let back = labels.map(|labels| vec![format!("CREATE TYPE {sql} AS ENUM ({labels})")]);
-        Ok(object::dropping_known(
-            rule,
-            ("type", &key),
-            &format!("type {key}"),
-            format!("DROP {word} {sql}"),
-            back,
-        ))
+        Ok(object::dropping_known(rule, "type", &key, format!("DROP {word} {sql}"), back))
     })
 }

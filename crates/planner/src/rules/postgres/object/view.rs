@@ -1,12 +1,11 @@
 //! Views and materialised views.
 
-use crate::catalog::Known;
 use crate::catalog::table::{DEFINITION, Options};
 use crate::draft::{Draft, Drafts};
 use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::words::Words;
 use crate::rules::postgres::{references, undo_log};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{Hazard, hazard, refusal};
@@ -28,12 +27,10 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     let old = rule.object("view", &key);
     let mut forward = Vec::new();
     let revert = match &old {
-        Some(_) if !create.or_replace => {
-            return Err(refusal!(NeedsReplace("view", key)));
-        }
+        Some(_) if !create.or_replace => return Err(refusal!(NeedsReplace("view", key))),
         Some(old) => {
-            let (keep, restore) = undo_log::keeping(rule, &drop).unzip();
-            forward.extend(keep.into_iter().flatten());
+            let (keep, restore) = undo_log::keeping(rule, &drop);
+            forward = keep;
             Some([drop].into_iter().chain(restored(rule, &name, old)).chain(restore).collect())
         }
         None if create.or_replace && !rule.catalog.is_complete => {
@@ -45,11 +42,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     forward.push(sql);
     let made = expand(format!("view {key}"), forward, revert, why).makes("view", &key, None);
-    let mut drafts = anywhere(vec![made]);
-    if old.is_some() {
-        drafts.warn(hazard!(RollbackRecreatesView(key)));
-    }
-    Ok(drafts)
+    Ok(anywhere(vec![made]).with_hazards(old.map(|_| hazard!(RollbackRecreatesView(key)))))
 }
 
 /// The triggers and rules of a view, which are dropped with it: kind, key and definition.
@@ -112,14 +105,11 @@ pub(crate) fn drop(
             continue;
         }
         let users = users_of(rule, name);
-        match users.iter().find(|user| !together.contains(user)) {
-            Some(user) if !cascade => {
-                return Err(refusal!(ViewUsed(user, key)));
-            }
-            _ if cascade && !rule.catalog.is_complete => {
-                return Err(refusal!(Cascade(key)));
-            }
-            _ => {}
+        if let Some(user) = users.iter().find(|user| !cascade && !together.contains(user)) {
+            return Err(refusal!(ViewUsed(user, key)));
+        }
+        if cascade && !rule.catalog.is_complete {
+            return Err(refusal!(Cascade(key)));
         }
         for user in users.iter().rev().chain([name]) {
             all.append(drop_one(rule, user, materialized && user == name));
@@ -127,10 +117,6 @@ pub(crate) fn drop(
         }
     }
     Ok(all)
-}
-
-fn is_materialized(rule: &Rule<'_>, key: &str) -> bool {
-    matches!(rule.catalog.table(key), Known::Table(table) if Options::of(table).query.is_some())
 }
 
 /// All views, plain and materialised: what kind each is, its name and its query.
@@ -164,32 +150,21 @@ fn users_of(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
 }
 
 fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
-    let key = name.key();
-    let is_materialized = materialized || is_materialized(rule, &key);
-    let (kind, of_catalog) = if is_materialized { ("MATERIALIZED VIEW", "table") } else { ("VIEW", "view") };
-    let back = if is_materialized {
-        match rule.catalog.table(&key) {
-            Known::Table(table) => Options::of(table).query.map(|text| {
-                let query = text.trim_end().trim_end_matches(';');
-                let made = format!("CREATE MATERIALIZED VIEW {} AS {query}", name.sql());
-                [made].into_iter().chain(table.indexes.values().map(|index| index.definition.clone())).collect()
-            }),
-            _ => None,
-        }
+    let (key, sql, table) = (name.key(), name.sql(), rule.assumed(name.clone()).table);
+    let query = Options::of(&table).query.map(|text| text.trim_end().trim_end_matches(';'));
+    let drafts = if materialized || query.is_some() {
+        let indexes = table.indexes.values().map(|index| index.definition.clone());
+        let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query}"));
+        let back = made.map(|made| [made].into_iter().chain(indexes).collect());
+        let drafts = object::dropping(rule, &format!("view {key}"), format!("DROP MATERIALIZED VIEW {sql}"), back);
+        object::locking(drafts, name)
     } else {
-        rule.object("view", &key).map(|old| restored(rule, name, &old))
+        let back = rule.object("view", &key).map(|old| restored(rule, name, &old));
+        object::dropping_known(rule, "view", &key, format!("DROP VIEW {sql}"), back)
+            .drop_object("view", &key, None)
     };
     for (kind, key, _) in attached(rule, name) {
         rule.catalog.drop_object(kind, &key);
-    }
-    let forward = format!("DROP {kind} {}", name.sql());
-    let mut drafts = object::dropping_known(rule, (of_catalog, &key), &format!("view {key}"), forward, back);
-    if !is_materialized {
-        drafts = drafts.drop_object("view", &key, None);
-    } else {
-        for draft in drafts.steps.iter_mut().filter(|draft| draft.step.forward != Action::Nothing) {
-            *draft = draft.clone().holds(name, ACCESS_EXCLUSIVE);
-        }
     }
     rule.catalog.drop_object("view", &key);
     rule.catalog.drop_table(&key);
@@ -197,23 +172,17 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
 }
 
 /// REFRESH MATERIALIZED VIEW, which the parser does not know.
-pub(crate) fn refresh(rule: &Rule<'_>, name: &Name) -> Planned {
-    let (key, sql) = (name.key(), name.sql());
-    let is_unique = match rule.catalog.table(&key) {
-        Known::Table(table) => table.indexes.values().any(|index| index.unique),
-        _ => false,
-    };
-    let label = format!("refresh {key}");
-    let mut step = if rule.catalog.is_created_here(&key) {
+pub(crate) fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+    let view = rule.assumed(words.name()?);
+    let (label, sql) = (format!("refresh {view}"), view.sql());
+    let step = if view.is_new {
         // One without data cannot be refreshed concurrently.
-        let forward = vec![format!("REFRESH MATERIALIZED VIEW {sql}")];
-        expand(&label, forward, None, "Nobody reads a view that was not there.")
-    } else if is_unique {
+        expand(&label, format!("REFRESH MATERIALIZED VIEW {sql}"), None, "Nobody reads a view that was not there.")
+    } else if view.table.indexes.values().any(|index| index.unique) {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
         Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
     } else {
-        return Err(refusal!(RefreshBlocks(key)));
+        return Err(refusal!(RefreshBlocks(view)));
     };
-    step.step.revert = Some(Action::Nothing);
-    Ok(anywhere(vec![step]))
+    Ok(anywhere(vec![step.reverted_by(Action::Nothing)]))
 }

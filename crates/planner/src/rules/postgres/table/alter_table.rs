@@ -1,7 +1,6 @@
 //! ALTER TABLE: operation by operation, in order.
 
 use crate::catalog::Known;
-use crate::draft::Drafts;
 use crate::name;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
@@ -10,7 +9,9 @@ use crate::rules::postgres::table::{rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::wording::{hazard, refusal};
-use sqlparser::ast::{AlterTable, AlterTableOperation, DropBehavior, RenameTableNameKind, TableConstraint};
+use sqlparser::ast::{
+    AlterTable, AlterTableOperation, ColumnDef, DropBehavior, Ident, RenameTableNameKind, TableConstraint,
+};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
     let name = Name::of(&alter.name)?;
@@ -27,15 +28,14 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
 /// nothing else depends on it: everything else need not wait for it.
 fn pass(operation: &AlterTableOperation, all: &[AlterTableOperation]) -> u8 {
     use sqlparser::ast::AlterColumnOperation::{DropDefault, DropNotNull, SetDataType};
-    let is_added = |name: &str| {
-        all.iter().any(|other| {
-            matches!(other, AlterTableOperation::AddColumn { column_def, .. } if name::meant(&column_def.name) == name)
-        })
+    let is_added = |column: &Ident| {
+        let is_same = |added: &ColumnDef| name::meant(&added.name) == name::meant(column);
+        all.iter()
+            .any(|other| matches!(other, AlterTableOperation::AddColumn { column_def, .. } if is_same(column_def)))
     };
     match operation {
-        AlterTableOperation::DropColumn { column_names, .. } => {
-            if column_names.iter().any(|column| is_added(&name::meant(column))) { 0 } else { 6 }
-        }
+        AlterTableOperation::DropColumn { column_names, .. } if column_names.iter().any(is_added) => 0,
+        AlterTableOperation::DropColumn { .. } => 6,
         AlterTableOperation::DropConstraint { .. }
         | AlterTableOperation::AlterColumn { op: DropNotNull | DropDefault, .. } => 0,
         AlterTableOperation::AlterColumn { op: SetDataType { .. }, .. } => 1,
@@ -59,16 +59,12 @@ fn one(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, operation: &AlterTa
 
 /// True for what can be planned for a table of which nothing is known: it is taken to be large and in use.
 fn needs_no_facts(operation: &AlterTableOperation) -> bool {
-    match operation {
-        AlterTableOperation::AddColumn { .. } => true,
-        AlterTableOperation::AddConstraint { constraint, .. } => {
-            matches!(
-                constraint,
-                TableConstraint::Check(_) | TableConstraint::ForeignKey(_) | TableConstraint::Unique(_)
-            )
-        }
-        _ => false,
-    }
+    use TableConstraint::{Check, ForeignKey, Unique};
+    matches!(
+        operation,
+        AlterTableOperation::AddColumn { .. }
+            | AlterTableOperation::AddConstraint { constraint: Check(_) | ForeignKey(_) | Unique(_), .. }
+    )
 }
 
 fn of_kind(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, operation: &AlterTableOperation) -> Planned {
@@ -95,18 +91,11 @@ fn of_kind(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, operation: &A
             rename_table::plan(rule, found, &to)
         }
         AlterTableOperation::DropColumn { column_names, if_exists, drop_behavior, .. } => {
-            let mut all = Drafts::default();
-            for column in column_names {
-                let found = rule.found_named(found.name.clone())?;
-                all.append(drop_column::plan(
-                    rule,
-                    &found,
-                    column,
-                    *if_exists,
-                    *drop_behavior == Some(DropBehavior::Cascade),
-                )?);
-            }
-            Ok(all)
+            let cascade = *drop_behavior == Some(DropBehavior::Cascade);
+            let drop = |column| {
+                drop_column::plan(rule, &rule.found_named(found.name.clone())?, column, *if_exists, cascade)
+            };
+            column_names.iter().map(drop).collect()
         }
         other => table_option::plan(rule, found, other),
     }

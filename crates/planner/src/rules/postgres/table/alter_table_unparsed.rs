@@ -2,12 +2,11 @@
 
 use crate::catalog::column::{Attributes, Generation, set_collation};
 use crate::catalog::postgres::Checking;
-use crate::draft::{Drafts, Mode, step, switch};
+use crate::draft::{Mode, step, switch};
 use crate::name::quote as q;
-use crate::rules::postgres::column::{identity_change, types};
+use crate::rules::postgres::column::{identity, types};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::{partition, rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
@@ -32,65 +31,48 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     if let [part] = parts.as_slice() {
         return one(rule, &name, *part, reason);
     }
-    let mut all = Drafts::default();
-    for part in parts {
+    let each = |part: Words| {
         let sql = format!("ALTER TABLE {only}{} {}", name.sql(), part.text());
         let kind =
             parsed(&sql).map_or_else(|| Kind::Opaque(reason.to_owned()), |parsed| Kind::Parsed(parsed.into()));
-        all.append(rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })?);
-    }
-    Ok(all)
+        rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })
+    };
+    parts.into_iter().map(each).collect()
 }
 
 fn one(rule: &mut Rule<'_>, name: &Name, mut words: Words, reason: &str) -> Planned {
+    let (found, whole) = (rule.found_named(name.clone()), words.text());
     if words.words(&["SET", "SCHEMA"]) {
-        let schema = words.ident()?;
-        let found = rule.found_named(name.clone())?;
-        return rename_table::plan(rule, &found, &Name::new(&schema, &name.name));
+        let to = Name::new(&words.ident()?, &name.name);
+        rename_table::plan(rule, &found?, &to)
+    } else if is_setting(&whole) {
+        Ok(table_option::settings(rule, &found?, &whole))
+    } else if words.words(&["CLUSTER", "ON"]) || words.words(&["SET", "WITHOUT", "CLUSTER"]) {
+        let (found, revert) = (found?, rule.statement.revert_or(Refused::UnknownSetting)?);
+        let step = step(format!("settings of {found}"), Phase::Expand, name.alter(whole), revert);
+        Ok(on(name, vec![step.holds(name, SHARE_UPDATE_EXCLUSIVE).why("The server notes it in its catalog.")]))
+    } else if words.words(&["ATTACH", "PARTITION"]) {
+        partition::attach(rule, &found?, words)
+    } else if words.words(&["DETACH", "PARTITION"]) {
+        partition::detach(rule, &found?, words)
+    } else if let Some(column) = not_null(words) {
+        Err(refusal!(NamedNotNull(name, q(&column))))
+    } else if words.words(&["ALTER", "CONSTRAINT"]) {
+        deferring(rule, &found?, words)
+    } else if words.words(&["ALTER", "COLUMN"]) || words.word("ALTER") {
+        of_column(rule, &found?, &words.ident()?, words, reason)
+    } else {
+        Err(refusal!(NotUnderstood(reason)))
     }
-    let whole = words.text();
-    if is_setting(&whole) {
-        let found = rule.found_named(name.clone())?;
-        return Ok(table_option::settings(rule, &found, &whole));
-    }
-    if words.words(&["CLUSTER", "ON"]) || words.words(&["SET", "WITHOUT", "CLUSTER"]) {
-        let found = rule.found_named(name.clone())?;
-        let revert = rule.statement.revert_or(Refused::UnknownSetting)?;
-        let forward = vec![found.name.alter(whole.to_string())];
-        let step = step(format!("settings of {found}"), Phase::Expand, forward, revert)
-            .holds(&found, SHARE_UPDATE_EXCLUSIVE)
-            .why("The server notes it in its catalog.");
-        return Ok(on(&found, vec![step]));
-    }
-    if words.words(&["ATTACH", "PARTITION"]) {
-        return partition::attach(rule, name, words);
-    }
-    if words.words(&["DETACH", "PARTITION"]) {
-        return partition::detach(rule, name, words);
-    }
-    if let Some(column) = not_null(words) {
-        return Err(refusal!(NamedNotNull(name, q(&column))));
-    }
-    if words.words(&["ALTER", "CONSTRAINT"]) {
-        let found = rule.found_named(name.clone())?;
-        return deferring(rule, &found, words);
-    }
-    if words.words(&["ALTER", "COLUMN"]) || words.word("ALTER") {
-        let found = rule.found_named(name.clone())?;
-        let column = words.ident()?;
-        return of_column(rule, &found, &column, words, reason);
-    }
-    Err(refusal!(NotUnderstood(reason)))
 }
 
 /// The column of ADD CONSTRAINT ... NOT NULL, which PostgreSQL 18 knows.
 fn not_null(mut words: Words) -> Option<String> {
-    if words.words(&["ADD", "CONSTRAINT"]) {
+    words.expect(&["ADD"]).ok()?;
+    if words.word("CONSTRAINT") {
         words.ident().ok()?;
-    } else if !words.word("ADD") {
-        return None;
     }
-    if words.words(&["NOT", "NULL"]) { words.ident().ok() } else { None }
+    words.expect(&["NOT", "NULL"]).and_then(|()| words.ident()).ok()
 }
 
 /// ALTER CONSTRAINT: when a foreign key is checked.
@@ -99,9 +81,9 @@ fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
     let rest = words.text().to_uppercase();
     let known = found.constraint(&constraint)?;
     let is_deferrable = !rest.contains("NOT DEFERRABLE") && rest.contains("DEFERRABLE");
-    let is_deferred = rest.contains("INITIALLY DEFERRED");
+
     let plain = known.definition.replace(" INITIALLY DEFERRED", "").replace(" DEFERRABLE", "");
-    let after = match (is_deferrable || is_deferred, is_deferred) {
+    let after = match (is_deferrable, rest.contains("INITIALLY DEFERRED")) {
         (_, true) => format!("{plain} DEFERRABLE INITIALLY DEFERRED"),
         (true, false) => format!("{plain} DEFERRABLE"),
         (false, false) => plain,
@@ -114,9 +96,7 @@ fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
         .ddl(format!("when {constraint} is checked"), Phase::Expand, say(&after), say(&known.definition))
         .why("The server notes it in its catalog: no row is looked at.")
         .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
-    if let Some(mine) = rule.table_mut(found).constraints.get_mut(&constraint) {
-        mine.definition = after;
-    }
+    rule.redefine_constraint(found, &constraint, after);
     Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime(constraint))))
 }
 
@@ -150,12 +130,12 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
     }
     if words.words(&["DROP", "IDENTITY"]) {
         let if_exists = words.words(&["IF", "EXISTS"]);
-        return identity_change::drop(rule, found, column, if_exists);
+        return identity::drop(rule, found, column, if_exists);
     }
     if words.words(&["SET", "GENERATED"])
         && let Some(generation) = Generation::read(&words.text())
     {
-        return identity_change::set(rule, found, column, generation);
+        return identity::set(rule, found, column, generation);
     }
     Err(refusal!(NotUnderstood(reason)))
 }
@@ -163,15 +143,12 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
 /// Another type or collation in words that the parser does not know: indexes are recreated, which is nothing where there is no row.
 fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> Planned {
     let known = found.column(column)?.clone();
-    let (data_type, collation) = match change.split_once(" COLLATE ") {
-        Some((head, collation)) => (head, collation.split_whitespace().next().unwrap_or_default().to_owned()),
-        None => return Err(refusal!(NotUnderstood("a type that it does not know"))),
-    };
+    let unknown = || refusal!(NotUnderstood("a type that it does not know"));
+    let (data_type, collation) = change.split_once(" COLLATE ").ok_or_else(unknown)?;
+    let collation = collation.split_whitespace().next().unwrap_or_default();
     let data_type = data_type.trim_start_matches("SET DATA ").trim_start_matches("TYPE ");
     let parsed = parsed(&format!("CREATE TABLE t (c {data_type})"));
-    let Some(sqlparser::ast::Statement::CreateTable(create)) = parsed else {
-        return Err(refusal!(NotUnderstood("a type that it does not know")));
-    };
+    let Some(sqlparser::ast::Statement::CreateTable(create)) = parsed else { return Err(unknown()) };
     let printed = create.columns.first().map(|written| types::printed(rule.catalog, &written.data_type));
     let alter = |change: &str| found.name.alter_column(column, change);
     let before = Attributes::of(&known).collation;

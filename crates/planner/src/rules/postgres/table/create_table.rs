@@ -2,19 +2,21 @@
 
 use crate::catalog::Known;
 use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
-use crate::draft::{Draft, Drafts, Sql, step};
-use crate::rules::EVERYTHING;
+use crate::draft::{Draft, Drafts, EVERYTHING, Sql, step};
+use crate::name::joined;
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, is_key, literal,
+};
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{column, reparse, sync};
-use crate::rules::rule::{Planned, on};
+use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{ConstraintKind, Table};
+use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
+use std::collections::BTreeSet;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let name = Name::of(&create.name)?;
@@ -23,20 +25,16 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     }
     let mut drafts = on(&name, Vec::new());
     match rule.catalog.table(&name.key()) {
-        Known::Table(_) if create.if_not_exists => {
-            drafts.warn(hazard!(Present("table", name)));
-            return Ok(drafts);
-        }
-        Known::Table(_) => {
-            return Err(refusal!(TableExists(name)));
-        }
+        Known::Table(_) if create.if_not_exists => return Ok(nothing(&name, hazard!(Present("table", name)))),
+        Known::Table(_) => return Err(refusal!(TableExists(name))),
         Known::Unknown if create.if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
         Known::Absent | Known::Unknown => {}
     }
     if create.query.is_some() || create.like.is_some() {
         return Ok(Drafts { hazards: drafts.hazards, ..as_written(rule, &name, create.query.is_some())? });
     }
-    let parents = parents(rule, create)?;
+    let parents = create.inherits.iter().flatten().chain(&create.partition_of).map(|parent| rule.found(parent));
+    let parents = parents.collect::<Result<Vec<_>, _>>()?;
     let table = in_catalog(rule, &name, create, &parents)?;
     let step = created(&name, create, &parents, reparse::toast_settings(&rule.statement.sql))?;
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
@@ -64,12 +62,6 @@ fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
         statements.insert(0, guard);
     }
     step
-}
-
-/// Tables that the new one takes its columns from and belongs to.
-fn parents(rule: &Rule<'_>, create: &CreateTable) -> Result<Vec<Found>, Refused> {
-    let named = create.inherits.iter().flatten().chain(&create.partition_of);
-    named.map(|parent| rule.found(parent)).collect()
 }
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
@@ -100,36 +92,24 @@ fn in_catalog(
         column::put(rule.catalog, name, &mut table, &new)?;
     }
     let of_columns = of_columns.iter().map(|(column, written)| (Some(column.as_str()), written));
-    let all: Vec<_> = of_columns.chain(create.constraints.iter().map(|written| (None, written))).collect();
+    let mut all: Vec<_> = of_columns.chain(create.constraints.iter().map(|written| (None, written))).collect();
     // The server names checks first, then keys, then foreign keys.
-    let rank = |written: &TableConstraint| match written {
+    all.sort_by_key(|(_, written)| match written {
         TableConstraint::Check(_) => 0,
         TableConstraint::ForeignKey(_) => 2,
         _ => 1,
-    };
-    for wanted in 0..=2 {
-        for (column, written) in all.iter().filter(|(_, written)| rank(written) == wanted) {
-            let made = constraint::read(rule.catalog, name, &table, written, *column)?;
-            if made.kind == ConstraintKind::PrimaryKey {
-                let mine = |known: &&mut lockstep_core::schema::Column| made.columns.contains(&known.name);
-                table.columns.iter_mut().filter(mine).for_each(|known| known.nullable = false);
-            }
-            table.constraints.insert(made.name.clone(), made.in_catalog());
-        }
+    });
+    for (column, written) in all {
+        let made = constraint::read(rule.catalog, name, &table, written, column)?;
+        constraint::put(&mut table, &made.name, made.in_catalog());
     }
-    if create.unlogged {
-        table.options.insert("persistence".to_owned(), "unlogged".to_owned());
-    }
-    if let Some(by) = &create.partition_by {
-        table.options.insert(PARTITION_BY.to_owned(), by.to_string());
-    }
-    if let Some(bound) = &create.for_values {
-        table.options.insert(PARTITION_FOR.to_owned(), bound.to_string());
-    }
-    if !parents.is_empty() {
-        let keys: Vec<String> = parents.iter().map(|parent| parent.name.key()).collect();
-        table.options.insert(INHERITS.to_owned(), keys.join(", "));
-    }
+    let options = [
+        ("persistence", create.unlogged.then(|| "unlogged".to_owned())),
+        (PARTITION_BY, create.partition_by.as_ref().map(ToString::to_string)),
+        (PARTITION_FOR, create.for_values.as_ref().map(ToString::to_string)),
+        (INHERITS, (!parents.is_empty()).then(|| joined(parents, ", ", ToString::to_string))),
+    ];
+    table.options.extend(options.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))));
     Ok(table)
 }
 
@@ -139,8 +119,7 @@ fn inherited(name: &Name, parents: &[Found]) -> Table {
     for parent in parents {
         table.columns.extend(parent.table.columns.iter().cloned());
         for (known, constraint) in &parent.table.constraints {
-            let is_key = matches!(constraint.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
-            let own = known.strip_prefix(&parent.name.name).filter(|_| is_key);
+            let own = known.strip_prefix(&parent.name.name).filter(|_| is_key(constraint));
             let own = own.map_or_else(|| known.clone(), |rest| format!("{}{rest}", name.name));
             table.constraints.insert(own, constraint.clone());
         }
@@ -154,23 +133,19 @@ fn creating(name: &Name, forward: impl Sql) -> Draft {
 }
 
 fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<String>) -> Result<Draft, Refused> {
-    let mut qualified = create.clone();
-    qualified.name = name.object();
-    qualified.if_not_exists = false;
+    let mut qualified = CreateTable { name: name.object(), if_not_exists: false, ..create.clone() };
     qualified.partition_of = create.partition_of.as_ref().map(Name::of).transpose()?.map(|parent| parent.object());
     qualified.inherits =
         create.inherits.as_ref().map(|_| parents.iter().map(|parent| parent.name.object()).collect());
-    let mut referred = Vec::new();
+    let mut referred = BTreeSet::new();
     for key in foreign_tables(&mut qualified) {
         let target = Name::of(key)?;
         *key = target.object();
-        referred.push(target);
+        referred.insert(target);
     }
     let mut forward = vec![qualified.to_string()];
     forward.extend(toast.map(|settings| name.alter(format!("SET ({settings})"))));
-    referred.retain(|target| target != name);
-    referred.sort();
-    referred.dedup();
+    referred.remove(name);
     let mut step = creating(name, forward).holds_all(referred, SHARE_ROW_EXCLUSIVE);
     for parent in parents {
         let mode = if create.partition_of.is_some() { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
@@ -180,11 +155,10 @@ fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<S
 }
 
 fn foreign_tables(create: &mut CreateTable) -> Vec<&mut ObjectName> {
-    let of_columns = create.columns.iter_mut().flat_map(|column| &mut column.options).filter_map(|option| {
-        match &mut option.option {
-            ColumnOption::ForeignKey(key) => Some(&mut key.foreign_table),
-            _ => None,
-        }
+    let options = create.columns.iter_mut().flat_map(|column| &mut column.options);
+    let of_columns = options.filter_map(|option| match &mut option.option {
+        ColumnOption::ForeignKey(key) => Some(&mut key.foreign_table),
+        _ => None,
     });
     let of_table = create.constraints.iter_mut().filter_map(|constraint| match constraint {
         TableConstraint::ForeignKey(key) => Some(&mut key.foreign_table),

@@ -9,7 +9,7 @@ use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, refusal};
 use sqlparser::ast::ObjectName;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, cascade: bool) -> Planned {
@@ -27,7 +27,9 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
         _ => rule.found_named(name.clone())?,
     };
     refuse_dependents(rule, name, together, cascade)?;
-    let hazards = functions_left(rule, name, together)?;
+    let refusal = |table: &str, function: &str| refusal!(TriggerNeedsTable(table, function, name));
+    let functions = dependents::functions_on(rule, name, None, together, refusal)?;
+    let hazards = functions.into_iter().map(|function| hazard!(FunctionLosesTable(function, name))).collect();
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
@@ -36,10 +38,10 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
-    if let Some((other, constraint)) = shadow::pointing_at(rule, name, None)
-        && !together.iter().any(|name| name.key() == other)
+    if let Some(key) = foreign_key::pointing_at(rule.catalog, name, |_| true).first()
+        && !together.contains(&key.of)
     {
-        return Err(refusal!(DropReferencedTable(constraint, other, name, q(&constraint))));
+        return Err(refusal!(DropReferencedTable(key.name, key.of, name, q(&key.name))));
     }
     if let Some(view) = shadow::view_on(rule, name, None) {
         return Err(refusal!(DropUsed(view, name)));
@@ -48,13 +50,4 @@ fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: b
         return Err(refusal!(Cascade(name)));
     }
     Ok(())
-}
-
-/// Functions that will fail without the table. Refused where triggers of tables that stay call them.
-fn functions_left(rule: &Rule<'_>, name: &Name, together: &[Name]) -> Result<Vec<Hazard>, Refused> {
-    let functions = dependents::functions_on(rule, name, None, together);
-    if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
-        return Err(refusal!(TriggerNeedsTable(other, function, name)));
-    }
-    Ok(functions.into_iter().map(|(function, _)| hazard!(FunctionLosesTable(function, name))).collect())
 }

@@ -34,21 +34,14 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
 
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);
-    let mut all = Drafts::default();
-    for mut words in words.parts() {
+    let one = |mut words: Words| {
         let name = words.name()?;
         words.word("RESTRICT");
-        if !words.is_empty() {
-            return Err(refusal!(Cascade(name)));
-        }
-        let drafts = if if_exists && rule.lacks_table(&name) {
-            nothing(&name, hazard!(Absent("table", name)))
-        } else {
-            dropped(rule, &name)
-        };
-        all.append(drafts);
-    }
-    Ok(all)
+        words.expect_end().map_err(|_| refusal!(Cascade(name)))?;
+        let is_absent = if_exists && rule.lacks_table(&name);
+        Ok(if is_absent { nothing(&name, hazard!(Absent("table", name))) } else { dropped(rule, &name) })
+    };
+    words.parts().into_iter().map(one).collect()
 }
 
 /// Its rows stay where they are: there is nothing to hide, only what the server notes of it is gone.

@@ -4,11 +4,10 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, literal};
+use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
-use crate::rules::postgres::{default_name, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, refusal};
@@ -16,41 +15,29 @@ use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 
 /// ATTACH PARTITION. `words` are those behind it.
-pub(crate) fn attach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Planned {
-    let found = rule.found_named(parent.clone())?;
+pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
     let child = rule.found_named(words.name()?)?;
     let bound = words.text();
+    let attaching =
+        |forward, revert| Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert);
     let step = if child.is_new || child.is_empty_here() {
-        let step = attaching(&child, vec![attached(&found, &child, &bound)], vec![detached(&found, &child)])
+        let step = attaching(vec![attached(found, &child, &bound)], vec![detached(found, &child)])
             .why("The partition is empty: there is no row that its bounds could be compared with.");
         if child.is_new { step } else { step.with_precondition(child.without_rows()) }
     } else {
-        refuse_without_indexes(&found, &child)?;
-        let condition = condition(&found, &bound)?;
-        attaching(
-            &child,
-            proven(&found, &child, &bound, &condition),
-            vec![detached(&found, &child), without_check(&child)],
-        )
-        .only_if(
-            &format!("every row of {child} is within its bounds"),
-            format!("SELECT * FROM {} WHERE ({condition}) IS NOT TRUE", child.name.sql()),
-        )
-        .why("The bounds are proven online first: with that proof the server looks at no row.")
+        refuse_without_indexes(found, &child)?;
+        let condition = condition(found, &bound)?;
+        let name = format!("every row of {child} is within its bounds");
+        attaching(proven(found, &child, &bound, &condition), vec![detached(found, &child), without_check(&child)])
+            .with_precondition(child.no_row(name, format!("({condition}) IS NOT TRUE")))
+            .why("The bounds are proven online first: with that proof the server looks at no row.")
     };
-    let step = with_default(
-        rule,
-        &found,
-        step.holds(&found, SHARE_UPDATE_EXCLUSIVE).holds(&child.name, ACCESS_EXCLUSIVE),
-    );
+    let step =
+        with_default(rule, found, step.holds(found, SHARE_UPDATE_EXCLUSIVE).holds(&child, ACCESS_EXCLUSIVE));
     let table = rule.table_mut(&child.name);
     table.options.insert(PARTITION_FOR.to_owned(), bound);
     table.options.insert(INHERITS.to_owned(), found.name.key());
-    Ok(on(&found, vec![step]).touching([&child]))
-}
-
-fn attaching(child: &Found, forward: Vec<String>, revert: Vec<String>) -> Draft {
-    Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert)
+    Ok(on(found, vec![step]).touching([&child]))
 }
 
 fn attached(parent: &Found, child: &Found, bound: &str) -> String {
@@ -89,9 +76,7 @@ pub(crate) fn with_default(rule: &Rule<'_>, parent: &Found, step: Draft) -> Draf
 }
 
 fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
-    let key = parent.name.key();
-    let mut parts =
-        rule.catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|whole| whole == key));
+    let mut parts = children(rule.catalog, &parent.name.key()).into_iter();
     Name::from_key(parts.find(|(_, table)| Options::of(table).is_default_partition)?.0)
 }
 
@@ -103,10 +88,8 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> 
     let lacks_key = keys.into_iter().find(|(_, key)| {
         !child.table.constraints.values().any(|other| other.kind == key.kind && other.columns == key.columns)
     });
-    match lacks_index.map(|(name, _)| name).or(lacks_key.map(|(name, _)| name)) {
-        None => Ok(()),
-        Some(name) => Err(refusal!(PartitionLacksIndex(child, name, parent))),
-    }
+    let lacking = lacks_index.map(|(name, _)| name).or(lacks_key.map(|(name, _)| name));
+    lacking.map_or(Ok(()), |name| Err(refusal!(PartitionLacksIndex(child, name, parent))))
 }
 
 /// What holds of the rows within the bounds: of one column, by list or range.
@@ -138,45 +121,40 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refused> {
 }
 
 /// DETACH PARTITION. `words` are those behind it.
-pub(crate) fn detach(rule: &mut Rule<'_>, parent: &Name, mut words: Words) -> Planned {
-    let found = rule.found_named(parent.clone())?;
+pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
     let child = rule.found_named(words.name()?)?;
-    let Some(bound) = Options::of(&child.table).bound else {
-        return Err(refusal!(NotAPartition(child)));
-    };
-    let mut back = match condition(&found, bound) {
-        Ok(condition) => proven(&found, &child, bound, &condition),
-        Err(_) => vec![attached(&found, &child, bound)],
+    let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition(child)))?;
+    let mut back = match condition(found, bound) {
+        Ok(condition) => proven(found, &child, bound, &condition),
+        Err(_) => vec![attached(found, &child, bound)],
     };
     // Concurrently from PostgreSQL 14 on, unless there is a default partition; it leaves a check of the bounds behind.
-    let is_concurrent = rule.target.version >= 14 && default_of(rule, &found).is_none();
+    let is_concurrent = rule.target.version >= 14 && default_of(rule, found).is_none();
     let forward = if is_concurrent {
         let key = Options::of(&found.table).partitioning.and_then(|by| by.key);
         let column = key.map_or("", |column| column.trim_end_matches(')').trim_matches('"'));
-        let left = default_name::choose(&child.name.name, column, "check", |name| {
-            child.table.constraints.contains_key(name)
-        });
+        let left = child.name.default_name(column, "check", |name| child.table.constraints.contains_key(name));
         let drop_left = child.name.alter_part("DROP CONSTRAINT IF EXISTS", &left);
         // A detach that was interrupted can only be completed.
         let complete = sync::do_block(&format!(
             "BEGIN IF EXISTS (SELECT FROM pg_catalog.pg_inherits WHERE inhdetachpending AND inhrelid = {}::pg_catalog.regclass) \
              THEN {} FINALIZE; END IF; END",
             literal(&child.sql()),
-            detached(&found, &child)
+            detached(found, &child)
         ));
         back.splice(0..0, [complete, drop_left.clone()]);
-        vec![format!("{} CONCURRENTLY", detached(&found, &child)), drop_left]
+        vec![format!("{} CONCURRENTLY", detached(found, &child)), drop_left]
     } else {
-        vec![detached(&found, &child)]
+        vec![detached(found, &child)]
     };
     let mode = if is_concurrent { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
     let step = Draft::autocommit(format!("detach {child}"), Phase::Contract, forward, back)
-        .holds(&found, mode)
+        .holds(found, mode)
         .holds(&child.name, ACCESS_EXCLUSIVE)
         .why("No client is left that looks for its rows in the whole. A rollback proves its bounds before it takes it in again.");
     let table = rule.table_mut(&child.name);
     table.options.remove(PARTITION_FOR);
     table.options.remove(INHERITS);
     let told = removal::do_without(format!("{child} in {found}"));
-    Ok(on(&found, vec![told, step]).touching([&child]))
+    Ok(on(found, vec![told, step]).touching([&child]))
 }

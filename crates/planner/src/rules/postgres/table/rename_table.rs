@@ -4,8 +4,7 @@
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Drafts, step, switch};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dialect::{Found, Rule, literal, q_list};
-use crate::rules::postgres::lock::ACCESS_EXCLUSIVE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, q_list};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
@@ -41,10 +40,10 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
 
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
     let from = &found.name;
-    let functions = dependents::functions_on(rule, from, Some(to), &[]);
-    if let Some((function, Some(other))) = functions.iter().find(|(_, other)| other.is_some()) {
-        return Err(refusal!(TriggerNeedsTableName(other, function, from, literal(&to.key()), to)));
-    }
+    let refusal = |table: &str, function: &str| {
+        refusal!(TriggerNeedsTableName(table, function, from, literal(&to.key()), to))
+    };
+    let functions = dependents::functions_on(rule, from, Some(to), &[], refusal)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
     // With the rights of whoever asks, where the server can (from PostgreSQL 15 on), so that row security stays what it was.
     let invoker = if rule.target.version >= 15 { " WITH (security_invoker = true)" } else { "" };
@@ -70,14 +69,15 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
     Ok(removal::of_name(found, from, steps)
-        .with_hazards(functions.iter().map(|(name, _)| hazard!(FunctionUsesOldName(name, from))))
+        .with_hazards(functions.iter().map(|name| hazard!(FunctionUsesOldName(name, from))))
         .with_hazard(Hazard::OldNameIsView))
 }
 
 /// Owner and rights of a table, for the view under its old name: they stand in the server's catalog only. What the agent's role gives others by
 /// default is taken back before.
 fn copy_of_rights(view: &Name, table: &Name) -> String {
-    let body = format!(
+    let [view, table] = [view, table].map(|name| literal(&name.sql()));
+    sync::do_block(&format!(
         "\nDECLARE\n  given record;\nBEGIN\n  \
          EXECUTE (SELECT pg_catalog.format('ALTER VIEW %s OWNER TO %s', {view}, known.relowner::pg_catalog.regrole::text)\n    \
          FROM pg_catalog.pg_class AS known WHERE known.oid = {table}::pg_catalog.regclass);\n  FOR given IN\n    \
@@ -90,11 +90,8 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
          FROM pg_catalog.pg_class AS known, pg_catalog.aclexplode(known.relacl) AS one\n    \
          WHERE known.oid = {table}::pg_catalog.regclass AND one.grantee <> known.relowner\n  LOOP\n    \
          EXECUTE pg_catalog.format('GRANT %s ON %s TO %s%s', given.what, {view}, given.whom,\n      \
-         CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\nEND ",
-        view = literal(&view.sql()),
-        table = literal(&table.sql()),
-    );
-    sync::do_block(&body)
+         CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\nEND "
+    ))
 }
 
 fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
@@ -110,11 +107,9 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
     for trigger in table.triggers.values_mut() {
         *trigger = trigger.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
     }
-    for table in rule.catalog.schema.tables.values_mut() {
-        for constraint in table.constraints.values_mut() {
-            if let Some(key) = ForeignKey::of(constraint).filter(|key| key.target == old) {
-                constraint.definition = ForeignKey { target: &new, ..key }.definition();
-            }
+    for constraint in rule.catalog.schema.tables.values_mut().flat_map(|table| table.constraints.values_mut()) {
+        if let Some(key) = ForeignKey::of(constraint).filter(|key| key.target == old) {
+            constraint.definition = ForeignKey { target: &new, ..key }.definition();
         }
     }
 }

@@ -4,8 +4,7 @@ use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY, ROW_SECURITY};
 use crate::catalog::trigger::State;
 use crate::draft::{Drafts, step, switch};
 use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{Found, Rule};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::{refused, undo_log};
 use crate::rules::rule::{Planned, on};
 use crate::wording::Refused;
@@ -13,9 +12,8 @@ use lockstep_core::step::Phase;
 use sqlparser::ast::{AlterTableOperation, Ident, ReplicaIdentity};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Planned {
-    let table = found.sql();
-    let step = |what: &str, forward: String, revert: Option<Vec<String>>| {
-        step(format!("{what} of {found}"), Phase::Expand, forward, revert)
+    let one_step = |what: &str, forward: String, revert: Option<Vec<String>>, why: &str| {
+        Ok(on(found, vec![found.ddl(format!("{what} of {found}"), Phase::Expand, forward, revert).why(why)]))
     };
     match operation {
         AlterTableOperation::RenameConstraint { old_name, new_name } => {
@@ -24,12 +22,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             if let Some(constraint) = constraints.remove(&from) {
                 constraints.insert(to.clone(), constraint);
             }
-            let rename =
-                |from: &str, to: &str| format!("ALTER TABLE {table} RENAME CONSTRAINT {} TO {}", q(from), q(to));
-            let step = step(&format!("name {to}"), rename(&from, &to), Some(vec![rename(&to, &from)]))
-                .holds(found, ACCESS_EXCLUSIVE)
-                .why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.");
-            Ok(on(found, vec![step]))
+            let (forward, revert) =
+                (found.name.rename_constraint(&from, &to), found.name.rename_constraint(&to, &from));
+            let why = "Only ON CONFLICT ON CONSTRAINT says a constraint's name.";
+            one_step(&format!("name {to}"), forward, Some(vec![revert]), why)
         }
         AlterTableOperation::EnableTrigger { name } => Ok(trigger_state(rule, found, name, State::Enabled)),
         AlterTableOperation::DisableTrigger { name } => Ok(trigger_state(rule, found, name, State::Disabled)),
@@ -39,12 +35,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         | AlterTableOperation::DisableRowLevelSecurity
         | AlterTableOperation::ForceRowLevelSecurity
         | AlterTableOperation::NoForceRowLevelSecurity => Ok(row_security(rule, found, operation)),
-        AlterTableOperation::OwnerTo { new_owner } => {
+        AlterTableOperation::OwnerTo { .. } => {
             let revert = rule.statement.revert_or(Refused::UnknownOwner)?;
-            let step = step("owner", format!("ALTER TABLE {table} OWNER TO {new_owner}"), revert)
-                .holds(found, ACCESS_EXCLUSIVE)
-                .why("The server notes it in its catalog.");
-            Ok(on(found, vec![step]))
+            one_step("owner", found.name.alter(operation), revert, "The server notes it in its catalog.")
         }
         AlterTableOperation::SetOptionsParens { .. } => Ok(settings(rule, found, &operation.to_string())),
         AlterTableOperation::ReplicaIdentity { identity } => {
@@ -63,14 +56,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
                 Identity::Nothing => "NOTHING".to_owned(),
                 Identity::Index(index) => format!("USING INDEX {}", q(index)),
             };
-            let before = vec![format!("ALTER TABLE {table} REPLICA IDENTITY {before}")];
-            let revert = Some(rule.statement.directed_revert().unwrap_or(before));
-            let step = step("replica identity", format!("ALTER TABLE {table} {operation}"), revert)
-                .holds(found, ACCESS_EXCLUSIVE)
-                .why(
-                    "It counts for what is written to the log from here on; subscribers must be able to read it.",
-                );
-            Ok(on(found, vec![step]))
+            let revert = rule
+                .statement
+                .directed_revert()
+                .or(Some(vec![found.name.alter(format!("REPLICA IDENTITY {before}"))]));
+            let why =
+                "It counts for what is written to the log from here on; subscribers must be able to read it.";
+            one_step("replica identity", found.name.alter(operation), revert, why)
         }
         _ => refused::without_rule(rule),
     }
@@ -101,7 +93,7 @@ fn trigger_state(rule: &mut Rule<'_>, found: &Found, written: &Ident, after: Sta
     on(found, vec![step])
 }
 
-pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Drafts {
+fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Drafts {
     use AlterTableOperation::{DisableRowLevelSecurity, EnableRowLevelSecurity, ForceRowLevelSecurity};
     let (word, opposite, option) = match operation {
         EnableRowLevelSecurity => ("ENABLE", "DISABLE", Some("enabled")),
@@ -120,12 +112,8 @@ pub(crate) fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &Alter
     let change = found
         .ddl(&name, phase, say(word), say(opposite))
         .why("From here on the policies decide which rows a client sees.");
-    let steps = if found.is_new {
-        vec![change]
-    } else {
-        vec![switch(Phase::SwitchReads, format!("see only allowed rows of {found}")), change]
-    };
-    on(found, steps)
+    let notify = (!found.is_new).then(|| switch(Phase::SwitchReads, format!("see only allowed rows of {found}")));
+    on(found, notify.into_iter().chain([change]).collect())
 }
 
 /// `SET (...)` and `RESET (...)`.

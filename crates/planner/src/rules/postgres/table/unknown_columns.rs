@@ -2,13 +2,10 @@
 //! nobody uses the table.
 
 use crate::catalog::Known;
-use crate::draft::step;
-use crate::name::{self, quote as q};
-use crate::rules::EVERYTHING;
-use crate::rules::dialect::Dialect;
+use crate::draft::{EVERYTHING, step};
+use crate::name;
 use crate::rules::postgres::constraint;
-use crate::rules::postgres::dialect::{Postgres, Rule};
-use crate::rules::postgres::lock::{ACCESS_EXCLUSIVE, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::wording::Refused;
@@ -21,23 +18,27 @@ use sqlparser::ast::{
 
 /// The plan, if the statement is about such a table.
 pub(crate) fn plan(rule: &mut Rule<'_>, parsed: &Statement) -> Option<Planned> {
-    let (table, others) = match parsed {
-        Statement::AlterTable(alter) => (&alter.name, targets(&alter.operations)),
-        Statement::CreateIndex(create) => (&create.table_name, Vec::new()),
+    let (table, operations) = match parsed {
+        Statement::AlterTable(alter) => (&alter.name, &alter.operations[..]),
+        Statement::CreateIndex(create) => (&create.table_name, &[][..]),
         _ => return None,
     };
     let name = Name::of(table).ok()?;
     let is_unknown =
         rule.catalog.table(&name.key()) == Known::Unknown && rule.catalog.is_created_here(&name.key());
     is_unknown.then(|| {
-        let revert = undone(rule, &name, parsed)?;
+        let revert = if let Statement::CreateIndex(create) = parsed {
+            let index =
+                create.name.as_ref().and_then(|index| name::parts(index).pop()).ok_or(Refused::UnnamedIndex)?;
+            Some(vec![format!("DROP INDEX {}", name.beside(&index).sql())])
+        } else {
+            undone(rule, &name, operations)?
+        };
         let step = step(format!("complete {name}"), Phase::Expand, rule.statement.sql.clone(), revert)
             .holds(&name, ACCESS_EXCLUSIVE)
-            .holds_all(others, SHARE_ROW_EXCLUSIVE)
+            .holds_all(targets(operations), SHARE_ROW_EXCLUSIVE)
             .why("The table is new: nobody waits for it.");
-        if let Statement::AlterTable(alter) = parsed
-            && let Some(to) = alter.operations.iter().find_map(new_name)
-        {
+        if let Some(to) = operations.iter().find_map(new_name) {
             rule.catalog.drop_table(&name.key());
             rule.catalog.create_formless_table(&name.beside(&to).key());
         }
@@ -52,52 +53,37 @@ fn new_name(operation: &AlterTableOperation) -> Option<String> {
     name::parts(to).pop()
 }
 
-/// What undoes the statement, the last of it first; `None`: nothing is known that does.
-fn undone(rule: &Rule<'_>, name: &Name, parsed: &Statement) -> Result<Option<Vec<String>>, Refused> {
-    let table = name.sql();
-    match parsed {
-        Statement::CreateIndex(create) => {
-            let Some(index) = create.name.as_ref().and_then(|index| name::parts(index).pop()) else {
-                return Err(Refused::UnnamedIndex);
-            };
-            Ok(Some(vec![format!("DROP INDEX {}", name.beside(&index).sql())]))
-        }
-        Statement::AlterTable(alter) => {
-            let mut reverts = Vec::new();
-            for operation in alter.operations.iter().rev() {
-                let change = match operation {
-                    AlterTableOperation::AddColumn { column_def, .. } => {
-                        format!("DROP COLUMN {}", q(&name::meant(&column_def.name)))
-                    }
-                    AlterTableOperation::AddConstraint { constraint: written, .. } => {
-                        let made = constraint::read(rule.catalog, name, &Table::default(), written, None)?;
-                        let is_primary = made.kind == ConstraintKind::PrimaryKey;
-                        reverts.push(format!("ALTER TABLE {table} DROP CONSTRAINT {}", q(&made.name)));
-                        let columns = made.columns.iter().filter(|_| is_primary);
-                        reverts.extend(columns.map(|column| name.alter_column(column, "DROP NOT NULL")));
-                        continue;
-                    }
-                    AlterTableOperation::AlterColumn { column_name, op } => {
-                        let change = match op {
-                            AlterColumnOperation::SetNotNull => "DROP NOT NULL",
-                            AlterColumnOperation::SetDefault { .. } => "DROP DEFAULT",
-                            _ => return Ok(None),
-                        };
-                        format!("ALTER COLUMN {} {change}", q(&name::meant(column_name)))
-                    }
-                    AlterTableOperation::RenameTable { .. } => {
-                        let to = name.beside(&new_name(operation).unwrap_or_default());
-                        reverts.push(Postgres::rename_table(&to, name));
-                        continue;
-                    }
-                    _ => return Ok(None),
-                };
-                reverts.push(format!("ALTER TABLE {table} {change}"));
+/// What reverts the operations, the last one first; `None` when that is not known of one.
+fn undone(
+    rule: &Rule<'_>,
+    name: &Name,
+    operations: &[AlterTableOperation],
+) -> Result<Option<Vec<String>>, Refused> {
+    let mut reverts = Vec::new();
+    for operation in operations.iter().rev() {
+        match operation {
+            AlterTableOperation::AddColumn { column_def, .. } => {
+                reverts.push(name.alter_part("DROP COLUMN", &name::meant(&column_def.name)));
             }
-            Ok(Some(reverts))
+            AlterTableOperation::AddConstraint { constraint: written, .. } => {
+                let made = constraint::read(rule.catalog, name, &Table::default(), written, None)?;
+                reverts.push(name.alter_part("DROP CONSTRAINT", &made.name));
+                let columns = made.columns.iter().filter(|_| made.kind == ConstraintKind::PrimaryKey);
+                reverts.extend(columns.map(|column| name.alter_column(column, "DROP NOT NULL")));
+            }
+            AlterTableOperation::AlterColumn { column_name, op: AlterColumnOperation::SetNotNull } => {
+                reverts.push(name.alter_column(&name::meant(column_name), "DROP NOT NULL"));
+            }
+            AlterTableOperation::AlterColumn { column_name, op: AlterColumnOperation::SetDefault { .. } } => {
+                reverts.push(name.alter_column(&name::meant(column_name), "DROP DEFAULT"));
+            }
+            other => match new_name(other) {
+                Some(to) => reverts.push(name.beside(&to).alter_part("RENAME TO", &name.name)),
+                None => return Ok(None),
+            },
         }
-        _ => Ok(None),
     }
+    Ok(Some(reverts))
 }
 
 /// Tables that new foreign keys point at.

@@ -1,0 +1,269 @@
+//! INSERT, UPDATE, DELETE, TRUNCATE and queries. A table in use is updated and deleted from in batches.
+
+use crate::draft::{Draft, Drafts, switch, together};
+use crate::name::{self, joined, quote as q};
+use crate::rules::batchable;
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
+use crate::rules::postgres::dialect::{self, Found, Rule, clause, q_list};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{refused, volatility};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::rules::strategy::row_writes;
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::Table;
+use lockstep_core::step::{Action, Phase, RowWrite};
+use sqlparser::ast::{
+    Assignment, AssignmentTarget, Delete, Expr, FromTable, Function, FunctionArguments, Ident, Insert, ObjectName,
+    Query, SelectItem, SetExpr, Statement, TableFactor, TableObject, TableWithJoins, Truncate, Update,
+    UpdateTableFromKind, Value, ValueWithSpan,
+};
+
+pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
+    let TableObject::TableName(written) = &insert.table else { return refused::without_rule(rule) };
+    let mut found = rule.assumed(Name::of(written)?);
+    found.is_new &= !has_parent_in_use(rule, &found.table);
+    let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
+    let Some(SetExpr::Values(values)) = insert.source.as_ref().map(|source| &*source.body) else {
+        return Ok(row_writes::insert(rule, &found, sql, 0, None, Vec::new()).with_hazard(Hazard::LongTransaction));
+    };
+    let literal = |value: &Expr| matches!(value, Expr::Value(_)).then(|| value.to_string());
+    let rows = values.rows.iter().map(|row| row.iter().map(literal).collect()).collect();
+    let columns = insert.columns.iter().filter_map(|column| name::parts(column).pop());
+    let columns = (!insert.columns.is_empty()).then(|| columns.collect());
+    // With ON CONFLICT a row that was there before would be taken away too.
+    let key = dialect::primary_key(&found.table).filter(|_| insert.on.is_none());
+    let keys = key.and_then(|(_, key)| row_writes::Keys::of(&found, &key.columns, columns, &rows));
+    Ok(row_writes::insert(rule, &found, sql, values.rows.len(), keys, cascades(rule, &found.name)))
+}
+
+fn cascades(rule: &Rule<'_>, parent: &Name) -> Vec<row_writes::Cascade> {
+    let cascade = |IncomingKey { of, constraint, .. }| {
+        [" ON DELETE CASCADE", " ON DELETE SET "].iter().find(|action| constraint.definition.contains(*action))?;
+        let parent_columns = ForeignKey::of(&constraint)?.columns.to_owned();
+        Some(row_writes::Cascade { table: of.sql(), columns: q_list(&constraint.columns), parent_columns })
+    };
+    foreign_key::pointing_at(rule.catalog, parent, |_| true).into_iter().filter_map(cascade).collect()
+}
+
+/// Clients write to a new partition through its parent: not all of its rows are the change's own.
+fn has_parent_in_use(rule: &Rule<'_>, table: &Table) -> bool {
+    table.parents().any(|parent| {
+        !rule.catalog.is_created_here(parent)
+            || rule.catalog.schema.tables.get(parent).is_some_and(|parent| has_parent_in_use(rule, parent))
+    })
+}
+
+/// Rows that are written in one transaction, at most.
+const ROWS_AT_ONCE_MAX: u64 = 1_000;
+
+/// The statement as it stands, where the table is known to be small.
+fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: Option<Action>) -> Option<Drafts> {
+    let rows = found.rows.filter(|rows| *rows <= ROWS_AT_ONCE_MAX)?;
+    let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
+    let why = "The table is small: its rows are written in one short transaction.";
+    let step = step.reverted_by(revert).goes_through(found.rows).why(why);
+    Some(on(found, vec![step]).with_hazard(hazard!(SmallTable(rows))))
+}
+
+/// A table whose rows are changed.
+struct Target {
+    name: Name,
+    alias: Option<Ident>,
+}
+
+impl Target {
+    /// `None` when it is more than a table.
+    fn of(table: &TableWithJoins) -> Option<Self> {
+        match (&table.relation, table.joins.as_slice()) {
+            (TableFactor::Table { name, alias, args: None, .. }, []) => {
+                Some(Self { name: Name::of(name).ok()?, alias: alias.as_ref().map(|alias| alias.name.clone()) })
+            }
+            _ => None,
+        }
+    }
+
+    /// Which rows are meant, where each can also be named by its alias and is looked at beside other tables.
+    fn condition(&self, others: &[String], condition: Option<&str>) -> Option<String> {
+        let sources = self.sources(others);
+        if sources.is_empty() || (condition.is_none() && others.is_empty()) {
+            return condition.map(str::to_owned);
+        }
+        Some(format!("EXISTS (SELECT FROM {sources}{})", clause("WHERE", condition)))
+    }
+
+    /// What a subquery reads: the row under its alias, since a batch names the table itself, and the other tables.
+    fn sources(&self, others: &[String]) -> String {
+        let row = |alias| format!("(SELECT {}.*) AS {}", q(&self.name.name), q(&name::meant(alias)));
+        joined(self.alias.iter().map(row).chain(others.iter().cloned()), ", ", String::from)
+    }
+}
+
+pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
+    let target = Target::of(&update.table).ok_or_else(|| refusal!(UpdateOfJoin(update.table)))?;
+    let found = rule.found_named(target.name.clone())?;
+    if found.is_new {
+        return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
+    }
+    let columns: Vec<String> = update.assignments.iter().flat_map(assigned).collect();
+    let is_of_the_change =
+        columns.iter().all(|column| rule.catalog.is_column_created_here(&found.name.key(), column));
+    let revert = row_writes::revert(rule, is_of_the_change);
+    let because = batchable::whole_because(rule, &found, &columns);
+    let mut drafts = match in_batches(&target, &found, update).filter(|_| because.is_none()) {
+        Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
+        None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
+    };
+    if is_of_the_change {
+        let shown: Vec<String> = columns.iter().map(|column| found.shown(column)).collect();
+        let told = switch(Phase::SwitchWrites, format!("write {}", shown.join(", ")))
+            .why("Rows that are written without it from here on would stay as they are.");
+        drafts.steps.insert(0, told);
+    }
+    Ok(drafts)
+}
+
+fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
+    match (found.batch_key(), because) {
+        (Err(refusal), _) => refusal,
+        (Ok(_), Some(because)) => refusal!(UpdateNotRowByRow(because)),
+        (Ok(_), None) => Refused::UpdateNotBatchable,
+    }
+}
+
+/// The columns that are set.
+fn assigned(assignment: &Assignment) -> Vec<String> {
+    let names = match &assignment.target {
+        AssignmentTarget::ColumnName(name) => std::slice::from_ref(name),
+        AssignmentTarget::Tuple(names) => names,
+    };
+    names.iter().filter_map(|name| name::parts(name).into_iter().next()).collect()
+}
+
+/// What batches set, and in which rows; `None` when it cannot be done so.
+fn in_batches(target: &Target, found: &Found, update: &Update) -> Option<(String, Option<String>)> {
+    found.batch_key().ok().filter(|_| update.returning.is_none())?;
+    let condition = update.selection.as_ref().map(ToString::to_string);
+    let others = match &update.from {
+        None => Vec::new(),
+        Some(UpdateTableFromKind::AfterSet(tables) | UpdateTableFromKind::BeforeSet(tables)) => {
+            tables.iter().map(ToString::to_string).collect()
+        }
+    };
+    let sources = target.sources(&others);
+    if sources.is_empty() {
+        return Some((joined(&update.assignments, ", ", ToString::to_string), condition));
+    }
+    let is_default =
+        |value: &Expr| matches!(value, Expr::Identifier(ident) if ident.value.eq_ignore_ascii_case("default"));
+    let plain = |Assignment { target, value }: &Assignment| match target {
+        AssignmentTarget::ColumnName(name) if !is_default(value) => {
+            Some((name.to_string(), typed(found, name, value)))
+        }
+        _ => None,
+    };
+    let (columns, values): (Vec<_>, Vec<_>) = update.assignments.iter().map(plain).collect::<Option<_>>()?;
+    let (columns, values, filter) = (columns.join(", "), values.join(", "), clause("WHERE", condition.as_ref()));
+    // Of several rows that match, any one gives the values, as it does on the server.
+    let set = format!("({columns}) = (SELECT {values} FROM {sources}{filter} LIMIT 1)");
+    Some((set, target.condition(&others, condition.as_deref())))
+}
+
+/// A value as a query gives it: there a plain text would be of type text, whatever column it is for.
+fn typed(found: &Found, column: &ObjectName, value: &Expr) -> String {
+    let is_plain =
+        matches!(value, Expr::Value(plain) if matches!(plain.value, Value::SingleQuotedString(_) | Value::Null));
+    let known = name::parts(column).pop().and_then(|column| found.column(&column).ok());
+    match known.filter(|_| is_plain) {
+        // Without its length, which is looked at when the value is assigned.
+        Some(known) if known.data_type.starts_with("character") => format!("({value}::text)"),
+        Some(known) => format!("({value}::{})", known.data_type),
+        None => format!("({value})"),
+    }
+}
+
+pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
+    let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
+    let [table] = tables.as_slice() else { return refused::without_rule(rule) };
+    let target = Target::of(table).ok_or_else(|| refusal!(DeleteFromJoin(table)))?;
+    let found = rule.found_named(target.name.clone())?;
+    if found.is_new {
+        return Ok(row_writes::at_once(&found, "delete from", &rule.statement.sql));
+    }
+    let revert = row_writes::revert(rule, false);
+    let returning = delete.returning.as_ref().map(|_| Refused::Returning);
+    if let Some(refusal) = found.batch_key().err().or(returning) {
+        return as_it_stands(rule, &found, "delete from", revert).ok_or(refusal);
+    }
+    if let Some(because) = batchable::whole_because(rule, &found, &[]) {
+        // In one transaction: only rows that go are locked.
+        let step =
+            found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
+        let step = step.reverted_by(revert).scans(found.rows).why(&format!("It runs at once: {because}."));
+        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksDeletedRows(because))));
+    }
+    let others: Vec<String> = delete.using.iter().flatten().map(ToString::to_string).collect();
+    let condition = delete.selection.as_ref().map(ToString::to_string);
+    row_writes::in_batches(&found, RowWrite::Delete, target.condition(&others, condition.as_deref()), revert)
+}
+
+/// Tables that this change made may be emptied; nobody else's rows go with theirs.
+pub(crate) fn truncate(rule: &Rule<'_>, truncate: &Truncate) -> Planned {
+    if let [table] = truncate.table_names.as_slice()
+        && let Ok(found) = rule.found(&table.name)
+        && found.is_new
+        && truncate.cascade.is_none()
+    {
+        return Ok(row_writes::at_once(&found, "truncate", &rule.statement.sql));
+    }
+    refused::without_rule(rule)
+}
+
+pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
+    let refused = || refused::without_rule(rule);
+    // Behind WITH, an UPDATE or DELETE runs only where its table is small.
+    let small = |table: Option<&TableWithJoins>, verb| {
+        let found = table.and_then(Target::of).map(|target| rule.assumed(target.name));
+        found
+            .and_then(|found| as_it_stands(rule, &found, verb, row_writes::revert(rule, false)))
+            .map_or_else(refused, Ok)
+    };
+    match &*query.body {
+        SetExpr::Select(select)
+            if query.with.is_none() && select.from.is_empty() && select.selection.is_none() =>
+        {
+            let [SelectItem::UnnamedExpr(only)] = select.projection.as_slice() else { return refused() };
+            let is_setval =
+                |function: &Function| name::parts(&function.name).last().is_some_and(|name| name == "setval");
+            match only {
+                Expr::Value(_) => Ok(nothing_at_all(Hazard::ChangesNothing)),
+                Expr::Function(function) if is_setval(function) => Ok(counted(rule, &function.args)),
+                _ => refused(),
+            }
+        }
+        SetExpr::Insert(Statement::Insert(insert)) => {
+            let TableObject::TableName(table) = &insert.table else { return refused() };
+            // Its other parts may write elsewhere: emptying a new table would not revert it.
+            let found = Found::unknown(Name::of(table)?);
+            Ok(anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None, Vec::new()).steps)
+                .with_hazard(Hazard::LongTransaction))
+        }
+        SetExpr::Update(Statement::Update(update)) => small(Some(&update.table), "update"),
+        SetExpr::Delete(Statement::Delete(delete)) => {
+            let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
+            small(tables.first(), "delete from")
+        }
+        _ => refused(),
+    }
+}
+
+/// `setval`: where a sequence stands is no part of the schema, and no number that was given is given back.
+fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> Drafts {
+    let FunctionArguments::List(list) = arguments else { return Drafts::default() };
+    let shown = match list.args.first().and_then(volatility::positional) {
+        Some(Expr::Value(ValueWithSpan { value: Value::SingleQuotedString(name), .. })) => name.clone(),
+        _ => list.args.first().map(ToString::to_string).unwrap_or_default(),
+    };
+    let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.statement.sql.clone()))
+        .why("The numbers that come are counted from here on.");
+    anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence(shown)))
+}
