@@ -147,11 +147,11 @@ fn numbered(
     found: &Found,
     new: &New,
     by: &Numbering,
-    shown: &str,
+    source: &str,
 ) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
-        .why(&format!("First without numbers, so that no row is written; rows to come get theirs from {shown}."));
+        .why(&format!("First without numbers, so that no row is written; rows to come get theirs from {source}."));
     Ok(vec![added, fill::backfill(rule, found, &new.name, &by.next)?, not_null::step(found, &new.name)])
 }
 

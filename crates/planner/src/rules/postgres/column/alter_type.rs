@@ -1,9 +1,9 @@
-//! ALTER COLUMN TYPE: at once where the server only notes it; otherwise a second column, kept in step, that takes the name over.
+//! ALTER COLUMN TYPE: in place where the server only changes its catalog; otherwise by [`replace_column`].
 
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
-use crate::rules::postgres::column::replace_column::{self, Ways};
+use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause};
@@ -158,7 +158,12 @@ pub(crate) fn plan(
     };
     let planned = ways(rule, change).and_then(|(name, ways)| {
         let wanted = Column { name, data_type: to.clone(), default: default_after, ..there.clone() };
-        replace_column::plan(rule, found, &there, &wanted, &ways, matches!(default, NewDefault::Kept))
+        let keeps_default = matches!(default, NewDefault::Kept);
+        replace_column::plan(
+            rule,
+            found,
+            Replacement { there: &there, wanted: &wanted, ways: &ways, keeps_default },
+        )
     });
     if planned.is_err() && found.is_empty_here() {
         *rule.catalog = before;

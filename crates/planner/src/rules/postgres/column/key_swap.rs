@@ -54,18 +54,17 @@ impl Key {
 
 /// The steps that hand the key and the numbering over from `old` to `new`, in the transaction of the step `also`.
 pub(crate) fn steps(
+    rule: &Rule<'_>,
     found: &Found,
     [old, new]: [&Column; 2],
-    key: Option<&Key>,
     mut also: Draft,
 ) -> Result<Vec<Draft>, Refused> {
     // Forward before `also` renames the columns, back after it has restored their names.
-    let forward =
-        [Vec::from_iter(move_sequence::moved(&found.name, old, [old, new])), statements(Some(&also.step.forward))]
-            .concat();
+    let mut forward = Vec::from_iter(move_sequence::moved(&found.name, old, [old, new]));
+    forward.extend(statements(Some(&also.step.forward)));
     let mut revert = statements(also.step.revert.as_ref());
     revert.extend(move_sequence::moved(&found.name, old, [new, old]));
-    let Some(key) = key else {
+    let Some(key) = &key(rule, found, &old.name) else {
         let is_needed = !forward.is_empty();
         (also.step.forward, also.step.revert) = (together(forward), Some(together(revert)));
         return Ok(Vec::from_iter(is_needed.then_some(also)));

@@ -1,5 +1,5 @@
-//! What numbers a column, for another one of the same table: an identity, or a sequence that belongs to the column. Both are found
-//! by the server itself, so that their names, bounds and present values stay as they are.
+//! Moves a column's identity, or the sequences that belong to it, to another column of the same table. The server looks them up
+//! itself, so that their names, bounds and current values stay.
 
 use crate::catalog::column::{Attributes, Generation};
 use crate::catalog::postgres::bounds;

@@ -25,26 +25,27 @@ pub(crate) struct Ways {
     pub(crate) again: Option<String>,
 }
 
-/// Replaces the column `there` by `wanted`. `keeps_default`: the statement says nothing of the default.
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    wanted: &Column,
-    ways: &Ways,
-    keeps_default: bool,
-) -> Planned {
-    let drafts = if wanted.name == there.name {
-        swapped(rule, found, [there, wanted], ways, keeps_default)?
-    } else {
-        renamed(rule, found, [there, wanted], ways)?
-    };
+/// The column `there`, and what it is to become.
+#[derive(Clone, Copy)]
+pub(crate) struct Replacement<'a> {
+    pub(crate) there: &'a Column,
+    pub(crate) wanted: &'a Column,
+    pub(crate) ways: &'a Ways,
+    /// True: the statement leaves the default as it is.
+    pub(crate) keeps_default: bool,
+}
+
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+    let Replacement { there, wanted, .. } = change;
+    let drafts =
+        if wanted.name == there.name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)))
 }
 
 /// The new column has a name of its own, and keeps it.
-fn renamed(rule: &mut Rule<'_>, found: &Found, [there, wanted]: [&Column; 2], ways: &Ways) -> Planned {
+fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+    let Replacement { there, wanted, ways, .. } = change;
     let (from, to, shown) = (&*there.name, &*wanted.name, found.shown(&wanted.name));
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     shadow::check(rule, found, there, &wanted.data_type)?;
@@ -70,7 +71,7 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, [there, wanted]: [&Column; 2], wa
     let moving_default = there.default.as_deref().filter(|_| new.default.is_none());
     let mut moved = moved_default(found, from, to, moving_default);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
-    steps.extend(key_swap::steps(found, [there, &new], key_swap::key(rule, found, from).as_ref(), moved)?);
+    steps.extend(key_swap::steps(rule, found, [there, &new], moved)?);
     steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]));
     let go = Shadow { there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
     let retired = retire(rule, found, from, &found.shown(from), go)?;
@@ -104,24 +105,18 @@ fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> 
 }
 
 /// The new column takes the name over.
-fn swapped(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    [there, wanted]: [&Column; 2],
-    ways: &Ways,
-    keeps_default: bool,
-) -> Planned {
+fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+    let Replacement { there, wanted, ways, keeps_default } = change;
     let (name, to, shown) = (&*there.name, &*wanted.data_type, found.shown(&there.name));
     shadow::check(rule, found, there, to)?;
     let by_position = order::check(rule, found, name)?;
     let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
     // A volatile default stands on one of the two only.
     let is_stable = can_be_on_both(wanted.default.as_deref());
-    let after =
-        Column { default: wanted.default.clone().filter(|_| is_stable), options: Vec::new(), ..wanted.clone() };
+    let shared = |column: &Column| column.default.clone().filter(|_| is_stable);
+    let after = Column { default: shared(wanted), options: Vec::new(), ..wanted.clone() };
     let new = Column { name: coming.clone(), nullable: true, ..after.clone() };
-    let old =
-        Column { name: going.clone(), default: there.default.clone().filter(|_| is_stable), ..there.clone() };
+    let old = Column { name: going.clone(), default: shared(there), ..there.clone() };
     let (back_from_new, forth_from_old) = (over(&ways.back, name, coming)?, over(&ways.using, name, going)?);
     let forward =
         |misfit| shadow::trigger(found, [there, &new], [&ways.using, &back_from_new], name, Flow::Forward(misfit));
@@ -147,8 +142,8 @@ fn swapped(
         // Where clocks are put forward, an hour has no moment of its own.
         differs += &format!(" OR {}", sync::differs(&q(name), &format!("({back_from_new})::{}", there.data_type)));
     }
-    let mut steps =
-        built.introduce(shadow::proof(found, &new_form, [coming, name], &differs), &format!("{shown} as {to}"));
+    let compare = shadow::proof(found, &new_form, [coming, name], &differs);
+    let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
 
     let moved = (!is_stable).then_some([there.default.as_deref(), wanted.default.as_deref()]);
     let mut swap = swap(found, [name, coming, going], moved, [&before_swap, &after_swap]);
@@ -166,7 +161,7 @@ fn swapped(
     if let Some(reload) = dependents::reload_functions(rule, found) {
         swap.append(reload.clone(), reload);
     }
-    steps.extend(key_swap::steps(found, [there, &new], key_swap::key(rule, found, name).as_ref(), swap)?);
+    steps.extend(key_swap::steps(rule, found, [there, &new], swap)?);
 
     let came_back = sync::differs(&q(name), &format!("({forth_from_old})::{to}"));
     let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
