@@ -90,6 +90,16 @@ impl<'a, T: Lexeme> Reader<'a, T> {
         self.bracketed().map(|rest| Self { rest, ..*self })
     }
 
+    /// Takes the first of these words that is next.
+    pub(crate) fn one_of<'w>(&mut self, words: &[&'w str]) -> Option<&'w str> {
+        words.iter().copied().find(|word| self.word(word))
+    }
+
+    /// Takes all before the first of these words outside of brackets, or all that is left.
+    pub(crate) fn take_until(&mut self, words: &[&str]) -> Self {
+        self.take(self.find(words).unwrap_or(self.rest.len()))
+    }
+
     /// As [`items`], as readers.
     pub(crate) fn items(&self) -> Vec<Self> {
         items(self.rest).into_iter().map(|rest| Self { rest, ..*self }).collect()

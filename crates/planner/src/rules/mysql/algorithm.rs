@@ -66,8 +66,21 @@ impl Rule<'_> {
 
     /// A step that rewrites the table online with one clause, and with the other on a rollback.
     pub(crate) fn rewrite(&self, found: &Found, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
-        let [forward, revert] = clauses.map(|clause| self.alter(found, clause, Algorithm::Inplace));
-        step(name, phase, forward, revert).holds(found, lock::ONLINE).goes_through(found.rows)
+        self.altering(found, name, phase, clauses, [Algorithm::Inplace; 2])
+    }
+
+    /// A step of one ALTER TABLE. Clauses and algorithms are those of the step and of its revert.
+    pub(crate) fn altering(
+        &self,
+        found: &Found,
+        name: String,
+        phase: Phase,
+        [forward, revert]: [String; 2],
+        [algorithm, back]: [Algorithm; 2],
+    ) -> Draft {
+        step(name, phase, self.alter(found, forward, algorithm), self.alter(found, revert, back))
+            .holds(found, algorithm.mode())
+            .goes_through(found.rows.filter(|_| algorithm != Algorithm::Instant))
     }
 }
 
@@ -90,25 +103,16 @@ pub(crate) fn add_column(target: Target, is_placed: bool) -> Algorithm {
     if is_placed && is_old_mysql { Algorithm::Inplace } else { Algorithm::Instant }
 }
 
-/// What dropping a column without an index needs.
-pub(crate) fn drop_column(target: Target) -> Algorithm {
-    add_column(target, true)
-}
-
 /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
 pub(crate) fn refuse_beside_virtual_index(target: Target, found: &Found) -> Result<(), Refused> {
     let is_virtual = |column: &&Column| matches!(Attributes::of(column).generated, Some((_, false)));
-    let mut computed = found.table.columns.iter().filter(is_virtual);
-    let index = |column: &Column| {
-        let indexes = found.table.indexes.iter();
-        indexes
-            .map(|(name, index)| (name, schema::columns_of(index)))
-            .find(|(_, columns)| includes(columns, &column.name))
-    };
-    match computed.find_map(index).filter(|_| target.engine == Engine::Mariadb) {
-        None => Ok(()),
-        Some((name, _)) => Err(refusal!(IndexOnVirtualColumn(name, found, q(name), found.sql()))),
+    for column in found.table.columns.iter().filter(is_virtual).filter(|_| target.engine == Engine::Mariadb) {
+        let mut indexes = found.table.indexes.iter();
+        if let Some((name, _)) = indexes.find(|(_, index)| includes(&schema::columns_of(index), &column.name)) {
+            return Err(refusal!(IndexOnVirtualColumn(name, found, q(name), found.sql())));
+        }
     }
+    Ok(())
 }
 
 /// MySQL keeps so many forms of a table's rows at most, from 8.0.29 on: each column that comes or goes at once makes one.
@@ -153,7 +157,8 @@ pub(crate) fn is_of_expression(engine: Engine, key: &Key) -> bool {
     engine == Engine::Mysql && key.columns.iter().any(Option::is_none)
 }
 
+/// The statement that drops a column without an index.
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, column: &str) -> String {
-    let clause = format!("DROP COLUMN {}", q(column));
-    rule.alter(found, clause, drop_column(rule.target))
+    // It rewrites the table wherever adding a column in the middle does.
+    rule.alter(found, format!("DROP COLUMN {}", q(column)), add_column(rule.target, true))
 }

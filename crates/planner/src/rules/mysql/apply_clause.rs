@@ -7,7 +7,6 @@ use crate::plan::Target;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, New, types};
 use crate::rules::mysql::dialect::Found;
-use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::text::same;
 use lockstep_core::Engine;
@@ -37,14 +36,12 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
         Clause::DropConstraint { name, .. } => drop_constraint(table, name),
         Clause::Change { from, new } => {
             schema::change_column(table, engine, from, new);
-            keys_of_column(table, new);
+            new.keys().for_each(|key| schema::put_key(table, &key));
         }
         Clause::RenameColumn { from, to } => schema::rename_column(table, from, to),
         Clause::RenameIndex { from, to } => rename_index(table, from, to),
         Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
-        Clause::Convert { charset, collation } => {
-            convert(table, charset.as_deref(), collation.as_deref());
-        }
+        Clause::Convert { charset, collation } => convert(table, charset.as_deref(), collation.as_deref()),
         Clause::Option { name, value } => option(table, name, value),
         Clause::Partition(text) => partition(table, text),
         Clause::RenameTable { .. } | Clause::Hint | Clause::Other(_) => {}
@@ -54,23 +51,13 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
 /// The column, and what its definition says of keys.
 pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &New) {
     schema::put_column(table, engine, new);
-    keys_of_column(table, new);
-    if let Some(key) = &new.references {
-        // MySQL reads this and does nothing.
-        if engine == Engine::Mariadb {
-            schema::put_foreign_key(table, name, key);
-        }
+    new.keys().for_each(|key| schema::put_key(table, &key));
+    // MySQL reads REFERENCES and ignores it.
+    if let Some(key) = new.references.as_ref().filter(|_| engine == Engine::Mariadb) {
+        schema::put_foreign_key(table, name, key);
     }
     if let Some(check) = new.check.as_ref().filter(|_| engine == Engine::Mysql) {
         schema::put_check(table, engine, name, None, check);
-    }
-}
-
-fn keys_of_column(table: &mut Table, new: &New) {
-    for (kind, wanted) in [(KeyKind::Primary, new.primary), (KeyKind::Unique, new.unique)] {
-        if wanted {
-            schema::put_key(table, &Key::single(kind, &new.name));
-        }
     }
 }
 
@@ -90,22 +77,21 @@ fn drop_constraint(table: &mut Table, name: &str) {
     }
 }
 
-fn rename_index(table: &mut Table, from: &str, to: &str) {
+pub(crate) fn rename_index(table: &mut Table, from: &str, to: &str) {
     let Some((name, _)) = schema::index(table, from) else { return };
-    let name = name.clone();
-    let Some(mut index) = table.indexes.remove(&name) else { return };
+    let Some((name, mut index)) = table.indexes.remove_entry(&name.clone()) else { return };
     index.definition = index.definition.replacen(&format!(" {} (", q(&name)), &format!(" {} (", q(to)), 1);
     table.indexes.insert(to.to_owned(), index);
 }
 
-fn set_default(engine: Engine, table: &mut Table, name: &str, value: Option<&str>) {
+pub(crate) fn set_default(engine: Engine, table: &mut Table, name: &str, value: Option<&str>) {
     if let Some(column) = table.columns.iter_mut().find(|known| same(&known.name, name)) {
         column.default = value.and_then(|value| types::printed_default(engine, &column.data_type, value));
     }
 }
 
 /// All text columns, and the table itself, in another character set.
-fn convert(table: &mut Table, charset: Option<&str>, collation: Option<&str>) {
+pub(crate) fn convert(table: &mut Table, charset: Option<&str>, collation: Option<&str>) {
     let collation = collation.map(str::to_owned).or_else(|| charset.map(column::default_collation));
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
         set_collation(column, None);
@@ -120,9 +106,8 @@ pub(crate) fn option(table: &mut Table, name: &str, value: &str) {
     let plain = value.trim_matches(['\'', '"', '`']).to_owned();
     match name {
         "engine" => {
-            table
-                .options
-                .insert(ENGINE.to_owned(), if same(&plain, "innodb") { "InnoDB".to_owned() } else { plain });
+            let engine = if same(&plain, "innodb") { "InnoDB".to_owned() } else { plain };
+            table.options.insert(ENGINE.to_owned(), engine);
         }
         "charset" => new_collation(table, column::default_collation(&plain.to_lowercase())),
         "collate" => new_collation(table, plain.to_lowercase()),

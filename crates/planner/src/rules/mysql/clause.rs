@@ -1,74 +1,45 @@
 //! The clauses of an ALTER TABLE, read.
 
 use crate::rules::mysql::column::{self, New};
-use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
-use crate::rules::mysql::text::{self, Reader, same};
-use crate::rules::reader::Lexeme;
+use crate::rules::mysql::index::key::{ForeignKey, Key};
+use crate::rules::mysql::text::{Reader, same};
 use lockstep_core::Engine;
 
 /// One clause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Clause {
-    AddColumn {
-        new: New,
-        if_not_exists: bool,
-    },
+    /// `ADD COLUMN`
+    AddColumn { new: New, if_not_exists: bool },
+    /// `ADD INDEX`, `ADD UNIQUE`, `ADD PRIMARY KEY`, ...
     AddKey(Key),
+    /// `ADD FOREIGN KEY`
     AddForeignKey(ForeignKey),
-    AddCheck {
-        name: Option<String>,
-        expression: String,
-        behind: String,
-    },
-    DropColumn {
-        name: String,
-        if_exists: bool,
-    },
-    DropIndex {
-        name: String,
-        if_exists: bool,
-    },
+    /// `ADD CHECK (expression) behind`
+    AddCheck { name: Option<String>, expression: String, behind: String },
+    /// `DROP COLUMN`
+    DropColumn { name: String, if_exists: bool },
+    /// `DROP INDEX`, `DROP KEY`
+    DropIndex { name: String, if_exists: bool },
+    /// `DROP PRIMARY KEY`
     DropPrimaryKey,
-    DropForeignKey {
-        name: String,
-        if_exists: bool,
-    },
-    /// Of any kind, by its name.
-    DropConstraint {
-        name: String,
-        if_exists: bool,
-    },
-    /// MODIFY, or CHANGE with another name.
-    Change {
-        from: String,
-        new: New,
-    },
-    RenameColumn {
-        from: String,
-        to: String,
-    },
-    RenameIndex {
-        from: String,
-        to: String,
-    },
-    RenameTable {
-        to: String,
-    },
-    /// The default as written; none: it is dropped.
-    Default {
-        column: String,
-        value: Option<String>,
-    },
-    /// Character set, collation.
-    Convert {
-        charset: Option<String>,
-        collation: Option<String>,
-    },
+    /// `DROP FOREIGN KEY`
+    DropForeignKey { name: String, if_exists: bool },
+    /// `DROP CONSTRAINT`, `DROP CHECK`: a constraint of any kind.
+    DropConstraint { name: String, if_exists: bool },
+    /// `MODIFY`, or `CHANGE` with another name.
+    Change { from: String, new: New },
+    /// `RENAME COLUMN`
+    RenameColumn { from: String, to: String },
+    /// `RENAME INDEX`, `RENAME KEY`
+    RenameIndex { from: String, to: String },
+    /// `RENAME TO`
+    RenameTable { to: String },
+    /// `SET DEFAULT` with the value as written, or `DROP DEFAULT`.
+    Default { column: String, value: Option<String> },
+    /// `CONVERT TO CHARACTER SET`
+    Convert { charset: Option<String>, collation: Option<String> },
     /// `ENGINE`, `COMMENT`, ...: name in lower case, value as written.
-    Option {
-        name: String,
-        value: String,
-    },
+    Option { name: String, value: String },
     /// A clause about partitions, as written.
     Partition(String),
     /// `ALGORITHM`, `LOCK`: the plan has its own.
@@ -84,137 +55,106 @@ pub(crate) fn read(engine: Engine, reader: &Reader<'_>) -> Result<Vec<Clause>, S
     }
     let mut clauses = Vec::new();
     for mut item in reader.items() {
-        let text = item.text().to_owned();
-        let begin = clauses.len();
-        let taken = one(engine, &mut item, &mut clauses);
-        if taken.is_none() || !item.is_empty() || clauses.len() == begin {
-            clauses.truncate(begin);
-            return Err(text);
-        }
+        let text = item.text();
+        let read = one(engine, &mut item).filter(|read| !read.is_empty() && item.is_empty());
+        clauses.extend(read.ok_or(text)?);
     }
     Ok(clauses)
 }
 
 fn begins_partition(reader: &Reader<'_>) -> bool {
-    const VERBS: [&str; 13] = [
-        "add",
-        "drop",
-        "truncate",
-        "reorganize",
-        "coalesce",
-        "exchange",
-        "analyze",
-        "check",
-        "optimize",
-        "rebuild",
-        "repair",
-        "remove",
-        "convert",
-    ];
-    let second = reader.rest.get(1);
-    reader.is_word("partition")
-        || (VERBS.iter().any(|verb| reader.is_word(verb))
-            && second.is_some_and(|second| second.is_word("partition") || second.is_word("partitioning")))
+    const VERBS: &str =
+        "add drop truncate reorganize coalesce exchange analyze check optimize rebuild repair remove convert";
+    let mut rest = *reader;
+    let has_verb = VERBS.split(' ').any(|verb| rest.word(verb));
+    rest.is_word("partition") || (has_verb && rest.is_word("partitioning"))
 }
 
-fn one(engine: Engine, item: &mut Reader<'_>, clauses: &mut Vec<Clause>) -> Option<()> {
-    if item.word("add") {
-        return add(engine, item, clauses);
-    }
-    let clause = if item.words(&["drop", "system", "versioning"]) {
-        Clause::Other("drop system versioning".to_owned())
-    } else if item.word("drop") {
-        dropped(item)?
-    } else if item.word("modify") {
-        item.word("column");
-        item.words(&["if", "exists"]);
-        let new = column::read(engine, item)?;
-        Clause::Change { from: new.name.clone(), new }
-    } else if item.word("change") {
-        item.word("column");
-        item.words(&["if", "exists"]);
-        let from = item.name()?;
-        Clause::Change { from, new: column::read(engine, item)? }
-    } else if item.word("rename") {
-        renamed(item)?
-    } else if item.word("alter") {
-        altered(item)?
-    } else if item.words(&["convert", "to"]) {
-        let (charset, collation) = charset(item)?;
-        Clause::Convert { charset, collation }
-    } else {
-        return options(item, clauses);
+/// What stands between two commas.
+fn one(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
+    let clause = match item.one_of(&["add", "drop", "modify", "change", "rename", "alter"]) {
+        Some("add") => return add(engine, item),
+        Some("drop") => dropped(item)?,
+        Some("rename") => renamed(item)?,
+        Some("alter") => altered(item)?,
+        Some(verb) => {
+            item.word("column");
+            item.words(&["if", "exists"]);
+            let from = if verb == "change" { item.name()? } else { item.clone().name()? };
+            Clause::Change { from, new: column::read(engine, item)? }
+        }
+        None if item.words(&["convert", "to"]) => converted(item)?,
+        None => return options(item),
     };
-    clauses.push(clause);
-    Some(())
+    Some(vec![clause])
 }
 
-fn add(engine: Engine, item: &mut Reader<'_>, clauses: &mut Vec<Clause>) -> Option<()> {
-    let before = *item;
+fn add(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
     if item.words(&["system", "versioning"]) || item.words(&["period", "for"]) {
-        item.take(item.rest.len());
-        clauses.push(Clause::Other("ADD SYSTEM VERSIONING".to_owned()));
-        return Some(());
+        item.take_text();
+        return Some(vec![Clause::Other("ADD SYSTEM VERSIONING".to_owned())]);
     }
-    if let Some(constraint) = key::read(item) {
-        clauses.push(match constraint {
-            Constraint::Key(key) => Clause::AddKey(key),
-            Constraint::ForeignKey(key) => Clause::AddForeignKey(key),
-            Constraint::Check { name, expression, behind } => Clause::AddCheck { name, expression, behind },
-        });
-        return Some(());
+    if let Some(constraint) = constraint(item) {
+        return Some(vec![constraint]);
     }
-    *item = before;
     item.word("column");
     let if_not_exists = item.words(&["if", "not", "exists"]);
-    if let Some(group) = item.group() {
-        for mut one in group.items() {
-            let new = column::read(engine, &mut one)?;
-            clauses.push(Clause::AddColumn { new, if_not_exists });
-        }
-        return Some(());
+    let added =
+        |item: &mut Reader<'_>| Some(Clause::AddColumn { new: column::read(engine, item)?, if_not_exists });
+    match item.group() {
+        Some(group) => group.items().iter_mut().map(added).collect(),
+        None => Some(vec![added(item)?]),
     }
-    let new = column::read(engine, item)?;
-    clauses.push(Clause::AddColumn { new, if_not_exists });
-    Some(())
+}
+
+/// A key or constraint, as the clause that adds it. `None`: it is something else, and nothing is taken.
+pub(crate) fn constraint(item: &mut Reader<'_>) -> Option<Clause> {
+    let mut rest = *item;
+    let is_named = rest.word("constraint")
+        && !["primary", "unique", "foreign", "check"].iter().any(|word| rest.is_word(word));
+    let name = if is_named { Some(rest.name()?) } else { None };
+    let clause = if rest.word("check") {
+        Clause::AddCheck { name, expression: rest.group()?.text().to_owned(), behind: rest.take_text() }
+    } else if rest.is_word("foreign") {
+        Clause::AddForeignKey(ForeignKey::read(&mut rest, name)?)
+    } else {
+        Clause::AddKey(Key::read(&mut rest, name)?)
+    };
+    *item = rest;
+    Some(clause)
 }
 
 fn dropped(item: &mut Reader<'_>) -> Option<Clause> {
+    if item.words(&["system", "versioning"]) {
+        return Some(Clause::Other("drop system versioning".to_owned()));
+    }
     if item.words(&["primary", "key"]) {
         return Some(Clause::DropPrimaryKey);
     }
-    if item.words(&["foreign", "key"]) {
-        let if_exists = item.words(&["if", "exists"]);
-        return Some(Clause::DropForeignKey { name: item.name()?, if_exists });
-    }
-    if item.word("constraint") || (item.is_word("check") && item.rest.len() > 1 && item.word("check")) {
-        let if_exists = item.words(&["if", "exists"]);
-        return Some(Clause::DropConstraint { name: item.name()?, if_exists });
-    }
-    let is_index = (item.is_word("index") || item.is_word("key")) && item.rest.len() > 1;
-    if is_index {
-        item.skip();
-        let if_exists = item.words(&["if", "exists"]);
-        return Some(Clause::DropIndex { name: item.name()?, if_exists });
-    }
-    item.word("column");
-    let if_exists = item.words(&["if", "exists"]);
-    let name = item.name()?;
-    if !item.word("restrict") {
-        item.word("cascade");
-    }
-    Some(Clause::DropColumn { name, if_exists })
+    // A word that stands alone is a column's name.
+    let kinds: &[&str] = if item.rest.len() > 1 {
+        &["constraint", "check", "index", "key", "column"]
+    } else {
+        &["constraint", "column"]
+    };
+    let kind = if item.words(&["foreign", "key"]) { Some("foreign") } else { item.one_of(kinds) };
+    let (if_exists, name) = (item.words(&["if", "exists"]), item.name()?);
+    Some(match kind {
+        Some("foreign") => Clause::DropForeignKey { name, if_exists },
+        Some("constraint" | "check") => Clause::DropConstraint { name, if_exists },
+        Some("index" | "key") => Clause::DropIndex { name, if_exists },
+        _ => {
+            item.one_of(&["restrict", "cascade"]);
+            Clause::DropColumn { name, if_exists }
+        }
+    })
 }
 
 fn renamed(item: &mut Reader<'_>) -> Option<Clause> {
-    if item.word("column") {
-        let from = item.name()?;
-        return (item.word("to")).then(|| item.name()).flatten().map(|to| Clause::RenameColumn { from, to });
-    }
-    if (item.is_word("index") || item.is_word("key")) && item.rest.len() == 4 {
-        item.skip();
-        let from = item.name()?;
-        return (item.word("to")).then(|| item.name()).flatten().map(|to| Clause::RenameIndex { from, to });
+    let is_column = item.word("column");
+    if is_column || (item.rest.len() == 4 && item.one_of(&["index", "key"]).is_some()) {
+        let (from, _, to) = (item.name()?, item.one_of(&["to"])?, item.name()?);
+        return Some(if is_column { Clause::RenameColumn { from, to } } else { Clause::RenameIndex { from, to } });
     }
     if !item.word("to") {
         item.word("as");
@@ -235,104 +175,57 @@ fn altered(item: &mut Reader<'_>) -> Option<Clause> {
 }
 
 /// `CHARACTER SET x COLLATE y`
-fn charset(item: &mut Reader<'_>) -> Option<(Option<String>, Option<String>)> {
+fn converted(item: &mut Reader<'_>) -> Option<Clause> {
     let (mut charset, mut collation) = (None, None);
     while !item.is_empty() {
-        let is_charset = item.words(&["character", "set"]) || item.word("charset");
-        let is_collation = !is_charset && item.word("collate");
-        if !is_charset && !is_collation {
-            return None;
-        }
-        item.symbol("=");
-        let value = item.literal().map(|text| text::content(&text)).or_else(|| item.name())?.to_lowercase();
-        if is_charset {
-            charset = Some(value);
-        } else {
-            collation = Some(value);
-        }
+        let given = if charset_option(item)? == "charset" { &mut charset } else { &mut collation };
+        *given = Some(column::charset_name(item)?);
     }
-    Some((charset, collation))
+    Some(Clause::Convert { charset, collation })
+}
+
+fn charset_option(item: &mut Reader<'_>) -> Option<&'static str> {
+    if item.words(&["character", "set"]) { Some("charset") } else { item.one_of(&["charset", "collate"]) }
 }
 
 /// Options of the table, which stand behind each other without commas.
-fn options(item: &mut Reader<'_>, clauses: &mut Vec<Clause>) -> Option<()> {
+fn options(item: &mut Reader<'_>) -> Option<Vec<Clause>> {
+    let mut clauses = Vec::new();
     while !item.is_empty() {
-        if begins_partition(item) {
-            clauses.push(Clause::Partition(item.take(item.rest.len()).text().to_owned()));
-            return Some(());
-        }
-        clauses.push(table_option(item)?);
+        clauses.push(if begins_partition(item) {
+            Clause::Partition(item.take_text())
+        } else {
+            table_option(item)?
+        });
     }
-    Some(())
+    Some(clauses)
 }
 
 /// Names of options that stand before a value.
-const OPTIONS: [&str; 30] = [
-    "algorithm",
-    "auto_increment",
-    "avg_row_length",
-    "checksum",
-    "comment",
-    "compression",
-    "connection",
-    "delay_key_write",
-    "encrypted",
-    "encryption",
-    "encryption_key_id",
-    "engine",
-    "insert_method",
-    "key_block_size",
-    "lock",
-    "max_rows",
-    "min_rows",
-    "pack_keys",
-    "page_checksum",
-    "page_compressed",
-    "page_compression_level",
-    "row_format",
-    "stats_auto_recalc",
-    "stats_persistent",
-    "stats_sample_pages",
-    "table_checksum",
-    "tablespace",
-    "transactional",
-    "union",
-    "wait",
-];
+const OPTIONS: &str = "auto_increment avg_row_length checksum comment compression connection delay_key_write \
+    encrypted encryption encryption_key_id engine insert_method key_block_size max_rows min_rows pack_keys \
+    page_checksum page_compressed page_compression_level row_format stats_auto_recalc stats_persistent \
+    stats_sample_pages table_checksum tablespace transactional union";
 
 /// One option of a table.
 pub(crate) fn table_option(item: &mut Reader<'_>) -> Option<Clause> {
-    let is_default = item.word("default");
-    if is_default || item.is_word("character") || item.is_word("charset") || item.is_word("collate") {
-        let name = if item.words(&["character", "set"]) || item.word("charset") {
-            "charset"
-        } else if item.word("collate") {
-            "collate"
-        } else {
-            return None;
-        };
-        return valued(item, name);
+    if item.word("default") || charset_option(&mut item.clone()).is_some() {
+        return charset_option(item).and_then(|name| valued(item, name));
     }
-    let has_no_rule = |item: &Reader<'_>| ["force", "discard", "import"].iter().any(|word| item.is_word(word));
-    if has_no_rule(item) || item.clone().words(&["order", "by"]) {
-        return Some(Clause::Other(item.take(item.rest.len()).text().to_owned()));
+    if item.clone().one_of(&["force", "discard", "import"]).is_some() || item.clone().words(&["order", "by"]) {
+        return Some(Clause::Other(item.take_text()));
     }
-    for words in [&["data", "directory"][..], &["index", "directory"], &["with", "system"], &["add", "system"]] {
-        if item.words(words) {
-            return Some(Clause::Other(format!("{} {}", words.join(" "), item.take(item.rest.len()).text())));
+    for words in [["data", "directory"], ["index", "directory"], ["with", "system"], ["add", "system"]] {
+        if item.words(&words) {
+            return Some(Clause::Other(format!("{} {}", words.join(" "), item.take_text())));
         }
     }
-    let name = item.name()?.to_lowercase();
-    if matches!(name.as_str(), "enable" | "disable") && item.word("keys") {
-        return Some(Clause::Hint);
+    match item.name()?.to_lowercase().as_str() {
+        "enable" | "disable" if item.word("keys") => Some(Clause::Hint),
+        name @ ("algorithm" | "lock" | "wait") => valued(item, name).and(Some(Clause::Hint)),
+        name if OPTIONS.split(' ').any(|known| known == name) => valued(item, name),
+        _ => None,
     }
-    OPTIONS.contains(&name.as_str()).then_some(())?;
-    let clause = valued(item, &name)?;
-    Some(if matches!(name.as_str(), "algorithm" | "lock" | "online" | "wait" | "nowait") {
-        Clause::Hint
-    } else {
-        clause
-    })
 }
 
 fn valued(item: &mut Reader<'_>, name: &str) -> Option<Clause> {

@@ -1,13 +1,12 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
-use crate::catalog::Known;
 use crate::draft::{Draft, assertion};
-use crate::name::backquote as q;
+use crate::name::{backquote as q, joined};
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::ForeignKey;
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE, ONLINE};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{includes, q_list, same};
 use crate::rules::rule::{Planned, nothing, on};
@@ -38,16 +37,18 @@ pub(crate) fn unchecked(rule: &Rule<'_>, table: &str, clause: &str) -> Vec<Strin
     without_checks(rule.target.engine, rule.alter(table, clause, Algorithm::NoCopy))
 }
 
+/// The statement that drops a foreign key.
+pub(crate) fn key_dropped(rule: &Rule<'_>, table: &str, name: &str) -> String {
+    rule.alter(table, dropping(name, ConstraintKind::ForeignKey), Algorithm::NoCopy)
+}
+
 /// A statement for which the server does not look at foreign keys.
 pub(crate) fn without_checks(engine: Engine, statement: String) -> Vec<String> {
-    match engine {
-        Engine::Mariadb => vec![format!("SET STATEMENT foreign_key_checks = 0 FOR {statement}")],
-        _ => vec![
-            "SET SESSION foreign_key_checks = 0".to_owned(),
-            statement,
-            "SET SESSION foreign_key_checks = 1".to_owned(),
-        ],
+    if engine == Engine::Mariadb {
+        return vec![format!("SET STATEMENT foreign_key_checks = 0 FOR {statement}")];
     }
+    let [off, on] = [0, 1].map(|value| format!("SET SESSION foreign_key_checks = {value}"));
+    vec![off, statement, on]
 }
 
 /// Indexes that the server may have made for a foreign key.
@@ -62,60 +63,42 @@ pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<
 /// the server would take it away for one of the key's name.
 pub(crate) fn adding_again(table: &Table, name: &str, key: &ForeignKey) -> String {
     let other = made_for(table, key).filter(|(index, _)| !same(index, name));
-    let mut clauses: Vec<String> =
-        other.map(|(index, made)| format!("DROP KEY {}, ADD {}", q(index), made.definition)).collect();
-    clauses.push(format!("ADD CONSTRAINT {} {}", q(name), key.definition()));
-    clauses.join(", ")
+    let again: String =
+        other.map(|(index, made)| format!("DROP KEY {}, ADD {}, ", q(index), made.definition)).collect();
+    again + &key.adding(name)
 }
 
 /// Rows that point at nothing.
-pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
-    let pairs = key.columns.iter().zip(&key.target_columns);
-    let joined: Vec<String> =
-        pairs.map(|(own, other)| format!("parent.{} = child.{}", q(other), q(own))).collect();
-    let given: Vec<String> = key.columns.iter().map(|own| format!("child.{} IS NOT NULL", q(own))).collect();
-    assertion(
-        format!("every row of {table} that points at {} finds it", key.target),
-        format!(
-            "SELECT child.* FROM {} AS child WHERE {} AND NOT EXISTS (SELECT 1 FROM {} AS parent WHERE {})",
-            q(table),
-            given.join(" AND "),
-            q(&key.target),
-            joined.join(" AND ")
-        ),
-    )
+fn orphans(table: &str, key: &ForeignKey) -> Assertion {
+    let (child, parent, pairs) = (q(table), q(&key.target), key.columns.iter().zip(&key.target_columns));
+    let points = joined(pairs, " AND ", |(own, other)| format!("parent.{} = child.{}", q(other), q(own)));
+    let given = joined(&key.columns, " AND ", |own| format!("child.{} IS NOT NULL", q(own)));
+    let query = format!(
+        "SELECT child.* FROM {child} AS child WHERE {given} AND NOT EXISTS (SELECT 1 FROM {parent} AS parent WHERE {points})"
+    );
+    assertion(format!("every row of {table} that points at {} finds it", key.target), query)
 }
 
 pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignKey) -> Planned {
-    check_target(rule, found, key)?;
+    key.columns.iter().try_for_each(|column| found.column(column).map(drop))?;
+    if rule.lacks_table(&key.target) {
+        return Err(refusal!(NoParentTable(key.target)));
+    }
     let (name, index) = schema::put_foreign_key(rule.table_mut(found), &found.name, key);
     // Without a name the server makes up those of the key and of its index.
-    let clause = match &key.name {
-        Some(name) => format!("ADD CONSTRAINT {} {}", q(name), key.definition()),
-        None => format!("ADD {}", key.definition()),
-    };
-    let mut revert = vec![rule.alter(found, format!("DROP FOREIGN KEY {}", q(&name)), Algorithm::NoCopy)];
-    if let Some(index) = &index {
-        let clause = format!("DROP INDEX {}", q(index));
-        revert.push(rule.alter(found, clause, Algorithm::NoCopy));
-    }
-    let orphans = orphans(&found.name, key);
-    let mut added = step(
-        format!("add {name} of {found}"),
-        Phase::Validate,
-        unchecked(rule, &found.name, &clause),
-        revert,
-    )
-    .holds(found, Algorithm::NoCopy.mode())
-    .makes("constraint", &name, Some(&found.name))
-    .with_precondition(orphans.clone())
-    .goes_through(found.rows)
-    .why(
-        "Counts for new rows from here on; checking those that are there would copy the table while writes wait.",
-    );
-    if key.target != found.name {
-        added = added.holds(&key.target, EXCLUSIVE);
-    }
+    let clause = key.name.as_ref().map_or_else(|| format!("ADD {}", key.definition()), |name| key.adding(name));
+    let mut revert = vec![key_dropped(rule, &found.name, &name)];
+    revert.extend(index.map(|index| rule.alter(found, format!("DROP INDEX {}", q(&index)), Algorithm::NoCopy)));
+    let (forward, orphans) = (unchecked(rule, &found.name, &clause), orphans(&found.name, key));
+    let why =
+        "Counts for new rows from here on; checking those that are there would copy the table while writes wait.";
+    let added = step(format!("add {name} of {found}"), Phase::Validate, forward, revert)
+        .holds(found, ONLINE)
+        .holds_all((key.target != found.name).then_some(&key.target), EXCLUSIVE)
+        .makes("constraint", &name, Some(&found.name))
+        .with_precondition(orphans.clone())
+        .goes_through(found.rows)
+        .why(why);
     let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(found.rows)
         .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
     Ok(on(found, vec![added, proven])
@@ -124,32 +107,19 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
         .with_hazard(hazard!(ForeignKeyUnchecked(name))))
 }
 
-fn check_target(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Result<(), Refused> {
-    for column in &key.columns {
-        found.column(column)?;
-    }
-    match rule.catalog.table(&key.target) {
-        Known::Absent => Err(refusal!(NoParentTable(key.target))),
-        _ => Ok(()),
-    }
-}
-
 pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let known =
-        schema::constraint(&found.table, name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey);
-    let Some((name, known)) = known.map(|(name, known)| (name.clone(), known.clone())) else {
+    let known = schema::constraint(&found.table, name);
+    let Some((name, known)) = known.filter(|(_, known)| known.kind == ConstraintKind::ForeignKey) else {
         return absent(found, name, if_exists);
     };
-    rule.table_mut(found).constraints.remove(&name);
-    let clause = dropping(&name, known.kind);
-    let key = ForeignKey::of(&name, &known.definition);
-    let again = key.as_ref().map_or_else(|| adding(&name, &known), |key| adding_again(&found.table, &name, key));
-    let revert = unchecked(rule, &found.name, &again);
+    rule.table_mut(found).constraints.remove(name);
+    let key = ForeignKey::of(name, &known.definition);
+    let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, name, key));
+    let (forward, revert) = (key_dropped(rule, &found.name, name), unchecked(rule, &found.name, &again));
     let target = key.map(|key| key.target);
-    let forward = vec![rule.alter(found, clause, Algorithm::NoCopy)];
-    let step = step(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
-        .drops_object("constraint", &name, Some(&found.name))
-        .holds(found, EXCLUSIVE)
+    let step = found
+        .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
+        .drops_object("constraint", name, Some(&found.name))
         .why("Less is checked from here on: no row is looked at.")
         .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
     Ok(on(found, vec![step]).touching(target).with_hazard(hazard!(RollbackUnchecked(name))))
@@ -171,35 +141,30 @@ pub(crate) fn add_check(target: Target, found: &Found) -> Refused {
 
 /// DROP CONSTRAINT and DROP CHECK: what it is, the catalog knows.
 pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((known_name, known)) = schema::constraint(&found.table, name) else {
+    let Some((name, known)) = schema::constraint(&found.table, name) else {
         return absent(found, name, if_exists);
     };
     match known.kind {
-        ConstraintKind::ForeignKey => drop_foreign_key(rule, found, known_name, if_exists),
+        ConstraintKind::ForeignKey => drop_foreign_key(rule, found, name, if_exists),
         ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         _ => {
-            rule.table_mut(found).constraints.remove(known_name);
-            let forward =
-                rule.alter(found, dropping(known_name, known.kind), algorithm::catalog_only(rule.target));
-            let revert = vec![rule.alter(found, adding(known_name, known), Algorithm::Copy)];
+            rule.table_mut(found).constraints.remove(name);
+            let forward = rule.alter(found, dropping(name, known.kind), algorithm::catalog_only(rule.target));
+            let revert = rule.alter(found, adding(name, known), Algorithm::Copy);
             let step = found
-                .ddl(format!("drop {known_name} of {found}"), Phase::Expand, forward, revert)
+                .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
                 .why("Less is checked from here on: no row is looked at.");
-            Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked(found, known_name))))
+            Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked(found, name))))
         }
     }
 }
 
 /// Groups of rows that are equal in these columns.
 pub(crate) fn duplicates(table: &str, columns: &[String]) -> Assertion {
-    let list = q_list(columns);
-    let given: Vec<String> = columns.iter().map(|column| format!("{} IS NOT NULL", q(column))).collect();
-    assertion(
-        format!("no two rows of {table} have the same {}", columns.join(", ")),
-        format!(
-            "SELECT {list}, count(*) AS how_many FROM {} WHERE {} GROUP BY {list} HAVING count(*) > 1",
-            q(table),
-            given.join(" AND ")
-        ),
-    )
+    let (list, given) = (q_list(columns), joined(columns, " AND ", |column| format!("{} IS NOT NULL", q(column))));
+    let query = format!(
+        "SELECT {list}, count(*) AS how_many FROM {} WHERE {given} GROUP BY {list} HAVING count(*) > 1",
+        q(table)
+    );
+    assertion(format!("no two rows of {table} have the same {}", columns.join(", ")), query)
 }

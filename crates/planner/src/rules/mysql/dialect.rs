@@ -43,14 +43,10 @@ impl Dialect for Mysql {
     }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let is_not_null = |column: &String| schema::column(table, column).is_some_and(|column| !column.nullable);
-        let unique = table
-            .indexes
-            .values()
-            .filter(|index| index.unique)
-            .filter_map(|index| key::of_index(&index.definition));
-        let whole = unique.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
-        let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| key.iter().all(is_not_null));
+        let unique = table.indexes.values().filter(|index| index.unique);
+        let keys = unique.filter_map(|index| key::of_index(&index.definition));
+        let whole = keys.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
+        let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| schema::are_not_null(table, key));
         schema::primary_key(table).map(<[String]>::to_vec).or_else(filled)
     }
 

@@ -54,10 +54,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 /// The dispatch.
 fn of_first_word(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
     let mut reader = whole;
-    match ["create", "alter", "drop", "rename", "insert", "update", "delete"]
-        .into_iter()
-        .find(|verb| reader.word(verb))
-    {
+    match reader.one_of(&["create", "alter", "drop", "rename", "insert", "update", "delete"]) {
         Some("create") => create(rule, reader),
         Some("alter") => {
             reader.word("online");
@@ -83,8 +80,8 @@ fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     }
     let before = reader;
     let _ = reader.words(&["or", "replace"]) || reader.word("online");
-    let kind = index::kind(&mut reader);
-    if let Some(kind) = kind {
+    let kind = index::key::kind(&mut reader);
+    if reader.word("index") {
         let (table, clause) = index::create(reader, kind)?;
         return alter_table::of_clauses(rule, &table, vec![clause]);
     }

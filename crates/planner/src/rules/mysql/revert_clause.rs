@@ -3,7 +3,7 @@
 use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, MYSQL_NOW, in_brackets};
+use crate::rules::mysql::column::{self, MYSQL_NOW, New, in_brackets};
 use crate::rules::mysql::text::{self, Kind};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use lockstep_core::Engine;
@@ -18,17 +18,12 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
             vec![format!("DROP COLUMN {}", q(&new.name))]
         }
         Clause::DropColumn { name, .. } => {
-            schema::column(before, name).map(|_| vec![back(before, name)]).unwrap_or_default()
+            Vec::from_iter(schema::column(before, name).map(|_| back(before, name)))
         }
         Clause::Change { from, new } => {
             let column = schema::column(before, from)?;
-            let place = if new.position.is_some() { place(before, from) } else { String::new() };
-            vec![format!(
-                "CHANGE COLUMN {} {} {}{place}",
-                q(&new.name),
-                q(&column.name),
-                column::definition_of(column)
-            )]
+            let definition = column::definition_of(column) + &place(before, from, new);
+            vec![format!("CHANGE COLUMN {} {} {definition}", q(&new.name), q(&column.name))]
         }
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
@@ -39,66 +34,47 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         _ => Vec::new(),
     };
     // Keys and constraints that came or went.
+    let is_drop = matches!(clause, Clause::DropColumn { .. });
+    let is_rename = matches!(clause, Clause::RenameIndex { .. });
     for (index, known) in &after.indexes {
         let is_other = before.indexes.get(index).is_some_and(|old| old.definition != known.definition);
-        let is_added = !before.indexes.contains_key(index) && !matches!(clause, Clause::RenameIndex { .. });
+        let is_added = !before.indexes.contains_key(index) && !is_rename;
         if is_added && let Clause::AddKey(key) = clause {
             // In a table that goes with the change, an index of the same form serves a foreign key as well as the server's own.
             let again = |own: &str| before.indexes[own].definition.replacen("KEY ", "KEY IF NOT EXISTS ", 1);
             let given_up = index::given_up(engine, before, key);
             undone.extend(given_up.into_iter().map(|(_, own)| format!("ADD {}", again(own))));
         }
-        if is_added || (is_other && is_drop(clause)) {
+        if is_added || (is_other && is_drop) {
             undone.push(format!("DROP INDEX {}", q(index)));
         }
     }
-    let (mut dropped, mut added) = constraints(before, &after);
+    let came = after.constraints.iter().filter(|(name, _)| !before.constraints.contains_key(*name));
+    let mut dropped: Vec<String> = came.map(|(name, known)| constraint::dropping(name, known.kind)).collect();
     if matches!(clause, Clause::AddColumn { new, .. } if new.primary) {
-        // It goes with its column, and one that counts is not without it.
+        // The key goes with its column: an AUTO_INCREMENT column cannot exist without it.
         dropped.retain(|clause| clause != "DROP PRIMARY KEY");
     }
-    for (index, known) in &before.indexes {
-        let is_back =
-            after.indexes.get(index).is_none_or(|new| new.definition != known.definition && is_drop(clause));
-        if is_back && !matches!(clause, Clause::RenameIndex { .. }) {
+    let went = before.constraints.iter().filter(|(name, _)| !after.constraints.contains_key(*name));
+    let mut added: Vec<String> = went.map(|(name, known)| constraint::adding(name, known)).collect();
+    for (index, known) in before.indexes.iter().filter(|_| !is_rename) {
+        if after.indexes.get(index).is_none_or(|new| new.definition != known.definition && is_drop) {
             added.push(format!("ADD {}", known.definition));
         }
     }
-    // What depends goes first and comes last.
-    dropped.extend(undone);
-    dropped.extend(added);
-    Some(dropped)
-}
-
-fn is_drop(clause: &Clause) -> bool {
-    matches!(clause, Clause::DropColumn { .. })
-}
-
-/// Constraints that are to go, and those that are to come back.
-fn constraints(before: &Table, after: &Table) -> (Vec<String>, Vec<String>) {
-    let (mut dropped, mut added) = (Vec::new(), Vec::new());
-    for (name, constraint) in &after.constraints {
-        if !before.constraints.contains_key(name) {
-            dropped.push(constraint::dropping(name, constraint.kind));
-        }
-    }
-    for (name, constraint) in &before.constraints {
-        if !after.constraints.contains_key(name) {
-            added.push(constraint::adding(name, constraint));
-        }
-    }
-    (dropped, added)
+    // Constraints go first, and come back last.
+    Some([dropped, undone, added].concat())
 }
 
 /// The clause that brings a column back to its place.
 pub(crate) fn back(before: &Table, name: &str) -> String {
     let definition = schema::column(before, name).map(column::definition_of).unwrap_or_default();
-    format!("ADD COLUMN {} {definition}{}", q(name), place(before, name))
+    format!("ADD COLUMN {} {definition}{}", q(name), schema::position(before, name).sql())
 }
 
-/// Where a column stands.
-pub(crate) fn place(table: &Table, name: &str) -> String {
-    column::New { position: Some(schema::position(table, name)), ..Default::default() }.place()
+/// What puts a column back in its position, if `new` moves it.
+pub(crate) fn place(table: &Table, name: &str, new: &New) -> String {
+    if new.position.is_some() { schema::position(table, name).sql() } else { String::new() }
 }
 
 /// The clause that gives a column the default that it has in the catalog.
@@ -121,12 +97,14 @@ fn is_bracketed_literal(default: &str) -> bool {
         && matches!(kinds[..], [_, Kind::Text | Kind::Number, _] | [_, Kind::Word, Kind::Text, _])
 }
 
+/// The table's character set and collation, as a statement writes them.
 fn charset_of(table: &Table) -> Option<String> {
     let collation = Options::of(table).collation?;
     Some(format!("CHARACTER SET {} COLLATE {collation}", column::charset_of(collation)))
 }
 
-fn option(before: &Table, name: &str) -> Vec<String> {
+/// The clauses that restore an option.
+pub(crate) fn option(before: &Table, name: &str) -> Vec<String> {
     match name {
         "charset" | "collate" => charset_of(before).map(|text| format!("DEFAULT {text}")).into_iter().collect(),
         "engine" => Options::of(before).engine.map(|engine| format!("ENGINE={engine}")).into_iter().collect(),

@@ -1,5 +1,6 @@
 //! The catalog's tables as these engines have them: what a clause makes of one.
 
+use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{New, Position};
@@ -58,18 +59,28 @@ pub(crate) fn foreign_keys(table: &Table) -> Vec<(String, ForeignKey)> {
     table.constraints.iter().filter_map(read).collect()
 }
 
+/// The foreign keys that point at a table, each with its own table and its name.
+pub(crate) fn foreign_keys_to<'a>(
+    catalog: &'a Catalog,
+    target: &str,
+) -> impl Iterator<Item = (&'a String, String, ForeignKey)> {
+    let of_table = |(table, known)| foreign_keys(known).into_iter().map(move |(name, key)| (table, name, key));
+    catalog.schema.tables.iter().flat_map(of_table).filter(move |(.., key)| key.target == target)
+}
+
 pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
     let column = new.in_catalog(engine, Options::of(table).collation);
-    let place = match &new.position {
+    table.columns.insert(index_for(table, new.position.as_ref()), column);
+}
+
+/// Where in the list of columns a position is. Without one, that is the end.
+fn index_for(table: &Table, position: Option<&Position>) -> usize {
+    let after = |before: &str| table.columns.iter().position(|known| same(&known.name, before));
+    match position {
         Some(Position::First) => 0,
-        Some(Position::After(before)) => table
-            .columns
-            .iter()
-            .position(|known| same(&known.name, before))
-            .map_or(table.columns.len(), |at| at + 1),
+        Some(Position::After(before)) => after(before).map_or(table.columns.len(), |at| at + 1),
         None => table.columns.len(),
-    };
-    table.columns.insert(place, column);
+    }
 }
 
 /// Puts another definition in the place of a column's, under the name that it gives.
@@ -78,35 +89,24 @@ pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: 
     let made = new.in_catalog(engine, Options::of(table).collation);
     let Some(at) = table.columns.iter().position(|known| same(&known.name, &new.name)) else { return };
     // A column of the primary key is never NULL.
-    let is_key = primary_key(table).is_some_and(|key| includes(key, &new.name));
-    table.columns[at] = Column { nullable: made.nullable && !is_key, ..made };
-    if new.position.is_some() {
-        let column = table.columns.remove(at);
-        put_column(table, engine, new);
-        if let Some(moved) = table.columns.iter_mut().find(|known| same(&known.name, &new.name)) {
-            *moved = column;
-        }
-    }
+    let made = Column { nullable: made.nullable && !is_of_key(table, &new.name), ..made };
+    table.columns.remove(at);
+    let at = if new.position.is_some() { index_for(table, new.position.as_ref()) } else { at };
+    table.columns.insert(at, made);
 }
 
 /// The column, and what the server drops with it.
 pub(crate) fn drop_column(table: &mut Table, name: &str) {
     table.columns.retain(|known| !same(&known.name, name));
-    let indexes = std::mem::take(&mut table.indexes);
-    for (index, mut known) in indexes {
-        let Some(mut read) = key::of_index(&known.definition) else { continue };
-        let keep: Vec<bool> =
-            read.columns.iter().map(|column| !column.as_ref().is_some_and(|column| same(column, name))).collect();
-        let mut is_kept = keep.iter();
-        read.parts.retain(|_| is_kept.next() == Some(&true));
-        if read.parts.is_empty() {
-            continue;
+    table.indexes.retain(|index, known| {
+        let Some(mut key) = key::of_index(&known.definition) else { return false };
+        let mut columns = key.columns.iter();
+        key.parts.retain(|_| !columns.next().and_then(Option::as_ref).is_some_and(|column| same(column, name)));
+        if key.parts.len() < key.columns.len() {
+            known.definition = key.definition(index);
         }
-        if keep.contains(&false) {
-            known.definition = read.definition(&index);
-        }
-        table.indexes.insert(index, known);
-    }
+        !key.parts.is_empty()
+    });
     if primary_key(table).is_some_and(|key| key.len() == 1 && same(&key[0], name)) {
         table.constraints.remove(PRIMARY);
     }
@@ -147,70 +147,47 @@ pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
 /// Notes a key, under the name that the server gives it.
 pub(crate) fn put_key(table: &mut Table, key: &Key) {
     let name = name_of_key(table, key);
-    if key.kind == KeyKind::Primary {
-        let columns = key.columns.iter().flatten().cloned().collect::<Vec<_>>();
-        for column in &mut table.columns {
-            column.nullable &= !includes(&columns, &column.name);
-        }
-        // As the column writes itself.
-        let columns = columns
-            .iter()
-            .map(|name| column(table, name).map_or(name.clone(), |known| known.name.clone()))
-            .collect();
-        let definition = key.definition(&name);
-        table.constraints.insert(name, Constraint { kind: ConstraintKind::PrimaryKey, columns, definition });
+    let definition = key.definition(&name);
+    if key.kind != KeyKind::Primary {
+        table.indexes.insert(name, Index { unique: key.kind == KeyKind::Unique, valid: true, definition });
         return;
     }
-    let definition = key.definition(&name);
-    table.indexes.insert(name, Index { unique: key.kind == KeyKind::Unique, valid: true, definition });
+    let spelled = |name: &String| column(table, name).map_or(name, |known| &known.name).clone();
+    let columns: Vec<String> = key.columns.iter().flatten().map(spelled).collect();
+    for column in &mut table.columns {
+        column.nullable &= !includes(&columns, &column.name);
+    }
+    table.constraints.insert(name, Constraint { kind: ConstraintKind::PrimaryKey, columns, definition });
 }
 
 /// The name that the server gives a key: that of its first column, numbered, unless it has one.
 pub(crate) fn name_of_key(table: &Table, key: &Key) -> String {
     let first = key.columns.first().cloned().flatten().unwrap_or_else(|| "functional_index".to_owned());
-    let plain = match &key.name {
-        Some(name) => return name.clone(),
-        None if same(&first, PRIMARY) => format!("{first}_2"),
-        None => first.clone(),
-    };
-    let mut name = plain;
-    let mut number = 2;
-    while index(table, &name).is_some() {
-        name = format!("{first}_{number}");
-        number += 1;
-    }
-    name
+    let mut names = std::iter::once(first.clone()).chain((2..).map(|number| format!("{first}_{number}")));
+    let is_free = |name: &String| !same(name, PRIMARY) && index(table, name).is_none();
+    key.name.clone().or_else(|| names.find(is_free)).unwrap_or_default()
 }
 
 /// Notes a foreign key, and the index that the server makes for it where none is there. Gives the names of both.
 pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &ForeignKey) -> (String, Option<String>) {
-    let name = key.name.clone().unwrap_or_else(|| {
-        let numbers = table
-            .constraints
-            .keys()
-            .filter_map(|name| name.strip_prefix(table_name)?.strip_prefix("_ibfk_")?.parse::<u32>().ok());
-        format!("{table_name}_ibfk_{}", numbers.max().unwrap_or(0) + 1)
-    });
+    let number = |name: &String| name.strip_prefix(table_name)?.strip_prefix("_ibfk_")?.parse::<u32>().ok();
+    let last = table.constraints.keys().filter_map(number).max().unwrap_or(0);
+    let name = key.name.clone().unwrap_or_else(|| format!("{table_name}_ibfk_{}", last + 1));
     let index = (!has_index_for(table, &key.columns, None)).then(|| {
         let index = Key::on(KeyKind::Plain, key.name.clone(), &key.columns);
         let index_name = name_of_key(table, &index);
-        put_key(table, &Key { name: Some(index_name.clone()), ..index });
+        put_key(table, &index);
         index_name
     });
-    let constraint = Constraint {
-        kind: ConstraintKind::ForeignKey,
-        columns: key.columns.clone(),
-        definition: key.definition(),
-    };
-    table.constraints.insert(name.clone(), constraint);
+    let (columns, definition) = (key.columns.clone(), key.definition());
+    table.constraints.insert(name.clone(), Constraint { kind: ConstraintKind::ForeignKey, columns, definition });
     (name, index)
 }
 
 /// True when an index, or the primary key, begins with these columns. `without` is an index that does not count.
 pub(crate) fn has_index_for(table: &Table, columns: &[String], without: Option<&str>) -> bool {
     let begins = |with: &[String]| {
-        with.len() >= columns.len()
-            && columns.iter().all(|column| with[..columns.len()].iter().any(|other| same(column, other)))
+        with.get(..columns.len()).is_some_and(|first| columns.iter().all(|column| includes(first, column)))
     };
     let indexes = table.indexes.iter().filter(|(name, _)| !without.is_some_and(|without| same(name, without)));
     primary_key(table).is_some_and(begins) || indexes.into_iter().any(|(_, index)| begins(&columns_of(index)))
@@ -218,8 +195,11 @@ pub(crate) fn has_index_for(table: &Table, columns: &[String], without: Option<&
 
 /// True when InnoDB may keep the rows in the order of a unique key on these columns: none is ever NULL, and there is no primary key.
 pub(crate) fn may_order_rows(table: &Table, columns: &[String]) -> bool {
-    let is_never_null = |name: &String| column(table, name).is_some_and(|known| !known.nullable);
-    primary_key(table).is_none() && !columns.is_empty() && columns.iter().all(is_never_null)
+    primary_key(table).is_none() && !columns.is_empty() && are_not_null(table, columns)
+}
+
+pub(crate) fn are_not_null(table: &Table, columns: &[String]) -> bool {
+    columns.iter().all(|name| column(table, name).is_some_and(|known| !known.nullable))
 }
 
 /// Notes a check of the table under the name that the server gives it.
@@ -236,9 +216,7 @@ pub(crate) fn put_check(
     };
     let first_free = || (1..).map(numbered).find(|name| constraint(table, name).is_none()).unwrap_or_default();
     let name = name.map_or_else(first_free, str::to_owned);
-    let definition = format!("CHECK ({expression})");
-    table
-        .constraints
-        .insert(name.clone(), Constraint { kind: ConstraintKind::Check, columns: Vec::new(), definition });
+    let (kind, definition) = (ConstraintKind::Check, format!("CHECK ({expression})"));
+    table.constraints.insert(name.clone(), Constraint { kind, columns: Vec::new(), definition });
     name
 }

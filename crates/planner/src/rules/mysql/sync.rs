@@ -2,52 +2,29 @@
 
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::dialect::Found;
-use crate::rules::mysql::text::{same, with_columns};
+use crate::rules::mysql::text::with_columns;
 
-/// In the order in which triggers are made, each by a statement of its own: a row that one of them filled must not be updated before the
-/// other is there, because batches only fill rows that have no value.
-pub(crate) const EVENTS: [&str; 2] = ["UPDATE", "INSERT"];
-
-/// A row trigger before INSERT or UPDATE.
-pub(crate) struct Trigger {
-    table: String,
-    name: String,
-    event: &'static str,
-    body: String,
+/// The statements that create and drop the triggers of a column.
+pub(crate) struct Triggers {
+    pub(crate) create: Vec<String>,
+    pub(crate) drop: Vec<String>,
 }
 
-impl Trigger {
-    /// `body` is one statement, perhaps a block. It comes after the triggers that are there: the server runs them in the order in
-    /// which they were made.
-    pub(crate) fn new(table: &str, purpose: &str, event: &'static str, of: &str, body: &str) -> Self {
-        let purpose = format!("{purpose}_{}", event.to_lowercase());
-        Self { table: table.to_owned(), name: name::own(&purpose, &[table, of]), event, body: body.to_owned() }
+/// Row triggers before UPDATE and INSERT. Each body is one statement, perhaps a block. They fire after the table's existing triggers.
+pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &str, on_insert: &str) -> Triggers {
+    let (table, mut create, mut drop) = (found.sql(), Vec::new(), Vec::new());
+    // UPDATE first: a row that one trigger has filled must not be updated before the other exists, because batches only fill rows
+    // that have no value.
+    for (event, body) in [("UPDATE", on_update), ("INSERT", on_insert)] {
+        let name = q(&name::own(&format!("{purpose}_{}", event.to_lowercase()), &[&found.name, column]));
+        create.push(format!("CREATE TRIGGER {name} BEFORE {event} ON {table} FOR EACH ROW {body}"));
+        drop.insert(0, format!("DROP TRIGGER {name}"));
     }
-}
-
-/// The statements that make them.
-pub(crate) fn create(triggers: &[Trigger]) -> Vec<String> {
-    let one = |trigger: &Trigger| {
-        format!(
-            "CREATE TRIGGER {} BEFORE {} ON {} FOR EACH ROW {}",
-            q(&trigger.name),
-            trigger.event,
-            q(&trigger.table),
-            trigger.body
-        )
-    };
-    triggers.iter().map(one).collect()
-}
-
-/// The statements that take them away.
-pub(crate) fn drop(triggers: &[Trigger]) -> Vec<String> {
-    triggers.iter().rev().map(|trigger| format!("DROP TRIGGER {}", q(&trigger.name))).collect()
+    Triggers { create, drop }
 }
 
 /// An expression over the columns of the row NEW. The table's own name may stand before a column.
 pub(crate) fn over_new(found: &Found, expression: &str) -> String {
-    let column = |name: &str| found.table.columns.iter().find(|known| same(&known.name, name));
-    let replaced =
-        with_columns(expression, &found.name, |name| column(name).map(|known| format!("NEW.{}", q(&known.name))));
-    format!("({replaced})")
+    let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", q(&known.name)));
+    format!("({})", with_columns(expression, &found.name, of_new))
 }

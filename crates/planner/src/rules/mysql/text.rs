@@ -29,9 +29,13 @@ impl Lexeme for Token {
 }
 
 impl Token {
+    fn is_name(&self) -> bool {
+        matches!(self.kind, Kind::Word | Kind::Name)
+    }
+
     /// True when it can be this name. Names of columns and indexes have no case to these engines.
     pub(crate) fn names(&self, name: &str) -> bool {
-        matches!(self.kind, Kind::Word | Kind::Name) && same(&self.value, name)
+        self.is_name() && same(&self.value, name)
     }
 }
 
@@ -105,15 +109,13 @@ const OPERATORS: [&str; 14] =
 
 /// A text of the catalog, in which white space stands between all pieces, as the server takes it.
 pub(crate) fn executable(canonical: &str) -> String {
-    let tokens = tokens(canonical);
-    let mut text = String::new();
-    for (position, token) in tokens.iter().enumerate() {
-        let written = &canonical[token.start..token.end];
-        let before = position.checked_sub(1).map(|before| &tokens[before]);
-        if before.is_some_and(|before| !are_joined(before, token, &text)) {
+    let (mut text, mut before) = (String::new(), None);
+    for token in tokens(canonical) {
+        if before.is_some_and(|before| !are_joined(&before, &token, &text)) {
             text.push(' ');
         }
-        text.push_str(written);
+        text.push_str(&canonical[token.start..token.end]);
+        before = Some(token);
     }
     text
 }
@@ -121,13 +123,12 @@ pub(crate) fn executable(canonical: &str) -> String {
 /// True when nothing stands between two pieces; `text` ends with the first.
 fn are_joined(before: &Token, token: &Token, text: &str) -> bool {
     let is_prefix = ["b", "x", "n"].iter().any(|prefix| before.is_word(prefix)) || before.value.starts_with('_');
-    let is_name = |token: &Token| matches!(token.kind, Kind::Word | Kind::Name);
     match (&before.kind, &token.kind) {
         (Kind::Symbol, Kind::Symbol) => OPERATORS
             .iter()
             .any(|operator| text.ends_with(&operator[..operator.len() - 1]) && operator.ends_with(&token.value)),
-        _ if before.is_symbol(".") || (token.is_symbol(".") && is_name(before)) => true,
-        (Kind::Word, Kind::Text) => before.kind == Kind::Word && (is_prefix || before.value == "@"),
+        _ if before.is_symbol(".") || (token.is_symbol(".") && before.is_name()) => true,
+        (Kind::Word, Kind::Text) => is_prefix || before.value == "@",
         (Kind::Word, Kind::Word | Kind::Name) => before.value == "@" || before.value == "@@",
         // Some functions want their bracket right behind their name.
         (Kind::Word, Kind::Symbol) => ["(", ",", ")"].contains(&token.value.as_str()),
@@ -144,32 +145,23 @@ pub(crate) fn mentions(sql: &str, name: &str) -> bool {
 pub(crate) fn with_columns(sql: &str, table: &str, other: impl Fn(&str) -> Option<String>) -> String {
     let tokens = tokens(sql);
     let (mut text, mut from) = (String::new(), 0);
-    let mut position = 0;
-    while position < tokens.len() {
-        let token = &tokens[position];
-        let symbol = |at: usize, symbol: &str| tokens.get(at).is_some_and(|token| token.is_symbol(symbol));
+    let symbol = |at: usize, symbol: &str| tokens.get(at).is_some_and(|token| token.is_symbol(symbol));
+    let value = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map_or("", |token| &token.value);
+    for (position, first) in tokens.iter().enumerate() {
         // `table.column` is the column too.
-        let is_qualified = token.names(table) && symbol(position + 1, ".");
-        let column = if is_qualified { position + 2 } else { position };
+        let at = if first.names(table) && symbol(position + 1, ".") { position + 2 } else { position };
         let follows_point = position > 0 && symbol(position - 1, ".");
-        let replaced = match tokens.get(column) {
-            Some(token) if matches!(token.kind, Kind::Word | Kind::Name) && !follows_point => {
-                let is_call = token.kind == Kind::Word && symbol(column + 1, "(");
-                let text = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map_or("", |token| &token.value);
-                let before = [text(column.checked_sub(2)), text(column.checked_sub(1))];
-                let is_grammar =
-                    token.kind == Kind::Word && name::is_grammar(before, &token.value, text(Some(column + 1)));
-                if is_call || is_grammar || symbol(column + 1, ".") { None } else { other(&token.value) }
-            }
-            _ => None,
-        };
-        if let Some(replaced) = replaced {
-            text.push_str(&sql[from..token.start]);
-            text.push_str(&replaced);
-            from = tokens[column].end;
-            position = column;
+        let Some(column) = tokens.get(at).filter(|token| token.is_name() && !follows_point) else { continue };
+        let before = [value(at.checked_sub(2)), value(at.checked_sub(1))];
+        let is_syntax = column.kind == Kind::Word
+            && (symbol(at + 1, "(") || name::is_grammar(before, &column.value, value(Some(at + 1))));
+        if !is_syntax
+            && !symbol(at + 1, ".")
+            && let Some(replaced) = other(&column.value)
+        {
+            text.extend([&sql[from..first.start], &replaced]);
+            from = column.end;
         }
-        position += 1;
     }
     text.push_str(&sql[from..]);
     text
@@ -185,10 +177,7 @@ impl<'a> Reader<'a> {
 
     /// A name, quoted or not.
     pub(crate) fn name(&mut self) -> Option<String> {
-        let token = self.rest.first()?;
-        if !matches!(token.kind, Kind::Word | Kind::Name) {
-            return None;
-        }
+        let token = self.rest.first().filter(|token| token.is_name())?;
         self.skip();
         Some(token.value.clone())
     }
@@ -198,6 +187,11 @@ impl<'a> Reader<'a> {
         let token = self.rest.first().filter(|token| token.kind == Kind::Text)?;
         self.skip();
         Some(token.value.clone())
+    }
+
+    /// Takes all that is left, as it was written.
+    pub(crate) fn take_text(&mut self) -> String {
+        self.take(self.rest.len()).text().to_owned()
     }
 
     /// What is left, as it was written.

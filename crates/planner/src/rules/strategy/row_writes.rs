@@ -3,6 +3,7 @@
 use crate::draft::{Draft, Drafts, assertion, together};
 use crate::name::joined;
 use crate::rules::dialect::Dialect;
+use crate::rules::reader::{Lexeme, Reader, items};
 use crate::rules::rule::{Found, Planned, Rule, on};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::step::{Action, Phase, RowWrite};
@@ -12,6 +13,15 @@ const LITERAL_ROWS_MAX: usize = 1_000;
 
 /// The rows behind VALUES. A value that is no literal is `None`.
 pub(crate) type Rows = Vec<Vec<Option<String>>>;
+
+/// Reads what follows VALUES; `None` if there is more than rows.
+pub(crate) fn rows<T: Lexeme>(mut reader: Reader<'_, T>, literal: fn(&[T]) -> Option<String>) -> Option<Rows> {
+    let mut rows = Vec::new();
+    while rows.is_empty() || reader.symbol(",") {
+        rows.push(items(reader.bracketed()?).into_iter().map(literal).collect());
+    }
+    reader.is_empty().then_some(rows)
+}
 
 /// A foreign key whose rows are deleted or changed with their parent. All of it is SQL.
 pub(crate) struct Cascade {

@@ -5,7 +5,6 @@ use crate::name::backquote as q;
 use crate::rules::mysql::algorithm::{self, Algorithm, dropped};
 use crate::rules::mysql::column::{self, New, fill, shadow, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
-use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
@@ -26,24 +25,21 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
     if new.check.is_some() && rule.target.engine == Engine::Mysql {
         return Err(constraint::add_check(rule.target, found));
     }
-    let plain = New { unique: false, primary: false, references: None, ..new.clone() };
+    let plain = new.without_keys();
     let mut drafts = base(rule, found, &plain)?
         .of_columns(&[&new.name])
         .with_hazards(algorithm::versions_hazard(rule.target, &found.name));
     apply_clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
-    if new.unique {
-        let now = rule.found(&found.name)?;
-        drafts.append(index::add(rule, &now, &Key::single(KeyKind::Unique, &new.name))?);
+    for key in new.keys() {
+        drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
     }
-    if let Some(key) = &new.references {
-        match rule.target.engine {
-            Engine::Mariadb => {
-                let now = rule.found(&found.name)?;
-                drafts.append(constraint::add_foreign_key(rule, &now, key)?);
-            }
-            _ => drafts.warn(hazard!(ReferencesIgnored(new.name))),
+    match &new.references {
+        Some(key) if rule.target.engine == Engine::Mariadb => {
+            drafts.append(constraint::add_foreign_key(rule, &rule.found(&found.name)?, key)?);
         }
+        Some(_) => drafts.warn(hazard!(ReferencesIgnored(new.name))),
+        None => {}
     }
     Ok(drafts)
 }
@@ -67,28 +63,21 @@ fn refuse_copies(found: &Found, new: &New) -> Result<(), Refused> {
 
 /// The column, its values and its NOT NULL.
 fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
-    let backfill = rule.backfill_of(&new.name).map(str::to_owned);
-    let is_stable = types::is_stable(new.default.as_deref());
-    let needs_value = new.not_null && new.default.is_none() && new.generated.is_none();
-    match backfill {
-        Some(expression) => filled(rule, found, new, &expression),
-        None if !is_stable => {
-            let expression = new.default.clone().unwrap_or_default();
-            filled(rule, found, new, &expression)
-        }
-        None if needs_value => with_implicit(rule, found, new),
-        None => {
-            let why = "The server notes the column and its default in its catalog, and writes no row.";
-            Ok(on(found, vec![added(rule, found, new).why(why)]))
-        }
+    let volatile = new.default.as_deref().filter(|default| !types::is_stable(Some(default)));
+    if let Some(expression) = rule.backfill_of(&new.name).or(volatile) {
+        return filled(rule, found, new, expression);
     }
+    if new.not_null && new.default.is_none() && new.generated.is_none() {
+        return with_implicit(rule, found, new);
+    }
+    let why = "The server notes the column and its default in its catalog, and writes no row.";
+    Ok(on(found, vec![added(rule, found, new).why(why)]))
 }
 
 /// `ADD COLUMN`, done in the server's catalog only.
 fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
     let name = format!("add {}", found.shown(&new.name));
-    let clause = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-    let forward = rule.alter(found, clause, algorithm::add_column(rule.target, new.position.is_some()));
+    let forward = rule.alter(found, new.adding(), algorithm::add_column(rule.target, new.position.is_some()));
     let added = found.ddl(&name, Phase::Expand, forward, dropped(rule, found, &new.name));
     algorithm::with_room_for_versions(added, rule.target, &found.name)
 }

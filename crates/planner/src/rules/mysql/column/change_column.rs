@@ -3,14 +3,13 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, switch};
+use crate::draft::switch;
 use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::apply_clause::{self, in_place};
-use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, New, bytes_max, change_type, charset_of, fill, rename_column, types};
-use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken, step};
+use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
@@ -24,19 +23,16 @@ use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
-    let there = found.column(from)?.clone();
-    let shown = found.shown(&there.name);
+    let there = found.column(from)?;
     if !same(from, &new.name) {
         refuse_taken(found, &new.name)?;
     }
-    let keys = New { unique: false, primary: false, references: None, ..new.clone() };
-    let mut drafts = without_keys(rule, found, &there, &keys)?;
+    let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
     if new.primary && !schema::is_of_key(&found.table, from) {
-        return Err(refusal!(NotInPrimaryKey(shown)));
+        return Err(refusal!(NotInPrimaryKey(found.shown(&there.name))));
     }
     if new.unique {
-        let now = rule.found(&found.name)?;
-        drafts.append(index::add(rule, &now, &Key::single(KeyKind::Unique, &new.name))?);
+        drafts.append(index::add(rule, &rule.found(&found.name)?, &Key::single(KeyKind::Unique, &new.name))?);
     }
     Ok(drafts)
 }
@@ -62,15 +58,16 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
         return change_type::called(rule, found, there, new, (bare(called), using, back));
     }
     let needed = needed(rule.target, found, there, new)?;
-    if !there.name.eq(&new.name) && !same(&there.name, &new.name) {
+    if !same(&there.name, &new.name) {
         rename_column::refuse_other_default(rule.target, found, there, new)?;
-        let plain = (q(&there.name), q(&new.name));
-        return rename_column::beside(rule, found, there, new, &plain.0, &plain.1);
+        return rename_column::beside(rule, found, there, new, &q(&there.name), &q(&new.name));
     }
-    match needed {
-        Algorithm::Copy => change_type::swapped(rule, found, there, new),
-        algorithm => modified(rule, found, there, new, algorithm),
+    if needed == Algorithm::Copy {
+        return change_type::swapped(rule, found, there, new);
     }
+    let (drafts, engine) = (modified(rule, found, there, new, needed)?, rule.target.engine);
+    schema::change_column(rule.table_mut(found), engine, &there.name, new);
+    Ok(drafts)
 }
 
 /// What the server needs to give the column its new definition; an error where no way is safe.
@@ -83,16 +80,12 @@ fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Al
         }
         return Err(refusal!(ComputedColumn(shown)));
     }
-    let mut needed = of_type(target, found, there, &made);
-    needed = needed.max(of_collation(target, found, there, &made));
+    let mut needed = of_type(target, found, there, &made).max(of_collation(target, found, there, &made));
     if there.nullable && !made.nullable {
         algorithm::refuse_copied_not_null(target, &shown, &made.data_type)?;
     }
-    if there.nullable != made.nullable {
+    if there.nullable != made.nullable || (needed == Algorithm::NoCopy && new.position.is_some()) {
         needed = needed.max(Algorithm::Inplace);
-    }
-    if needed == Algorithm::NoCopy && new.position.is_some() {
-        needed = Algorithm::Inplace;
     }
     if Attributes::of(&made).auto_increment && !Attributes::of(there).auto_increment {
         needed = Algorithm::Copy;
@@ -100,22 +93,16 @@ fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Al
     if target.engine == Engine::Mysql && Attributes::of(&made).check != Attributes::of(there).check {
         return Err(constraint::add_check(target, found));
     }
-    Ok(match (needed, target.engine) {
-        (Algorithm::Instant, Engine::Mysql) => Algorithm::Inplace,
-        (needed, _) => needed,
-    })
+    Ok(if needed == Algorithm::Instant && target.engine == Engine::Mysql { Algorithm::Inplace } else { needed })
 }
 
 fn of_type(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
-    if there.data_type == made.data_type {
+    let (old, new) = (&there.data_type, &made.data_type);
+    if old == new {
         return Algorithm::Instant;
     }
     let bytes = bytes_max(charset_of(collation(found, made)));
-    if is_widening(&there.data_type, &made.data_type, bytes) {
-        algorithm::catalog_only(target)
-    } else {
-        Algorithm::Copy
-    }
+    if is_widening(old, new, bytes) { algorithm::catalog_only(target) } else { Algorithm::Copy }
 }
 
 /// True when every value is kept as it stands.
@@ -151,117 +138,66 @@ fn collation<'a>(found: &'a Found, column: &'a Column) -> &'a str {
 }
 
 fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
-    if !types::is_text(&made.data_type) || !types::is_text(&there.data_type) {
-        return Algorithm::Instant;
-    }
     let (old, new) = (collation(found, there), collation(found, made));
-    if old == new {
+    if old == new || !types::is_text(&made.data_type) || !types::is_text(&there.data_type) {
         return Algorithm::Instant;
     }
     let (old, new) = (charset_of(old), charset_of(new));
     let widens = old == "utf8mb3" && new == "utf8mb4" && charset::same_length_bytes(&there.data_type);
-    match target.engine {
-        Engine::Mariadb if old == new || widens => {
-            charset::in_place(&found.table, there).unwrap_or(Algorithm::Copy)
-        }
-        _ => Algorithm::Copy,
-    }
+    let keeps_bytes = target.engine == Engine::Mariadb && (old == new || widens);
+    charset::in_place(&found.table, there).filter(|_| keeps_bytes).unwrap_or(Algorithm::Copy)
 }
 
-/// One statement.
-fn modified(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Planned {
-    let shown = found.shown(&there.name);
-    let made = in_place(rule.target, found, there, new);
-    let is_set_not_null = there.nullable && !made.nullable;
-    if is_set_not_null && let Some(expression) = rule.backfill_of(&there.name).map(str::to_owned) {
-        return filled(rule, found, there, new, &expression);
+/// The server changes the column itself, in one statement.
+fn modified(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Planned {
+    let (shown, made) = (found.shown(&there.name), in_place(rule.target, found, there, new));
+    let (forbids_null, allows_null) = (there.nullable && !made.nullable, !there.nullable && made.nullable);
+    let as_written = forbids_null.then(|| COPY.rewriting(found, found.rows));
+    if forbids_null && let Some(expression) = rule.backfill_of(&there.name) {
+        let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
+        return Ok(on(found, steps).instead_of(as_written));
     }
-    let mut step = change(rule, found, there, new, algorithm);
-    let mut steps = Vec::new();
-    if is_set_not_null {
-        step.require([found.no_null(&there.name)]);
-        step.step.phase = Phase::Validate;
-        steps.push(backfill::forbid_null(&shown));
-    }
-    if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(&made).check)
+    let narrower = narrower_type(found, there, &made);
+    let is_copied_back = allows_null && algorithm::copies_for_not_null(rule.target, &there.data_type);
+    let back = if narrower.is_some() || is_copied_back { Algorithm::Copy } else { algorithm };
+    let phase = if forbids_null { Phase::Validate } else { Phase::Expand };
+    let why = if algorithm == Algorithm::Instant { "Changes the server's catalog only." } else { "Done online." };
+    let clauses = clauses(found, there, new);
+    let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
+    step.require(forbids_null.then(|| found.no_null(&there.name)));
+    if let Some(check) = &new.check
+        && Attributes::of(there).check != Attributes::of(&made).check
     {
-        let violations = format!("SELECT * FROM {} WHERE NOT ({check})", found.sql());
-        step = step.only_if(&format!("every row of {found} fulfils the check of {shown}"), violations);
+        let name = format!("every row of {found} fulfils the check of {shown}");
+        step.require([found.no_row(name, format!("NOT ({check})"))]);
     }
-    steps.push(step);
-    let engine = rule.target.engine;
-    schema::change_column(rule.table_mut(found), engine, &there.name, new);
-    let mut drafts = on(found, steps);
-    if algorithm != Algorithm::Instant {
-        drafts.as_written = Some(COPY.rewriting(found, found.rows)).filter(|_| is_set_not_null);
-    }
-    if is_narrower(found, there, &made) {
-        drafts.warn(hazard!(RollbackCopiesNarrower(found, shown_type(found, there, &made))));
-    }
-    if is_copied_back(rule.target, there, &made) {
-        drafts.warn(hazard!(RollbackCopies(found)));
-    }
-    if !there.nullable && made.nullable {
-        drafts.warn(hazard!(UnexpectedNull(shown)));
-    }
-    Ok(drafts.of_columns(&[&there.name]))
+    let steps = forbids_null.then(|| backfill::forbid_null(&shown)).into_iter().chain([step]).collect();
+    Ok(on(found, steps)
+        .instead_of(as_written.filter(|_| algorithm != Algorithm::Instant))
+        .with_hazards(narrower.map(|old_type| hazard!(RollbackCopiesNarrower(found, old_type))))
+        .with_hazards(is_copied_back.then(|| hazard!(RollbackCopies(found))))
+        .with_hazards(allows_null.then(|| hazard!(UnexpectedNull(shown))))
+        .of_columns(&[&there.name]))
 }
 
-/// True when the server makes the column NOT NULL again in a copy only.
-fn is_copied_back(target: Target, there: &Column, made: &Column) -> bool {
-    !there.nullable && made.nullable && algorithm::copies_for_not_null(target, &there.data_type)
-}
-
-/// True when the way back is not open to every value.
-fn is_narrower(found: &Found, there: &Column, made: &Column) -> bool {
-    let is_other_charset = types::is_text(&there.data_type)
-        && charset_of(collation(found, there)) != charset_of(collation(found, made));
-    is_other_charset || (there.data_type != made.data_type && !same_width(there, made))
-}
-
-/// The type as a hazard names it, with its characters where they become others.
-fn shown_type(found: &Found, there: &Column, made: &Column) -> String {
-    let charset = charset_of(collation(found, there));
-    if types::is_text(&there.data_type) && charset != charset_of(collation(found, made)) {
-        return format!("{} in {charset}", there.data_type);
+/// The old type as a hazard names it, if it cannot hold every value of the new one.
+fn narrower_type(found: &Found, there: &Column, made: &Column) -> Option<String> {
+    let (old, new, charset) = (&there.data_type, &made.data_type, charset_of(collation(found, there)));
+    if types::is_text(old) && charset != charset_of(collation(found, made)) {
+        return Some(format!("{old} in {charset}"));
     }
-    there.data_type.clone()
+    let differs_in_display_only = is_widening(old, new, 1) && is_widening(new, old, 1);
+    (old != new && !differs_in_display_only).then(|| old.clone())
 }
 
-/// True when the two differ in how they are shown only.
-fn same_width(one: &Column, other: &Column) -> bool {
-    is_widening(&one.data_type, &other.data_type, 1) && is_widening(&other.data_type, &one.data_type, 1)
-}
-
-fn change(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Draft {
-    let shown = found.shown(&there.name);
-    let made = in_place(rule.target, found, there, new);
-    let place =
-        if new.position.is_some() { revert_clause::place(&found.table, &there.name) } else { String::new() };
-    let modify = |from: &str, to: &str, definition: &str, algorithm| {
-        let head = if from == to { "MODIFY COLUMN".to_owned() } else { format!("CHANGE COLUMN {}", q(from)) };
-        vec![rule.alter(found, format!("{head} {} {definition}", q(to)), algorithm)]
+/// The clause that changes the column, and the one that changes it back.
+fn clauses(found: &Found, there: &Column, new: &New) -> [String; 2] {
+    let clause = |from: &str, to: &str, definition: String| match from == to {
+        true => format!("MODIFY COLUMN {} {definition}", q(to)),
+        false => format!("CHANGE COLUMN {} {} {definition}", q(from), q(to)),
     };
-    let is_narrower = is_narrower(found, there, &made);
-    let back = if is_narrower || is_copied_back(rule.target, there, &made) { Algorithm::Copy } else { algorithm };
-    let forward = modify(&there.name, &new.name, &format!("{}{}", new.definition(), new.place()), algorithm);
-    let revert = modify(&new.name, &there.name, &format!("{}{place}", column::definition_of(there)), back);
-    let why = match algorithm {
-        Algorithm::Instant => "Changes the server's catalog only.",
-        _ => "Done online.",
-    };
-    step(format!("change {shown}"), Phase::Expand, forward, revert)
-        .holds(found, algorithm.mode())
-        .goes_through(if algorithm == Algorithm::Instant { None } else { found.rows })
-        .why(why)
-}
-
-/// NOT NULL, with values for the rows that have none.
-fn filled(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, expression: &str) -> Planned {
-    let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
-    let engine = rule.target.engine;
-    schema::change_column(rule.table_mut(found), engine, &there.name, new);
-    Ok(on(found, steps).instead_of(COPY.rewriting(found, found.rows)))
+    let old = column::definition_of(there) + &revert_clause::place(&found.table, &there.name, new);
+    [clause(&there.name, &new.name, new.definition() + &new.place()), clause(&new.name, &there.name, old)]
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
@@ -271,8 +207,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     if there.generated.is_some() {
         return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
-    let clause = Clause::Default { column: name.to_owned(), value: value.map(str::to_owned) };
-    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::set_default(rule.target.engine, rule.table_mut(found), name, value);
     let forward = rule.set_default(found, &there.name, value);
     let revert = rule.alter(found, revert_clause::default(rule.target.engine, &there), Algorithm::Instant);
     let verb = if value.is_some() { "default" } else { "no default" };

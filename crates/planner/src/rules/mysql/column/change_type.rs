@@ -6,16 +6,15 @@ use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
 use crate::rules::mysql::lock::COPY;
-use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
-use crate::rules::mysql::{apply_clause, revert_clause, schema};
+use crate::rules::mysql::{apply_clause, revert_clause, schema, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Assertion, Phase};
 
 /// A directive says how values go to and fro, and what the new form is called.
 pub(crate) fn called(
@@ -23,9 +22,8 @@ pub(crate) fn called(
     found: &Found,
     there: &Column,
     new: &New,
-    ways: (&str, &str, &str),
+    (called, using, back): (&str, &str, &str),
 ) -> Planned {
-    let (called, using, back) = ways;
     if same(called, &there.name) {
         return Err(Refused::SameNameForBothForms);
     }
@@ -39,14 +37,17 @@ pub(crate) fn called(
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
 pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
     shadow::check(rule, found, there)?;
-    refuse_keys(found, there)?;
+    let shown = found.shown(&there.name);
+    if let Some((name, key)) = schema::foreign_keys_on(&found.table, &there.name).next() {
+        return Err(refusal!(ForeignKeyNeedsType(name, shown, key.target)));
+    }
     let made = apply_clause::in_place(rule.target, found, there, new);
     conversion::check(found, there, &found.table, &made)?;
     if new.not_null {
-        algorithm::refuse_copied_not_null(rule.target, &found.shown(&there.name), &new.data_type)?;
+        algorithm::refuse_copied_not_null(rule.target, &shown, &new.data_type)?;
     }
     if !Attributes::of(there).auto_increment && new.auto_increment {
-        return Err(refusal!(AutoIncrementCopies(found.shown(&there.name))));
+        return Err(refusal!(AutoIncrementCopies(shown)));
     }
     let other = name::own("other", &[&found.name, &there.name]);
     // Both directions are the same text, and names stay where they are when the columns change places: the triggers are right before
@@ -58,8 +59,7 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         None => written,
     };
     let body = format!("SET NEW.{} = {kept}", q(&other));
-    let triggers: Vec<Trigger> =
-        sync::EVENTS.map(|event| Trigger::new(&found.name, "follow", event, &there.name, &body)).into();
+    let triggers = sync::triggers(found, "follow", &there.name, &body, &body);
     let is_hidden = column::can_be_invisible(rule.target);
     let beside = |new: &New| New {
         name: other.clone(),
@@ -75,9 +75,8 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let (coming, going) = (beside(new), beside(&old));
     let carried = shadow::carried(found, &there.name, &other, |name| shadow::own(found, name))?;
     let kept = shadow::carried(found, &there.name, &other, str::to_owned)?;
-    let new_moves = new.on_update.is_some();
-    let shown = found.shown(&there.name);
-    let shadow = |new: &New, form: &str, carried: &shadow::Carried| Shadow {
+    let moving = new.on_update.is_some().then(|| there.name.clone());
+    let shadow = |new: &New, form: &str, carried| Shadow {
         found,
         new: new.clone(),
         shown: format!("the {form} form of {shown}"),
@@ -86,13 +85,12 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         only_where: format!("NOT (CAST({} AS BINARY) <=> CAST({} AS BINARY))", q(&other), q(&there.name)),
         default: None,
         triggers: &triggers,
-        carried: carried.clone(),
-        moving: new_moves.then(|| there.name.clone()),
+        carried,
+        moving: moving.clone(),
     };
     let (come, go) = (shadow(&coming, "new", &carried), shadow(&going, "old", &kept));
     let made = &new.data_type;
-    let (what, differs) = differs(there, new, &other);
-    let compare = shadow_column::compare(&shown, found.no_row(what, differs)).goes_through(found.rows);
+    let compare = shadow_column::compare(&shown, are_equal(found, there, new, &other)).goes_through(found.rows);
     let mut steps = shadow::build(rule, &come)?.introduce(compare, &format!("{shown} as {made}"));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
@@ -109,18 +107,16 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     steps.extend(last.map(|draft| if is_hidden && holds_more { draft.housekeeping() } else { draft }));
     let engine = rule.target.engine;
     schema::change_column(rule.table_mut(found), engine, &there.name, new);
-    let mut drafts = on(found, steps)
+    Ok(on(found, steps)
         .instead_of(COPY.rewriting(found, found.rows))
         .with_hazard(match holds_more {
             true => hazard!(WiderAfterSwap(shown, there.data_type)),
             false => hazard!(WiderAfterDrop(shown, there.data_type)),
         })
         .with_hazards(shadow::implicit_defaults(found))
-        .with_hazard(hazard!(BothTypes(shown, there.data_type, made)));
-    if !is_hidden {
-        drafts.warn(hazard!(TwoFormsBreakInsert(shown)));
-    }
-    Ok(drafts.of_columns(&[&there.name]))
+        .with_hazard(hazard!(BothTypes(shown, there.data_type, made)))
+        .with_hazards((!is_hidden).then(|| hazard!(TwoFormsBreakInsert(shown))))
+        .of_columns(&[&there.name]))
 }
 
 /// A rollback goes on only if both forms have the same: before they change places, and after that.
@@ -143,61 +139,41 @@ fn unequal(there: &Column, new: &New, one: &str, other: &str) -> String {
     format!("NOT ({})", members.unwrap_or_else(|| format!("{one} <=> {other}")))
 }
 
-/// A foreign key wants the same type on both sides.
-fn refuse_keys(found: &Found, there: &Column) -> Result<(), Refused> {
-    match schema::foreign_keys_on(&found.table, &there.name).next() {
-        None => Ok(()),
-        Some((name, key)) => Err(refusal!(ForeignKeyNeedsType(name, found.shown(&there.name), key.target))),
-    }
-}
-
 /// The two columns change places in one statement.
 fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: [&New; 2]) -> Draft {
     let (name, other) = (q(&old.name), q(&coming.name));
-    let change = |stays: &New, leaves: &New, place: String, algorithm| {
-        let clause = format!(
-            "CHANGE COLUMN {name} {other} {}, CHANGE COLUMN {other} {name} {}{place}",
-            leaves.definition(),
-            stays.definition()
-        );
-        vec![rule.alter(found, clause, algorithm)]
+    let clause = |stays: &New, leaves: &New, place: String| {
+        let (stays, leaves) = (stays.definition(), leaves.definition());
+        format!("CHANGE COLUMN {name} {other} {leaves}, CHANGE COLUMN {other} {name} {stays}{place}")
     };
+    let place = revert_clause::place(&found.table, &old.name, new);
+    let clauses = [clause(new, going, new.place()), clause(old, coming, place)];
     let is_catalog_only = !old.not_null && !new.not_null;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
     let is_copied_back = old.not_null && algorithm::copies_for_not_null(rule.target, &old.data_type);
     let back = if is_copied_back { Algorithm::Copy } else { algorithm };
-    let place = if new.position.is_some() { revert_clause::place(&found.table, &old.name) } else { String::new() };
     let shown = found.shown(&old.name);
-    let mut draft = step(
-        format!("swap the forms of {shown}"),
-        Phase::Contract,
-        change(new, going, new.place(), algorithm),
-        change(old, coming, place, back),
-    )
-    .holds(found, algorithm.mode())
-    .goes_through(if is_catalog_only { None } else { found.rows })
-    .why("Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.");
+    let mut draft = rule
+        .altering(found, format!("swap the forms of {shown}"), Phase::Contract, clauses, [algorithm, back])
+        .goes_through(found.rows.filter(|_| !is_catalog_only))
+        .why(
+            "Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.",
+        );
     if new.not_null {
         draft.require([found.no_row(format!("every row has a value in {shown}"), format!("{other} IS NULL"))]);
     }
-    draft = draft.restored_at_once();
-    draft.step.restores_at_once = is_catalog_only;
+    (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only, false);
     draft
 }
 
-/// Which rows do not hold the same in both forms, as far as the two can be compared.
-fn differs(there: &Column, new: &New, other: &str) -> (String, String) {
-    let (one, other) = (q(&there.name), q(other));
-    let is_alike = |is: fn(&str) -> bool| is(&there.data_type) && is(&new.data_type);
-    let floats = ["float", "double"].contains(&types::parts(&there.data_type).0)
-        || ["float", "double"].contains(&types::parts(&new.data_type).0);
-    let is_comparable = is_alike(types::is_text) || (is_alike(types::is_number) && !floats);
-    if is_comparable {
-        (format!("every row has the same in both forms of {}", there.name), unequal(there, new, &other, &one))
-    } else {
-        (
-            format!("every row has a value in both forms of {}, or in none", there.name),
-            format!("({other} IS NULL) <> ({one} IS NULL)"),
-        )
+/// Asserts that both forms hold the same, as far as the two can be compared.
+fn are_equal(found: &Found, there: &Column, new: &New, other: &str) -> Assertion {
+    let (name, one, other) = (&there.name, q(&there.name), q(other));
+    let are_both = |is: fn(&str) -> bool| is(&there.data_type) && is(&new.data_type);
+    if are_both(types::is_text) || are_both(|kind| types::is_number(kind) && !types::is_float(kind)) {
+        let differs = unequal(there, new, &other, &one);
+        return found.no_row(format!("every row has the same in both forms of {name}"), differs);
     }
+    let differs = format!("({other} IS NULL) <> ({one} IS NULL)");
+    found.no_row(format!("every row has a value in both forms of {name}, or in none"), differs)
 }

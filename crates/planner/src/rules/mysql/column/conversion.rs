@@ -18,14 +18,10 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
     if column::is_json(made) && !column::is_json(there) {
         return Err(refusal!(MayNotBeJson(shown, found.sql(), q(&there.name))));
     }
-    let is_moment = |data_type: &str| types::parts(data_type).0 == "timestamp";
-    if is_moment(from) != is_moment(to) {
-        let name = q(&there.name);
-        let (one, other) = match is_moment(to) {
-            true => ("'+00:00', @@time_zone", "@@time_zone, '+00:00'"),
-            false => ("@@time_zone, '+00:00'", "'+00:00', @@time_zone"),
-        };
-        return Err(refusal!(TimestampNeedsZone(shown, to, there.name, name, one, other)));
+    if types::is_timestamp(from) != types::is_timestamp(to) {
+        let (from_utc, to_utc) = ("'+00:00', @@time_zone", "@@time_zone, '+00:00'");
+        let (one, other) = if types::is_timestamp(to) { (from_utc, to_utc) } else { (to_utc, from_utc) };
+        return Err(refusal!(TimestampNeedsZone(shown, to, there.name, q(&there.name), one, other)));
     }
     let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
     if types::is_text(from)
@@ -114,18 +110,15 @@ fn keeps_every_value(from: &str, to: &str, bytes_per_character: u32) -> bool {
         ("bigint", _) => Some((20, 0)),
         _ => None,
     };
+    let digits = digits(one, &sizes).zip(digits(other, &rooms));
+    let keeps_sign = is_unsigned[0] || !is_unsigned[1];
     match (one, other) {
-        (_, "decimal") => match (digits(one, &sizes), digits(other, &rooms)) {
-            (Some(old), Some(new)) => old.0 <= new.0 && old.1 <= new.1 && (is_unsigned[0] || !is_unsigned[1]),
-            _ => false,
-        },
-        ("decimal", "tinyint" | "smallint" | "mediumint" | "int" | "bigint") => {
-            let (old, new) = (digits(one, &sizes), digits(other, &rooms));
-            old.zip(new).is_some_and(|(old, new)| old.1 == 0 && old.0 < new.0)
-                && (is_unsigned[0] || !is_unsigned[1])
+        (_, "decimal") => keeps_sign && digits.is_some_and(|(old, new)| old.0 <= new.0 && old.1 <= new.1),
+        ("decimal", _) if types::is_integer(other) => {
+            keeps_sign && digits.is_some_and(|(old, new)| old.1 == 0 && old.0 < new.0)
         }
         ("tinyint" | "smallint", "float") | ("tinyint" | "smallint" | "mediumint" | "int" | "float", "double") => {
-            rooms.is_empty() && (is_unsigned[0] || !is_unsigned[1])
+            keeps_sign && rooms.is_empty()
         }
         ("enum" | "set", _) if one == other => {
             let labels = types::enum_values(room);
@@ -149,17 +142,13 @@ fn keeps_every_value(from: &str, to: &str, bytes_per_character: u32) -> bool {
                 "text" | "blob" => Some(65_535),
                 "mediumtext" | "mediumblob" => Some(16_777_215),
                 "longtext" | "longblob" | "json" => Some(4_294_967_295),
-                "tinyint" | "smallint" | "mediumint" | "int" | "bigint" | "decimal" | "date" | "datetime"
-                | "time" | "year" => Some(70),
-                _ => None,
+                "decimal" | "date" | "datetime" | "time" | "year" => Some(70),
+                _ => types::is_integer(name).then_some(70),
             };
             let is_large = |name: &str| name.ends_with("text") || name.ends_with("blob");
             let is_bytes = |name: &str| name.ends_with("blob") || name.ends_with("binary");
-            let room = if other == "varchar" {
-                Some(first_there)
-            } else {
-                length(other, first_there).filter(|_| is_large(other))
-            };
+            let room =
+                if is_large(other) { length(other, 0) } else { (other == "varchar").then_some(first_there) };
             is_bytes(one) == is_bytes(other)
                 && length(one, first).zip(room).is_some_and(|(length, room)| length <= room)
         }

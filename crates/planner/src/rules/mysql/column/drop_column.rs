@@ -34,20 +34,14 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
     Ok(removal::of_column(rule, found, &known.name, drafts))
 }
 
-/// True when nothing goes with the column, and it can be made again at once.
-fn stands_alone(found: &Found, column: &Column) -> bool {
-    let is_plain = column.generated.is_none() && !Attributes::of(column).auto_increment && !needs_value(column);
-    is_plain
-        && types::is_stable(column.default.as_deref())
-        && indexes(found, column).is_ok_and(|own| own.is_empty())
+/// True when the server neither computes nor counts it.
+fn is_plain(column: &Column) -> bool {
+    column.generated.is_none() && !Attributes::of(column).auto_increment
 }
 
-/// Who leaves it out cannot write.
+/// True when an INSERT that leaves it out fails.
 fn needs_value(column: &Column) -> bool {
-    !column.nullable
-        && column.default.is_none()
-        && column.generated.is_none()
-        && !Attributes::of(column).auto_increment
+    is_plain(column) && !column.nullable && column.default.is_none()
 }
 
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
@@ -88,7 +82,13 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
     let mut with_hidden = found.clone();
     schema::rename_column(&mut with_hidden.table, &column.name, &hidden);
     let (mut without_indexes, mut drop) = (Vec::new(), Vec::new());
-    for name in indexes(found, column)? {
+    let indexes = indexes(found, column)?;
+    // Nothing goes with such a column, and it can be added again at once.
+    let stands_alone = is_plain(column)
+        && !needs_value(column)
+        && types::is_stable(column.default.as_deref())
+        && indexes.is_empty();
+    for name in indexes {
         if rule.statement.reverts().is_empty() {
             let step = index::dropped(rule, &with_hidden, &name, &with_hidden.table.indexes[&name]);
             without_indexes.push(step.requires_understanding().housekeeping());
@@ -97,16 +97,11 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
         }
     }
     drop.push(algorithm::dropped(rule, found, &hidden));
-    let add = rule.alter(
-        found,
-        revert_clause::back(&with_hidden.table, &hidden),
-        algorithm::add_column(rule.target, true),
-    );
+    let add = revert_clause::back(&with_hidden.table, &hidden);
+    let add_again = stands_alone.then(|| rule.alter(found, add, algorithm::add_column(rule.target, true)));
     let hide = rule.rename(found, "COLUMN", &column.name, &hidden);
     let show = rule.rename(found, "COLUMN", &hidden, &column.name);
-    let statements =
-        removal::DropColumn { hide, show, drop, add_again: stands_alone(found, column).then_some(add) };
-    let [hide, drop] = statements.steps(rule, found, &column.name);
+    let [hide, drop] = removal::DropColumn { hide, show, drop, add_again }.steps(rule, found, &column.name);
     let mut steps = Vec::from_iter(needs_value(column).then(|| optional(rule, found, column)));
     steps.extend([removal::do_without(found.shown(&column.name)), hide]);
     steps.extend(without_indexes);

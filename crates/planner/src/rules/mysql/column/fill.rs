@@ -4,12 +4,11 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::rules::mysql::algorithm;
 use crate::rules::mysql::column::{self, New};
 use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::same;
+use crate::rules::mysql::{algorithm, sync};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused;
 use lockstep_core::step::{Action, Phase, RowWrite};
@@ -23,19 +22,14 @@ pub(crate) fn steps(
     expression: &str,
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
-    let (column, triggers) = (&new.name, triggers(found, &new.name, expression));
-    let triggers =
-        backfill::Triggers { found, column, create: sync::create(&triggers), drop: sync::drop(&triggers) };
+    let column = &new.name;
+    let body = format!("SET NEW.{0} = IFNULL(NEW.{0}, {1})", q(column), sync::over_new(found, expression));
+    let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
+    let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);
     let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(column)));
     steps.extend([write, not_null(rule, found, new)?, triggers.stop().restored_at_once()]);
     Ok(steps)
-}
-
-fn triggers(found: &Found, name: &str, expression: &str) -> Vec<Trigger> {
-    let (column, value) = (format!("NEW.{}", q(name)), sync::over_new(found, expression));
-    let body = format!("SET {column} = IFNULL({column}, {value})");
-    sync::EVENTS.map(|event| Trigger::new(&found.name, "fill", event, name, &body)).into()
 }
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.

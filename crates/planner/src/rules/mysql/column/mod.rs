@@ -13,8 +13,9 @@ pub(crate) mod types;
 use crate::catalog::column::{Attributes, generated_clause};
 use crate::name::backquote as q;
 use crate::plan::Target;
-use crate::rules::mysql::index::key::{self, ForeignKey};
+use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
 use crate::rules::mysql::text::{self, Kind, Reader};
+use crate::rules::reader::Lexeme;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 
@@ -23,6 +24,16 @@ use lockstep_core::schema::Column;
 pub(crate) enum Position {
     First,
     After(String),
+}
+
+impl Position {
+    /// With a space before it.
+    pub(crate) fn sql(&self) -> String {
+        match self {
+            Self::First => " FIRST".to_owned(),
+            Self::After(column) => format!(" AFTER {}", q(column)),
+        }
+    }
 }
 
 /// A column as a statement writes it.
@@ -54,12 +65,14 @@ pub(crate) struct New {
 /// Reads a column: its name, its type, and the rest.
 pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<New> {
     let name = reader.name()?;
-    let written = types::read(engine, reader)?;
-    let mut new = New { name, data_type: written.printed, is_json: written.is_json, ..New::default() };
-    if written.is_serial {
+    let is_national = reader.word("national");
+    let written = reader.clone().name()?.to_lowercase();
+    let mut new =
+        New { name, data_type: types::read(engine, reader)?, is_json: written == "json", ..New::default() };
+    if written == "serial" {
         (new.not_null, new.auto_increment, new.unique) = (true, true, true);
     }
-    if written.is_national {
+    if is_national || ["nchar", "nvarchar"].contains(&written.as_str()) {
         new.charset = Some("utf8mb3".to_owned());
     }
     while !reader.is_empty() {
@@ -88,11 +101,9 @@ fn attribute(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
     } else if reader.word("comment") {
         new.comment = Some(reader.literal()?);
     } else if reader.words(&["character", "set"]) || reader.words(&["charset"]) {
-        reader.symbol("=");
-        new.charset = Some(word_or_text(reader)?);
+        new.charset = Some(charset_name(reader)?);
     } else if reader.word("collate") {
-        reader.symbol("=");
-        new.collation = Some(word_or_text(reader)?);
+        new.collation = Some(charset_name(reader)?);
     } else if reader.words(&["generated", "always", "as"]) || reader.word("as") {
         let expression = reader.group()?.text().to_owned();
         let stored = reader.word("stored") || reader.word("persistent");
@@ -128,37 +139,29 @@ fn rarer(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
     Some(())
 }
 
-fn word_or_text(reader: &mut Reader<'_>) -> Option<String> {
+/// The name of a character set or collation, in lower case.
+pub(crate) fn charset_name(reader: &mut Reader<'_>) -> Option<String> {
+    reader.symbol("=");
     let text = reader.literal().map(|text| text::content(&text));
     text.or_else(|| reader.name()).map(|name| name.to_lowercase())
 }
 
 /// What may stand behind DEFAULT or ON UPDATE.
 pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
-    let all = *reader;
-    let count = all.rest.len();
-    if reader.is_symbol("-") || reader.is_symbol("+") {
+    let mut all = *reader;
+    let _ = reader.symbol("-") || reader.symbol("+");
+    let first = reader.rest.first()?;
+    if !reader.is_symbol("(") {
         reader.skip();
     }
-    let first = reader.rest.first()?;
-    match first.kind {
-        Kind::Symbol if first.value == "(" => {
-            reader.group()?;
-        }
-        Kind::Word => {
-            reader.skip();
-            // b'0', _utf8'x'
-            let is_prefix =
-                reader.rest.first().is_some_and(|next| next.kind == Kind::Text && next.start == first.end);
-            if is_prefix {
-                reader.skip();
-            } else if reader.is_symbol("(") {
-                reader.group()?;
-            }
-        }
-        _ => reader.skip(),
+    // b'0', _utf8'x'
+    let is_prefix = reader.rest.first().is_some_and(|next| next.kind == Kind::Text && next.start == first.end);
+    if first.kind == Kind::Word && is_prefix {
+        reader.skip();
+    } else if reader.is_symbol("(") && (first.kind == Kind::Word || first.is_symbol("(")) {
+        reader.group()?;
     }
-    Some(all.clone().take(count - reader.rest.len()).text().to_owned())
+    Some(all.take(all.rest.len() - reader.rest.len()).take_text())
 }
 
 impl New {
@@ -203,51 +206,55 @@ impl New {
         parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
-    /// What stands behind the definition: where the column comes to stand.
+    /// What follows the definition: the column's position.
     pub(crate) fn place(&self) -> String {
-        match &self.position {
-            None => String::new(),
-            Some(Position::First) => " FIRST".to_owned(),
-            Some(Position::After(column)) => format!(" AFTER {}", q(column)),
-        }
+        self.position.as_ref().map(Position::sql).unwrap_or_default()
+    }
+
+    /// The clause that adds it.
+    pub(crate) fn adding(&self) -> String {
+        format!("ADD COLUMN {} {}{}", q(&self.name), self.definition(), self.place())
+    }
+
+    /// The clause that gives it this definition, and leaves it where it is.
+    pub(crate) fn modifying(&self) -> String {
+        format!("MODIFY COLUMN {} {}", q(&self.name), self.definition())
+    }
+
+    /// The keys that its definition asks for.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = Key> {
+        let kinds = [self.primary.then_some(KeyKind::Primary), self.unique.then_some(KeyKind::Unique)];
+        kinds.into_iter().flatten().map(|kind| Key::single(kind, &self.name))
+    }
+
+    /// Without keys and references, which are steps of their own.
+    pub(crate) fn without_keys(&self) -> Self {
+        Self { unique: false, primary: false, references: None, ..self.clone() }
     }
 
     /// As the catalog has it. `table_collation` is not repeated.
     pub(crate) fn in_catalog(&self, engine: Engine, table_collation: Option<&str>) -> Column {
-        let mut options = Vec::new();
-        if self.auto_increment {
-            options.push("auto_increment".to_owned());
-        }
-        if let Some(on_update) = &self.on_update {
-            let printed = types::printed_default(engine, &self.data_type, on_update).unwrap_or_default();
-            options.push(format!("on update {}", printed.to_lowercase()));
-        }
-        let is_own_json = self.is_json && engine == Engine::Mariadb;
-        let collation = if is_own_json { Some("utf8mb4_bin".to_owned()) } else { self.chosen_collation() };
-        if let Some(collation) = collation.filter(|name| Some(name.as_str()) != table_collation) {
-            options.push(format!("collate {collation}"));
-        }
-        if self.invisible {
-            options.push("invisible".to_owned());
-        }
-        let own_check = is_own_json.then(|| format!("json_valid({})", q(&self.name)));
-        if let Some(check) = own_check.or_else(|| self.check.clone()) {
-            options.push(format!("check ({check})"));
-        }
+        let printed = |value: &str| types::printed_default(engine, &self.data_type, value);
+        let (collation, check) = match self.is_json && engine == Engine::Mariadb {
+            true => (Some("utf8mb4_bin".to_owned()), Some(format!("json_valid({})", q(&self.name)))),
+            false => (self.chosen_collation(), self.check.clone()),
+        };
+        let on_update = self.on_update.as_deref().map(|value| printed(value).unwrap_or_default().to_lowercase());
+        let options = [
+            self.auto_increment.then(|| "auto_increment".to_owned()),
+            on_update.map(|value| format!("on update {value}")),
+            collation.filter(|name| Some(name.as_str()) != table_collation).map(|name| format!("collate {name}")),
+            self.invisible.then(|| "invisible".to_owned()),
+            check.map(|check| format!("check ({check})")),
+        ];
         let kept = |stored: bool| if stored { "stored" } else { "virtual" };
         Column {
             name: self.name.clone(),
             data_type: self.data_type.clone(),
             nullable: !self.not_null,
-            default: self
-                .default
-                .as_ref()
-                .and_then(|default| types::printed_default(engine, &self.data_type, default)),
-            generated: self
-                .generated
-                .as_ref()
-                .map(|(expression, stored)| format!("{expression} {}", kept(*stored))),
-            options,
+            default: self.default.as_deref().and_then(printed),
+            generated: self.generated.as_ref().map(|(text, stored)| format!("{text} {}", kept(*stored))),
+            options: options.into_iter().flatten().collect(),
         }
     }
 
@@ -295,8 +302,7 @@ pub(crate) fn can_be_invisible(target: Target) -> bool {
 /// default.
 pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
     if engine == Engine::Mysql && types::is_now(default) {
-        let with = New { default: Some(default.to_owned()), ..new.clone() };
-        return format!("MODIFY COLUMN {} {}", q(&new.name), with.definition());
+        return New { default: Some(default.to_owned()), ..new.clone() }.modifying();
     }
     format!("ALTER COLUMN {} SET DEFAULT {}", q(&new.name), in_brackets(default))
 }

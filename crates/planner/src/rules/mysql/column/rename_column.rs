@@ -8,10 +8,9 @@ use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, step};
-use crate::rules::mysql::sync::{self, Trigger};
+use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
 use crate::rules::mysql::text::{mentions, same, with_columns};
-use crate::rules::mysql::{apply_clause, schema};
+use crate::rules::mysql::{apply_clause, schema, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{removal, shadow_column};
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -31,15 +30,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
         return Ok(on(found, vec![step]));
     }
     refuse_taken(found, to)?;
-    let new = renamed_in(&New::of(&there), from, to);
+    // The column's own check names it.
+    let old = New::of(&there);
+    let check = old.check.as_deref().map(|check| with_columns(check, "", |name| same(name, from).then(|| q(to))));
+    let new = New { name: to.to_owned(), check, ..old };
     beside(rule, found, &there, &new, &q(&there.name), &q(to))
-}
-
-/// The column's definition under another name; its check says its name.
-fn renamed_in(new: &New, from: &str, to: &str) -> New {
-    let own = |name: &str| same(name, from).then(|| q(to));
-    let check = new.check.as_deref().map(|check| with_columns(check, "", own));
-    New { name: to.to_owned(), check, ..new.clone() }
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `using` gives `new` and `back` gives
@@ -55,48 +50,39 @@ pub(crate) fn beside(
     shadow::check(rule, found, there)?;
     refuse_unseen(found, [using, back])?;
     refuse_default_of_moment(found, there, new)?;
-    for (is_set, name, data_type) in
-        [(!there.nullable, &there.name, &there.data_type), (new.not_null, &new.name, &new.data_type)]
-    {
-        if is_set {
-            algorithm::refuse_copied_not_null(rule.target, &found.shown(name), data_type)?;
-        }
+    for column in [&New::of(there), new].into_iter().filter(|column| column.not_null) {
+        algorithm::refuse_copied_not_null(rule.target, &found.shown(&column.name), &column.data_type)?;
     }
-    let new = &New {
-        position: new.position.clone().or_else(|| Some(Position::After(there.name.clone()))),
-        ..new.clone()
-    };
+    let position = new.position.clone().or_else(|| Some(Position::After(there.name.clone())));
+    let new = &New { position, ..new.clone() };
     let both = Both::of(found, there, new);
     let carried = shadow::carried(found, &there.name, &new.name, |name| shadow::own(found, name))?;
     let kept = shadow::carried(found, &there.name, &there.name, str::to_owned)?;
     let is_plain = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
     let triggers = triggers(found, there, new, &both, [using, back], is_plain);
-    let shadow = |new: &New, name: &str, using: &str, carried: &shadow::Carried, default: Option<String>| Shadow {
+    let shadow = |new: &New, using: &str, carried| Shadow {
         found,
         shown: found.shown(&new.name),
         new: New { default: None, ..new.clone() },
         using: using.to_owned(),
         // Not those without a value only: before the triggers are there, a client gives the column its default.
-        only_where: if is_plain {
-            format!("NOT {}", equal(&q(name), using, &there.data_type))
-        } else {
-            format!("NOT ({} <=> {using})", q(name))
+        only_where: match is_plain {
+            true => format!("NOT {}", equal(&q(&new.name), using, &there.data_type)),
+            false => format!("NOT ({} <=> {using})", q(&new.name)),
         },
-        default,
+        default: new.default.clone(),
         triggers: &triggers,
-        carried: carried.clone(),
+        carried,
         moving: None,
     };
-    let come = shadow(&both.new, &new.name, using, &carried, both.new.default.clone());
-    let mut go = shadow(&both.old, &there.name, back, &kept, both.old.default.clone());
+    let (come, mut go) = (shadow(&both.new, using, &carried), shadow(&both.old, back, &kept));
     go.moving = new.on_update.is_some().then(|| new.name.clone());
     let shown_new = found.shown(&new.name);
     let differs = format!("NOT ({} <=> {using})", q(&new.name));
     let same_values = format!("every row has the same in {} and {}", new.name, there.name);
     let mut built = shadow::build(rule, &come)?;
     built.add.require(same_default(found, there, &both, using)?);
-    let is_moment = |data_type: &str| types::parts(data_type).0 == "timestamp";
-    if is_moment(&there.data_type) != is_moment(&new.data_type) {
+    if types::is_timestamp(&there.data_type) != types::is_timestamp(&new.data_type) {
         // In the hour that comes twice a year, two moments have one text.
         let offset = |moment: &str| {
             format!("TIMESTAMPDIFF(SECOND, {moment}, CONVERT_TZ({moment}, @@GLOBAL.time_zone, '+00:00'))")
@@ -133,8 +119,7 @@ fn retirement(
         return Ok(retired.steps(last).collect());
     }
     let [hide, show] = [true, false].map(|invisible| {
-        let clause = format!("MODIFY COLUMN {} {}", q(&old.name), New { invisible, ..old.clone() }.definition());
-        rule.alter(go.found, clause, algorithm::catalog_only(rule.target))
+        rule.alter(go.found, New { invisible, ..old.clone() }.modifying(), algorithm::catalog_only(rule.target))
     });
     let hide = removal::hiding(go.found, &go.shown, hide, show)
         .why("SELECT * no longer shows it. Statements that name it work until it is dropped.");
@@ -158,7 +143,7 @@ fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refused> {
 /// What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
 fn refuse_default_of_moment(found: &Found, there: &Column, new: &New) -> Result<(), Refused> {
     let is_text = |default: &String| types::is_stable(Some(default)) && !types::is_now(default);
-    let is_moment = types::parts(&new.data_type).0 == "timestamp";
+    let is_moment = types::is_timestamp(&new.data_type);
     if !is_moment || new.not_null || !there.nullable || !new.default.as_ref().is_some_and(is_text) {
         return Ok(());
     }
@@ -254,31 +239,18 @@ impl Both {
 /// What can stand on one of the two only, or can be so only when clients are off the old one: NOT NULL, defaults that are another for
 /// every row, what the server writes by itself.
 fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Both) -> Option<Draft> {
-    let old = New::of(there);
-    let definition = |new: &New| new.definition();
-    let (first, last) = ((definition(&both.new), definition(&old)), (definition(new), definition(&both.old)));
-    if first == last {
+    let clause = |new: &New, old: &New| format!("{}, {}", new.modifying(), old.modifying());
+    let clauses = [clause(new, &both.old), clause(&both.new, &New::of(there))];
+    if clauses[0] == clauses[1] {
         return None;
     }
-    let modify = |new_definition: &str, old_definition: &str, algorithm| {
-        let clause = format!(
-            "MODIFY COLUMN {} {new_definition}, MODIFY COLUMN {} {old_definition}",
-            q(&new.name),
-            q(&there.name)
-        );
-        vec![rule.alter(found, clause, algorithm)]
-    };
     let is_catalog_only = !new.not_null && there.nullable;
     let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
-    let shown = found.shown(&new.name);
-    let mut draft = step(format!("settle {shown}"), Phase::Contract, modify(&last.0, &last.1, algorithm), modify(&first.0, &first.1, algorithm))
-    .holds(found, algorithm.mode())
-    .goes_through(if is_catalog_only { None } else { found.rows })
-    .why("No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.");
-    if new.not_null {
-        draft.require([found.no_null(&new.name)]);
-    }
-    draft = draft.restored_at_once().role(Role::Hiding);
+    let why = "No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.";
+    let name = format!("settle {}", found.shown(&new.name));
+    let draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
+    let mut draft = draft.goes_through(found.rows.filter(|_| !is_catalog_only)).role(Role::Hiding).why(why);
+    draft.require(new.not_null.then(|| found.no_null(&new.name)));
     // No trigger can tell a volatile default from a value that a client gave.
     let is_stable = types::is_stable(new.default.as_deref());
     (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only && is_stable, !is_stable);
@@ -293,7 +265,7 @@ fn triggers(
     both: &Both,
     [using, back]: [&str; 2],
     is_plain: bool,
-) -> Vec<Trigger> {
+) -> sync::Triggers {
     let mut with = found.clone();
     with.table.columns.push(Column { name: both.new.name.clone(), ..there.clone() });
     let (old, new) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&both.new.name)));
@@ -309,9 +281,9 @@ fn triggers(
             of_new.is_left_out, of_old.is_left_out
         );
     }
+    let agree = equal(&new, &using, &both.new.data_type);
     let on_insert = format!(
-        "BEGIN {declaration}IF {is_left_out} THEN SET {new} = {using}; ELSEIF NOT {} THEN SET {old} = {back}; END IF; END",
-        equal(&new, &using, &both.new.data_type)
+        "BEGIN {declaration}IF {is_left_out} THEN SET {new} = {using}; ELSEIF NOT {agree} THEN SET {old} = {back}; END IF; END"
     );
     let (old_before, new_before) = (format!("OLD.{}", q(&there.name)), format!("OLD.{}", q(&both.new.name)));
     let new_is_kept = equal(&new, &new_before, &both.new.data_type);
@@ -328,16 +300,10 @@ fn triggers(
         String::new()
     };
     let on_update = format!(
-        "BEGIN IF NOT {new_is_kept} THEN IF NOT {} THEN SET {old} = {back}; END IF; ELSEIF NOT {old_is_kept} THEN SET {new} = {using};{unfilled} \
-         END IF; END",
-        equal(&new, &using, &both.new.data_type)
+        "BEGIN IF NOT {new_is_kept} THEN IF NOT {agree} THEN SET {old} = {back}; END IF; ELSEIF NOT {old_is_kept} THEN SET {new} = {using};{unfilled} \
+         END IF; END"
     );
-    sync::EVENTS
-        .map(|event| {
-            let body = if event == "UPDATE" { &on_update } else { &on_insert };
-            Trigger::new(&found.name, "sync", event, &there.name, body)
-        })
-        .into()
+    sync::triggers(found, "sync", &there.name, &on_update, &on_insert)
 }
 
 /// What a trigger finds in a column that was left out. `0.1` is no value of a `float`, and 'é' has other bytes in other characters: only

@@ -9,9 +9,8 @@ use crate::rules::mysql::column::{self, New, fill};
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key};
 use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
-use crate::rules::mysql::sync::{self, Trigger};
 use crate::rules::mysql::text::{includes, mentions, same};
-use crate::rules::mysql::{constraint, schema};
+use crate::rules::mysql::{constraint, schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -32,9 +31,9 @@ pub(crate) struct Shadow<'a> {
     /// A default that must be there as long as both columns are: it tells a value that was left out from NULL.
     pub(crate) default: Option<String>,
     /// What keeps both in step.
-    pub(crate) triggers: &'a [Trigger],
+    pub(crate) triggers: &'a sync::Triggers,
     /// Keys that it gets.
-    pub(crate) carried: Carried,
+    pub(crate) carried: &'a Carried,
     /// The other column, where the server moves it to the present time by then.
     pub(crate) moving: Option<String>,
 }
@@ -68,10 +67,9 @@ pub(crate) fn carried(
             return Err(refusal!(IndexRebuildBlocks(name, found)));
         }
         for (part, known) in key.parts.iter_mut().zip(&mut key.columns) {
-            if known.as_ref().is_some_and(|known| same(known, column)) {
-                let rest = known.as_ref().map(|known| part[q(known).len()..].to_owned()).unwrap_or_default();
-                *part = format!("{}{rest}", q(other));
-                *known = Some(other.to_owned());
+            if let Some(known) = known.as_mut().filter(|known| same(known, column)) {
+                part.replace_range(..q(known).len(), &q(other));
+                other.clone_into(known);
             }
         }
         key.name = Some(naming(name));
@@ -90,12 +88,8 @@ pub(crate) fn carried(
 pub(crate) fn implicit_defaults(found: &Found) -> impl Iterator<Item = Hazard> {
     let has_one =
         |column: &&Column| column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
-    found
-        .table
-        .columns
-        .iter()
-        .filter(has_one)
-        .map(|column| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
+    let columns = found.table.columns.iter().filter(has_one);
+    columns.map(|column| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
 }
 
 /// Refuses what cannot have a shadow.
@@ -130,30 +124,21 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(
 
 /// A foreign key of any table that points at this one: its table and its name.
 pub(crate) fn pointing_at(rule: &Rule<'_>, target: &str, column: Option<&str>) -> Option<(String, String)> {
-    rule.catalog.schema.tables.iter().find_map(|(table, known)| {
-        let keys = schema::foreign_keys(known);
-        let hits = |key: &ForeignKey| {
-            key.target == target && column.is_none_or(|column| includes(&key.target_columns, column))
-        };
-        keys.into_iter().find(|(_, key)| hits(key)).map(|(name, _)| (table.clone(), name))
-    })
+    let mut keys = schema::foreign_keys_to(rule.catalog, target);
+    let (table, name, _) =
+        keys.find(|(.., key)| column.is_none_or(|column| includes(&key.target_columns, column)))?;
+    Some((table.clone(), name))
 }
 
 /// A view, trigger, check, default or computed column that uses the column.
 pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
     let table = &found.table;
-    let computed = table.columns.iter().find(|known| {
-        let is_other = !same(&known.name, column);
-        let checks = Attributes::of(known).check.is_some_and(|check| mentions(check, column));
-        is_other && (checks || known.generated.as_deref().is_some_and(|text| mentions(text, column)))
-    });
-    let default = table.columns.iter().find(|known| {
-        !same(&known.name, column) && known.default.as_deref().is_some_and(|text| mentions(text, column))
-    });
-    let check = table
-        .constraints
-        .iter()
-        .find(|(_, known)| known.kind == ConstraintKind::Check && mentions(&known.definition, column));
+    let uses = |text: Option<&str>| text.is_some_and(|text| mentions(text, column));
+    let others = || table.columns.iter().filter(|known| !same(&known.name, column));
+    let computed = others().find(|known| uses(Attributes::of(known).check) || uses(known.generated.as_deref()));
+    let default = others().find(|known| uses(known.default.as_deref()));
+    let mut checks = table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
+    let check = checks.find(|(_, known)| mentions(&known.definition, column));
     let trigger = table.triggers.iter().find(|(_, text)| mentions(text, column));
     let partition = Options::of(table).partitioning.filter(|by| mentions(by.text, column));
     computed
@@ -178,18 +163,15 @@ pub(crate) fn used_by(rule: &Rule<'_>, table: &str, column: Option<&str>) -> Opt
 
 /// The steps that make the second column, all of its rows filled and everything on it.
 pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn, Refused> {
-    let Shadow { found, new, .. } = shadow;
+    let Shadow { found, new, shown, .. } = shadow;
     let (table, target) = (&found.name, rule.target);
-    let shown = &shadow.shown;
-    let add = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-    let mut make = vec![rule.alter(table, add, algorithm::add_column(target, new.position.is_some()))];
+    let mut make = vec![rule.alter(table, new.adding(), algorithm::add_column(target, new.position.is_some()))];
     if let Some(default) = &shadow.default {
         let clause = column::set_default(target.engine, new, default);
         make.push(rule.alter(table, clause, Algorithm::Instant));
     }
-    make.extend(sync::create(shadow.triggers));
-    let mut unmake = sync::drop(shadow.triggers);
-    unmake.push(algorithm::dropped(rule, found, &new.name));
+    make.extend(shadow.triggers.create.clone());
+    let unmake = [shadow.triggers.drop.clone(), vec![algorithm::dropped(rule, found, &new.name)]].concat();
     let why = "The new form beside the old one; triggers write each when a client writes the other.";
     let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why).as_scaffolding().unmerged();
     let add = algorithm::with_room_for_versions(add, target, table);
@@ -199,9 +181,8 @@ pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn
     let indexes = shadow.carried.indexes.iter().map(|key| {
         let name = key.name.as_deref().unwrap_or_default();
         let clauses = [format!("ADD {}", key.written(name)), format!("DROP INDEX {}", q(name))];
-        let [add, drop] = clauses.map(|clause| rule.alter(table, clause, Algorithm::NoCopy));
-        let step = step(format!("index {name} of {table}"), Phase::Validate, add, drop).holds(table, ONLINE);
-        step.goes_through(found.rows).why("What the old form has, the new one has too; built online.")
+        rule.altering(found, format!("index {name} of {table}"), Phase::Validate, clauses, [Algorithm::NoCopy; 2])
+            .why("What the old form has, the new one has too; built online.")
     });
     let foreign =
         shadow.carried.foreign_keys.iter().map(|(name, key)| foreign_key(rule, table, name, key, found.rows));
@@ -210,41 +191,28 @@ pub(crate) fn build(rule: &Rule<'_>, shadow: &Shadow<'_>) -> Result<ShadowColumn
 
 /// A foreign key of a table whose rows are known to have their parents.
 pub(crate) fn foreign_key(rule: &Rule<'_>, table: &str, name: &str, key: &ForeignKey, rows: Option<u64>) -> Draft {
-    let clause = format!("ADD CONSTRAINT {} {}", q(name), key.definition());
-    added(rule, table, (name, key), &clause, rows)
+    added(rule, table, name, key, &key.adding(name)).goes_through(rows)
 }
 
 /// The step that takes a foreign key of the table away, and brings it back.
 pub(crate) fn without(rule: &Rule<'_>, found: &Found, name: &str, key: &ForeignKey, rows: Option<u64>) -> Draft {
     let clause = constraint::adding_again(&found.table, name, key);
-    added(rule, &found.name, (name, key), &clause, rows).reversed()
+    added(rule, &found.name, name, key, &clause).goes_through(rows).reversed()
 }
 
-fn added(
-    rule: &Rule<'_>,
-    table: &str,
-    (name, key): (&str, &ForeignKey),
-    clause: &str,
-    rows: Option<u64>,
-) -> Draft {
-    let drop = format!("DROP FOREIGN KEY {}", q(name));
-    let drop = rule.alter(table, drop, Algorithm::NoCopy);
-    let forward = constraint::unchecked(rule, table, clause);
-    step(format!("add {name} of {table}"), Phase::Validate, forward, drop)
-        .holds(table, ONLINE)
-        .holds(&key.target, EXCLUSIVE)
-        .goes_through(rows)
-        .why("What points from the old form points from the new one too: both hold the same, so nothing is checked again.")
+fn added(rule: &Rule<'_>, table: &str, name: &str, key: &ForeignKey, clause: &str) -> Draft {
+    let (add, drop) = (constraint::unchecked(rule, table, clause), constraint::key_dropped(rule, table, name));
+    let why = "What points from the old form points from the new one too: both hold the same, so nothing is checked again.";
+    let step = step(format!("add {name} of {table}"), Phase::Validate, add, drop);
+    step.holds(table, ONLINE).holds(&key.target, EXCLUSIVE).why(why)
 }
 
 /// Gives what was carried its own names, now that they are free.
 pub(crate) fn renamed(rule: &Rule<'_>, found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
     let table = &found.name;
     let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
-    let drop = |name: &str| rule.alter(table, format!("DROP FOREIGN KEY {}", q(name)), Algorithm::NoCopy);
-    let add = |name: &str, key: &ForeignKey| {
-        constraint::unchecked(rule, table, &format!("ADD CONSTRAINT {} {}", q(name), key.definition()))
-    };
+    let drop = |name: &str| constraint::key_dropped(rule, table, name);
+    let add = |name: &str, key: &ForeignKey| constraint::unchecked(rule, table, &key.adding(name));
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     for (key, wanted) in own.indexes.iter().zip(&wanted.indexes) {
         let (from, to) = (key.name.clone().unwrap_or_default(), wanted.name.clone().unwrap_or_default());

@@ -4,55 +4,25 @@ use crate::name::joined;
 use crate::rules::mysql::text::{self, Kind, Reader, content, literal};
 use lockstep_core::Engine;
 
-/// A type as it was written, with what may stand behind it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Written {
-    /// As the server prints it.
-    pub(crate) printed: String,
-    /// `JSON`, which MariaDB keeps as text with a check.
-    pub(crate) is_json: bool,
-    /// `SERIAL`: an unsigned bigint that counts, NOT NULL and UNIQUE.
-    pub(crate) is_serial: bool,
-    /// `NATIONAL`, which is a character set.
-    pub(crate) is_national: bool,
-}
-
-/// Reads a type.
-pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<Written> {
-    let mut is_national = reader.word("national");
-    let mut name = reader.name()?.to_lowercase();
-    if ["nchar", "nvarchar"].contains(&name.as_str()) {
-        is_national = true;
-        name.remove(0);
-    }
-    let two = |reader: &mut Reader<'_>, word: &str| reader.word(word);
-    name = match name.as_str() {
-        "double" if two(reader, "precision") => "double".to_owned(),
-        "char" | "character" if reader.word("varying") => "varchar".to_owned(),
-        "long" if two(reader, "varchar") => "mediumtext".to_owned(),
-        "long" if two(reader, "varbinary") => "mediumblob".to_owned(),
-        _ => name,
+/// Reads a type, and returns it as the server prints it.
+pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<String> {
+    let written = reader.name()?.to_lowercase();
+    let name = if ["nchar", "nvarchar"].contains(&written.as_str()) { &written[1..] } else { &written };
+    let name = match name {
+        "double" if reader.word("precision") => "double",
+        "char" | "character" if reader.word("varying") => "varchar",
+        "long" if reader.word("varchar") => "mediumtext",
+        "long" if reader.word("varbinary") => "mediumblob",
+        name => name,
     };
     let arguments = reader.group().map(|group| arguments(&group));
-    let (mut unsigned, mut zerofill) = (false, false);
-    loop {
-        if reader.word("unsigned") {
-            unsigned = true;
-        } else if reader.word("zerofill") {
-            (unsigned, zerofill) = (true, true);
-        } else if !reader.word("signed") {
-            break;
-        }
-    }
-    let mut printed = base(engine, &name, arguments, unsigned, zerofill);
-    if unsigned {
-        printed.push_str(" unsigned");
-    }
-    if zerofill {
-        printed.push_str(" zerofill");
-    }
-    let is_serial = name == "serial";
-    Some(Written { printed, is_json: name == "json", is_serial, is_national })
+    let signs = Vec::from_iter(std::iter::from_fn(|| reader.one_of(&["signed", "unsigned", "zerofill"])));
+    let zerofill = signs.contains(&"zerofill");
+    let unsigned = zerofill || signs.contains(&"unsigned");
+    let mut printed = base(engine, name, arguments, unsigned, zerofill);
+    printed.extend(unsigned.then_some(" unsigned"));
+    printed.extend(zerofill.then_some(" zerofill"));
+    Some(printed)
 }
 
 fn arguments(group: &Reader<'_>) -> String {
@@ -76,18 +46,15 @@ fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, z
         "float4" => "float",
         "character" => "char",
         "varcharacter" | "varchar2" => "varchar",
-        "serial" => {
-            return if engine == Engine::Mariadb { "bigint(20) unsigned" } else { "bigint unsigned" }.to_owned();
-        }
+        "serial" if engine == Engine::Mariadb => return "bigint(20) unsigned".to_owned(),
+        "serial" => return "bigint unsigned".to_owned(),
         "json" if engine == Engine::Mariadb => "longtext",
         other => other,
     };
     let width = |signed: &str, other: &str| if unsigned { other.to_owned() } else { signed.to_owned() };
     let arguments = match (name, arguments) {
         ("tinyint", Some(width)) if width == "1" => Some(width),
-        ("tinyint" | "smallint" | "mediumint" | "int" | "bigint", given) if engine == Engine::Mysql => {
-            given.filter(|_| zerofill)
-        }
+        (_, given) if is_integer(name) && engine == Engine::Mysql => given.filter(|_| zerofill),
         ("tinyint", None) => Some(width("4", "3")),
         ("smallint", None) => Some(width("6", "5")),
         ("mediumint", None) => Some(width("9", "8")),
@@ -103,10 +70,7 @@ fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, z
         ("text" | "blob", Some(_)) => None,
         (_, given) => given,
     };
-    match arguments {
-        Some(arguments) => format!("{name}({arguments})"),
-        None => name.to_owned(),
-    }
+    arguments.map_or_else(|| name.to_owned(), |arguments| format!("{name}({arguments})"))
 }
 
 /// What a printed type is made of: its name, what stands in its brackets, what stands behind.
@@ -126,10 +90,20 @@ pub(crate) fn is_text(printed: &str) -> bool {
 }
 
 pub(crate) fn is_number(printed: &str) -> bool {
-    matches!(
-        parts(printed).0,
-        "tinyint" | "smallint" | "mediumint" | "int" | "bigint" | "decimal" | "float" | "double" | "year"
-    )
+    is_integer(printed) || is_float(printed) || matches!(parts(printed).0, "decimal" | "year")
+}
+
+pub(crate) fn is_integer(printed: &str) -> bool {
+    matches!(parts(printed).0, "tinyint" | "smallint" | "mediumint" | "int" | "bigint")
+}
+
+pub(crate) fn is_float(printed: &str) -> bool {
+    matches!(parts(printed).0, "float" | "double")
+}
+
+/// True for the one type whose text depends on the session's time zone.
+pub(crate) fn is_timestamp(printed: &str) -> bool {
+    parts(printed).0 == "timestamp"
 }
 
 /// What the server itself puts into a NOT NULL column without a default when rows come into being without it, as a default that can
@@ -140,9 +114,8 @@ pub(crate) fn implicit(engine: Engine, printed: &str) -> Option<String> {
     match name {
         _ if is_number(printed) => Some("0".to_owned()),
         "bit" => Some("b'0'".to_owned()),
-        "char" | "varchar" | "binary" | "varbinary" => Some("''".to_owned()),
-        "enum" => Some(enum_values(arguments).into_iter().next()?),
-        "set" => Some("''".to_owned()),
+        "char" | "varchar" | "binary" | "varbinary" | "set" => Some("''".to_owned()),
+        "enum" => enum_values(arguments).into_iter().next(),
         "time" => Some("'00:00:00'".to_owned()),
         _ if (name.ends_with("text") || name.ends_with("blob")) && is_mariadb => Some("''".to_owned()),
         _ => None,
@@ -170,20 +143,16 @@ pub(crate) fn printed_default(engine: Engine, data_type: &str, written: &str) ->
             (_, digits) => format!("current_timestamp({digits})"),
         });
     }
-    let text = if written.starts_with(['\'', '"']) { content(written) } else { written.to_owned() };
-    let is_literal = written.starts_with(['\'', '"']) || text.parse::<f64>().is_ok();
+    let is_quoted = written.starts_with(['\'', '"']);
     let text = match lower.as_str() {
         "true" => "1".to_owned(),
         "false" => "0".to_owned(),
-        _ => text,
+        _ if is_quoted => content(written),
+        _ => written.to_owned(),
     };
-    if engine == Engine::Mysql {
-        return Some(if is_literal || text != written { literal(&text) } else { text });
-    }
-    if is_number(data_type) || (!is_literal && text == written) {
-        return Some(text);
-    }
-    Some(literal(&text))
+    let is_literal = is_quoted || text.parse::<f64>().is_ok();
+    // MariaDB prints the defaults of numeric columns without quotes.
+    Some(if is_literal && (engine == Engine::Mysql || !is_number(data_type)) { literal(&text) } else { text })
 }
 
 /// True when a default is the same for all rows of a statement: a literal, or the time at which the statement began.
@@ -218,7 +187,7 @@ mod tests {
 
     fn printed(engine: Engine, sql: &str) -> String {
         let list = tokens(sql);
-        read(engine, &mut Reader::over(sql, &list)).unwrap().printed
+        read(engine, &mut Reader::over(sql, &list)).unwrap()
     }
 
     #[test]

@@ -1,8 +1,7 @@
-//! Keys, foreign keys and checks: as they are written, and as the catalog has them.
+//! Keys and foreign keys: as they are written, and as the catalog has them.
 
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::text::{self, Reader, q_list};
-use crate::rules::reader::Lexeme;
 use sqlparser::ast::ReferentialAction;
 
 /// What kind of key it is.
@@ -41,82 +40,20 @@ pub(crate) struct ForeignKey {
     pub(crate) on_update: Option<ReferentialAction>,
 }
 
-/// What stands in the brackets of CREATE TABLE beside columns.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Constraint {
-    Key(Key),
-    ForeignKey(ForeignKey),
-    Check { name: Option<String>, expression: String, behind: String },
-}
-
-/// Reads a key or constraint; `None` when it is a column, or unknown.
-pub(crate) fn read(reader: &mut Reader<'_>) -> Option<Constraint> {
-    let mut name = None;
-    if reader.word("constraint") {
-        let is_named = !["primary", "unique", "foreign", "check"].iter().any(|word| reader.is_word(word));
-        name = if is_named { Some(reader.name()?) } else { None };
-    }
-    if reader.words(&["primary", "key"]) {
-        return rest_of_key(reader, KeyKind::Primary, None).map(Constraint::Key);
-    }
-    if reader.words(&["foreign", "key"]) {
-        reader.words(&["if", "not", "exists"]);
-        let index = if reader.is_symbol("(") { None } else { reader.name() };
-        let columns = names(&reader.group()?)?;
-        return references(reader, name.or(index), columns).map(Constraint::ForeignKey);
-    }
-    if reader.is_word("check") && reader.rest.get(1).is_some_and(|next| next.is_symbol("(")) {
-        reader.skip();
-        let expression = reader.group()?.text().to_owned();
-        let behind = reader.take(reader.rest.len()).text().to_owned();
-        return Some(Constraint::Check { name, expression, behind });
-    }
-    let kind = kind(reader)?;
-    rest_of_key(reader, kind, name).map(Constraint::Key)
-}
-
-/// `UNIQUE KEY`, `INDEX`, ... What could be a column's name is one.
-fn kind(reader: &mut Reader<'_>) -> Option<KeyKind> {
-    let before = *reader;
-    for (word, kind) in
-        [("unique", KeyKind::Unique), ("fulltext", KeyKind::Fulltext), ("spatial", KeyKind::Spatial)]
-    {
-        if reader.word(word) {
-            if !reader.word("key") {
-                reader.word("index");
-            }
-            return Some(kind);
-        }
-    }
-    if (reader.word("key") || reader.word("index")) && before.rest[0].kind == text::Kind::Word {
-        return Some(KeyKind::Plain);
-    }
-    *reader = before;
-    None
-}
-
 /// What stands behind `UNIQUE KEY` or the like: name, columns, options.
 pub(crate) fn rest_of_key(reader: &mut Reader<'_>, kind: KeyKind, constraint: Option<String>) -> Option<Key> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let mut options = Vec::new();
-    let mut name = None;
-    if !reader.is_symbol("(") && !reader.is_word("using") {
-        name = Some(reader.name()?);
-    }
-    if reader.word("using") {
-        options.push(format!("USING {}", reader.name()?));
-    }
-    let group = reader.group()?;
-    let (mut parts, mut columns) = (Vec::new(), Vec::new());
-    for mut item in group.items() {
-        let (part, column) = part(&mut item)?;
-        parts.push(part);
-        columns.push(column);
-    }
-    options.push(reader.take(reader.rest.len()).text().to_owned());
-    options.retain(|option| !option.is_empty());
-    let name = if kind == KeyKind::Primary { Some("PRIMARY".to_owned()) } else { name.or(constraint) };
-    Some(Key { kind, name, if_not_exists, parts, columns, options: options.join(" ") })
+    let name = if reader.is_symbol("(") || reader.is_word("using") { constraint } else { Some(reader.name()?) };
+    let using = using(reader)?;
+    let (parts, columns) = reader.group()?.items().iter_mut().map(part).collect::<Option<_>>()?;
+    let options = format!("{using}{}", reader.take_text()).trim_end().to_owned();
+    let name = if kind == KeyKind::Primary { Some("PRIMARY".to_owned()) } else { name };
+    Some(Key { kind, name, if_not_exists, parts, columns, options })
+}
+
+/// `USING BTREE` with a space after it, or nothing.
+pub(crate) fn using(reader: &mut Reader<'_>) -> Option<String> {
+    Some(if reader.word("using") { format!("USING {} ", reader.name()?) } else { String::new() })
 }
 
 fn part(item: &mut Reader<'_>) -> Option<(String, Option<String>)> {
@@ -136,13 +73,8 @@ pub(crate) fn references(
     name: Option<String>,
     columns: Vec<String>,
 ) -> Option<ForeignKey> {
-    if !reader.word("references") {
-        return None;
-    }
+    reader.word("references").then_some(())?;
     let target = reader.name()?;
-    if reader.is_symbol(".") {
-        return None;
-    }
     let target_columns = names(&reader.group()?)?;
     let (mut on_delete, mut on_update) = (None, None);
     loop {
@@ -166,17 +98,32 @@ fn rule(reader: &mut Reader<'_>) -> Option<Option<ReferentialAction>> {
     Some((!matches!(action, NoAction | Restrict)).then_some(action))
 }
 
-fn names(group: &Reader<'_>) -> Option<Vec<String>> {
-    let name = |mut item: Reader<'_>| {
-        let name = item.name();
-        // A length, which a foreign key does not have, is not looked at.
-        item.group();
-        name
-    };
-    group.items().into_iter().map(name).collect()
+/// The name with which each item begins.
+pub(crate) fn names(group: &Reader<'_>) -> Option<Vec<String>> {
+    group.items().iter_mut().map(Reader::name).collect()
+}
+
+/// `UNIQUE`, `FULLTEXT` or `SPATIAL`, if one is next.
+pub(crate) fn kind(reader: &mut Reader<'_>) -> KeyKind {
+    match reader.one_of(&["unique", "fulltext", "spatial"]) {
+        Some("unique") => KeyKind::Unique,
+        Some("fulltext") => KeyKind::Fulltext,
+        Some(_) => KeyKind::Spatial,
+        None => KeyKind::Plain,
+    }
 }
 
 impl Key {
+    /// Reads a key of any kind. `constraint` is the name that stood before it.
+    pub(crate) fn read(reader: &mut Reader<'_>, constraint: Option<String>) -> Option<Self> {
+        if reader.words(&["primary", "key"]) {
+            return rest_of_key(reader, KeyKind::Primary, None);
+        }
+        let kind = kind(reader);
+        (reader.one_of(&["key", "index"]).is_some() || kind != KeyKind::Plain).then_some(())?;
+        rest_of_key(reader, kind, constraint)
+    }
+
     /// A key on whole columns.
     pub(crate) fn on(kind: KeyKind, name: Option<String>, columns: &[String]) -> Self {
         let (parts, columns) = columns.iter().map(|column| (q(column), Some(column.clone()))).unzip();
@@ -218,6 +165,19 @@ impl Key {
 }
 
 impl ForeignKey {
+    /// Reads `FOREIGN KEY ...`. `constraint` is the name that stood before it.
+    pub(crate) fn read(reader: &mut Reader<'_>, constraint: Option<String>) -> Option<Self> {
+        reader.words(&["foreign", "key"]).then_some(())?;
+        reader.words(&["if", "not", "exists"]);
+        let (index, columns) = (reader.name(), names(&reader.group()?)?);
+        references(reader, constraint.or(index), columns)
+    }
+
+    /// The clause that adds it under this name.
+    pub(crate) fn adding(&self, name: &str) -> String {
+        format!("ADD CONSTRAINT {} {}", q(name), self.definition())
+    }
+
     /// As the catalog has it.
     pub(crate) fn definition(&self) -> String {
         let (columns, there) = (q_list(&self.columns), q_list(&self.target_columns));
@@ -234,21 +194,11 @@ impl ForeignKey {
 
     /// Reads the catalog's definition.
     pub(crate) fn of(name: &str, definition: &str) -> Option<Self> {
-        let tokens = text::tokens(definition);
-        let mut reader = Reader::over(definition, &tokens);
-        match read(&mut reader)? {
-            Constraint::ForeignKey(key) => Some(Self { name: Some(name.to_owned()), ..key }),
-            _ => None,
-        }
+        Self::read(&mut Reader::over(definition, &text::tokens(definition)), Some(name.to_owned()))
     }
 }
 
 /// Reads the catalog's definition of an index.
 pub(crate) fn of_index(definition: &str) -> Option<Key> {
-    let tokens = text::tokens(definition);
-    let mut reader = Reader::over(definition, &tokens);
-    match read(&mut reader)? {
-        Constraint::Key(key) => Some(key),
-        _ => None,
-    }
+    Key::read(&mut Reader::over(definition, &text::tokens(definition)), None)
 }

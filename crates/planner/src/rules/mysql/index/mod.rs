@@ -1,7 +1,6 @@
 //! Indexes: built and dropped online.
 
 pub(crate) mod key;
-pub(crate) mod primary_key;
 
 use crate::draft::Draft;
 use crate::name::{self, backquote as q};
@@ -10,40 +9,23 @@ use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
 use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
-use crate::rules::mysql::text::{Reader, same};
+use crate::rules::mysql::text::{Reader, q_list, same};
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Index, Table};
-use lockstep_core::step::{ClientRequirement, Phase};
-
-/// `UNIQUE INDEX`, `INDEX`, ... behind CREATE.
-pub(crate) fn kind(reader: &mut Reader<'_>) -> Option<KeyKind> {
-    for (words, kind) in [
-        (&["unique", "index"][..], KeyKind::Unique),
-        (&["fulltext", "index"], KeyKind::Fulltext),
-        (&["spatial", "index"], KeyKind::Spatial),
-        (&["index"], KeyKind::Plain),
-    ] {
-        if reader.words(words) {
-            return Some(kind);
-        }
-    }
-    None
-}
+use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 
 /// CREATE INDEX as a clause of ALTER TABLE, and the table.
 pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Result<(String, Clause), Refused> {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
     let name = reader.name().ok_or(Unreadable)?;
-    let using =
-        if reader.word("using") { format!("USING {} ", reader.name().ok_or(Unreadable)?) } else { String::new() };
+    let using = key::using(&mut reader).ok_or(Unreadable)?;
     reader.expect(&["on"])?;
     let table = table_name(&mut reader)?;
-    let end = reader.find(&["algorithm", "lock", "wait", "nowait"]).unwrap_or(reader.rest.len());
-    let mut reader = reader.take(end);
+    let mut reader = reader.take_until(&["algorithm", "lock", "wait", "nowait"]);
     let mut key = key::rest_of_key(&mut reader, kind, None).ok_or(Unreadable)?;
     key.options = format!("{using}{}", key.options).trim().to_owned();
     (key.name, key.if_not_exists) = (Some(name), if_not_exists);
@@ -76,14 +58,10 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     if algorithm::is_of_expression(rule.target.engine, key) {
         return Err(refusal!(ExpressionIndexBlocks(found)));
     }
-    let named = Key { name: Some(name.clone()), ..key.clone() };
-    schema::put_key(rule.table_mut(found), &named);
-    let orders = becomes_order(found, &named);
-    let mut drafts = on(found, vec![built(rule, found, &named, &name, orders)]);
-    if orders {
-        drafts.warn(hazard!(RollbackCopiesKeyless(found)));
-    }
-    Ok(drafts.of_columns(&[]))
+    schema::put_key(rule.table_mut(found), key);
+    let orders = becomes_order(found, key);
+    let drafts = on(found, vec![built(rule, found, key, &name, orders)]);
+    Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless(found)))).of_columns(&[]))
 }
 
 /// True when the rows get the order of this key; until now they have none.
@@ -95,34 +73,30 @@ fn becomes_order(found: &Found, key: &Key) -> bool {
 }
 
 fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) -> Draft {
-    let alter = |clause: String, algorithm| vec![rule.alter(found, clause, algorithm)];
-    let (there, back) =
+    let (algorithm, back) =
         if orders { (Algorithm::Inplace, Algorithm::Copy) } else { (Algorithm::NoCopy, Algorithm::NoCopy) };
-    let parents = given_up(rule.target.engine, &found.table, key);
-    let undone = undone(rule.target.engine, &found.name, &found.table, key, name).into_iter();
-    let revert = undone.flat_map(|clause| match back {
-        Algorithm::NoCopy if !parents.is_empty() => constraint::unchecked(rule, &found.name, &clause),
-        back => alter(clause, back),
+    let given_up = given_up(rule.target.engine, &found.table, key);
+    let forward = rule.alter(found, format!("ADD {}", key.written(name)), algorithm);
+    let revert = undone(&found.name, &given_up, name).into_iter().flat_map(|clause| match back {
+        Algorithm::NoCopy if !given_up.is_empty() => constraint::unchecked(rule, &found.name, &clause),
+        back => vec![rule.alter(found, clause, back)],
     });
-    let revert: Vec<String> = revert.collect();
-    let mut step = step(
-        format!("index {name} of {found}"),
-        Phase::Expand,
-        alter(format!("ADD {}", key.written(name)), there),
-        revert,
-    )
-    .holds(found, ONLINE)
-    .goes_through(found.rows)
-    .why("Built online.");
-    for (foreign, _) in parents.iter().filter(|(foreign, _)| foreign.target != found.name) {
-        step = step.holds(&foreign.target, EXCLUSIVE);
-    }
-    if key.kind == KeyKind::Unique {
-        step.step.phase = Phase::Validate;
-        step.require(key.plain_columns().map(|columns| constraint::duplicates(&found.name, &columns)));
-        step.why = "Built online; the server stops where it meets two rows that are the same.".to_owned();
-    }
-    step
+    let (phase, why) = match key.kind {
+        KeyKind::Unique => {
+            (Phase::Validate, "Built online; the server stops where it meets two rows that are the same.")
+        }
+        _ => (Phase::Expand, "Built online."),
+    };
+    let parents = given_up.iter().map(|(foreign, _)| &foreign.target).filter(|target| **target != found.name);
+    let mut step = step(format!("index {name} of {found}"), phase, forward, Vec::from_iter(revert));
+    step.require(no_duplicates(found, key));
+    step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE).goes_through(found.rows).why(why)
+}
+
+/// The precondition of a unique key on plain columns.
+fn no_duplicates(found: &Found, key: &Key) -> Option<Assertion> {
+    let columns = key.plain_columns().filter(|_| key.kind == KeyKind::Unique)?;
+    Some(constraint::duplicates(&found.name, &columns))
 }
 
 /// Foreign keys whose index the server itself made and gives up when the new one serves as well, each with that index. One that a person
@@ -140,9 +114,7 @@ pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(
             let columns = schema::columns_of(index);
             begins(&columns) && !schema::has_index_for(table, &columns, Some(name.as_str()))
         });
-        if let Some((name, _)) = made {
-            given_up.push((foreign, name.as_str()));
-        }
+        given_up.extend(made.map(|(name, _)| (foreign, name.as_str())));
     }
     given_up
 }
@@ -150,9 +122,9 @@ pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(
 /// What drops a new index, as the clauses of one statement or two. Foreign keys are recreated with it, so that the server makes their
 /// indexes again, too: under another name first, as one name cannot go and come in one statement. The server calls the index by what
 /// stands where a constraint's name does.
-fn undone(engine: Engine, table_name: &str, table: &Table, key: &Key, name: &str) -> Vec<String> {
+fn undone(table_name: &str, given_up: &[(ForeignKey, &str)], name: &str) -> Vec<String> {
     let (mut first, mut second) = (Vec::new(), Vec::new());
-    for (foreign, index) in given_up(engine, table, key) {
+    for (foreign, index) in given_up {
         let own = foreign.name.as_deref().unwrap_or_default();
         let between = name::own("again", &[table_name, own]);
         let add = |index: &str, own: &str| {
@@ -167,8 +139,7 @@ fn undone(engine: Engine, table_name: &str, table: &Table, key: &Key, name: &str
 }
 
 pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((name, known)) = schema::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
-    else {
+    let Some((name, known)) = schema::index(&found.table, name) else {
         if if_exists {
             return Ok(nothing(found, hazard!(LacksIndex(found, name))));
         }
@@ -177,25 +148,21 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
         }
         return Err(refusal!(NoIndexToDrop(found, name)));
     };
-    refuse_needed(rule, found, &name)?;
-    if known.unique && schema::may_order_rows(&found.table, &schema::columns_of(&known)) {
+    refuse_needed(rule, found, name)?;
+    if known.unique && schema::may_order_rows(&found.table, &schema::columns_of(known)) {
         return Err(refusal!(DropClusteredIndex(found, name)));
     }
-    rule.table_mut(found).indexes.remove(&name);
-    let step = dropped(rule, found, &name, &known);
+    rule.table_mut(found).indexes.remove(name);
+    let step = dropped(rule, found, name, known);
     Ok(on(found, vec![step]).with_hazards(known.unique.then(|| hazard!(UpsertDuplicates(name)))))
 }
 
 /// A step that drops an index, and builds it again when it is undone.
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index) -> Draft {
-    let alter = |clause: String, algorithm| vec![rule.alter(found, clause, algorithm)];
+    let forward = rule.alter(found, format!("DROP INDEX {}", q(name)), Algorithm::NoCopy);
+    let revert = rule.alter(found, format!("ADD {}", known.definition), building(rule, known));
     let mut step = found
-        .ddl(
-            format!("drop index {name} of {found}"),
-            Phase::Contract,
-            alter(format!("DROP INDEX {}", q(name)), Algorithm::NoCopy),
-            alter(format!("ADD {}", known.definition), building(rule, known)),
-        )
+        .ddl(format!("drop index {name} of {found}"), Phase::Contract, forward, revert)
         .why("Queries that used it may be slow from here on; a rollback builds it again.");
     if !known.unique {
         // Nobody says an index's name but in a hint.
@@ -214,10 +181,8 @@ fn building(rule: &Rule<'_>, known: &Index) -> Algorithm {
 /// An index that a foreign key needs, on either side of it.
 fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refused> {
     let own = schema::foreign_keys(&found.table).into_iter().map(|(key, foreign)| (key, foreign.columns));
-    let others = rule.catalog.schema.tables.values().flat_map(schema::foreign_keys);
-    let pointing = others
-        .filter(|(_, foreign)| foreign.target == found.name)
-        .map(|(key, foreign)| (key, foreign.target_columns));
+    let pointing =
+        schema::foreign_keys_to(rule.catalog, &found.name).map(|(_, key, foreign)| (key, foreign.target_columns));
     let needs = |columns: &[String]| {
         schema::has_index_for(&found.table, columns, None)
             && !schema::has_index_for(&found.table, columns, Some(name))
@@ -230,33 +195,19 @@ fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refus
 
 /// Dropped and added under the same name, in one statement.
 pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key) -> Planned {
-    let Some((name, known)) = schema::index(&found.table, name).map(|(name, known)| (name.clone(), known.clone()))
-    else {
+    let is_online = !algorithm::blocks(key.kind) && !algorithm::is_of_expression(rule.target.engine, key);
+    let Some((name, known)) = schema::index(&found.table, name).filter(|_| is_online) else {
         return add(rule, found, key);
     };
-    if algorithm::blocks(key.kind) || algorithm::is_of_expression(rule.target.engine, key) {
-        return add(rule, found, key);
-    }
-    let old = known.definition.clone();
-    let table = rule.table_mut(found);
-    table.indexes.remove(&name);
-    schema::put_key(table, key);
-    let back = building(rule, &known);
-    let alter = |added: &str, algorithm| {
-        let clause = format!("DROP INDEX {}, ADD {added}", q(&name));
-        vec![rule.alter(found, clause, algorithm)]
-    };
-    let mut step = step(
-        format!("index {name} of {found} anew"),
-        Phase::Validate,
-        alter(&key.written(&name), Algorithm::NoCopy),
-        alter(&old, back),
-    )
-    .holds(found, ONLINE)
-    .goes_through(found.rows)
-    .why("The new one is built online, and takes the place of the old one in the same moment.");
-    let unique = key.plain_columns().filter(|_| key.kind == KeyKind::Unique);
-    step.require(unique.map(|columns| constraint::duplicates(&found.name, &columns)));
+    rule.table_mut(found).indexes.remove(name);
+    schema::put_key(rule.table_mut(found), key);
+    let clauses =
+        [&key.written(name), &known.definition].map(|added| format!("DROP INDEX {}, ADD {added}", q(name)));
+    let algorithms = [Algorithm::NoCopy, building(rule, known)];
+    let mut step = rule
+        .altering(found, format!("index {name} of {found} anew"), Phase::Validate, clauses, algorithms)
+        .why("The new one is built online, and takes the place of the old one in the same moment.");
+    step.require(no_duplicates(found, key));
     Ok(on(found, vec![step]))
 }
 
@@ -264,12 +215,42 @@ pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -
     if schema::index(&found.table, from).is_none() {
         return Err(refusal!(NoIndexToRename(found, from)));
     }
-    let clause = Clause::RenameIndex { from: from.to_owned(), to: to.to_owned() };
-    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::rename_index(rule.table_mut(found), from, to);
     let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
     let name = format!("rename index {from} of {found}");
     let step = found
         .ddl(&name, Phase::Expand, rename(from, to), rename(to, from))
         .why("Changes the server's catalog only; nobody says an index's name but in a hint.");
     Ok(on(found, vec![step]).instead_of(EXCLUSIVE.on(found)))
+}
+
+/// The primary key: added or exchanged online, in one statement.
+pub(crate) fn add_primary(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bool) -> Planned {
+    let old = schema::primary_key(&found.table);
+    if old.is_some() && !is_replaced {
+        return Err(refusal!(HasPrimaryKey(found)));
+    }
+    let columns = key.columns.iter().flatten().cloned().collect::<Vec<_>>();
+    for column in &columns {
+        if found.column(column)?.nullable {
+            return Err(refusal!(NullableKey(found.shown(column))));
+        }
+    }
+    schema::put_key(rule.table_mut(found), key);
+    let alter = |clause: String| rule.alter(found, clause, Algorithm::Inplace);
+    let (add, drop) = (format!("ADD {}", key.definition(schema::PRIMARY)), "DROP PRIMARY KEY");
+    let (forward, revert) = match old {
+        Some(old) => {
+            (alter(format!("{drop}, {add}")), alter(format!("{drop}, ADD PRIMARY KEY ({})", q_list(old))))
+        }
+        None => (alter(add), format!("ALTER TABLE {} {drop}", found.sql())),
+    };
+    let step = step(format!("primary key of {found}"), Phase::Validate, forward, revert)
+        .holds(found, ONLINE)
+        .with_precondition(constraint::duplicates(&found.name, &columns))
+        .goes_through(found.rows)
+        .why("The table is rewritten online; the server stops where it meets two rows that are the same.");
+    let hazard =
+        if old.is_some() { hazard!(UpsertDuplicates("the old key")) } else { hazard!(RollbackCopies(found)) };
+    Ok(on(found, vec![step]).with_hazard(hazard))
 }

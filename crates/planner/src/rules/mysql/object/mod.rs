@@ -2,7 +2,6 @@
 
 pub(crate) mod trigger;
 
-use crate::catalog::Known;
 use crate::draft::Drafts;
 use crate::name::backquote as q;
 use crate::rules::mysql::dialect::{Rule, step, table_name};
@@ -32,43 +31,26 @@ struct Made<'a> {
 
 fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
     let or_replace = reader.words(&["or", "replace"]);
-    let at = reader.find(&KINDS).ok_or(Unreadable)?;
-    // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before it.
-    let before = reader.take(at);
-    let kind = KINDS.into_iter().find(|kind| reader.is_word(kind)).ok_or(Unreadable)?;
-    reader.skip();
+    // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before the kind.
+    let before = reader.take_until(&KINDS);
+    let kind = reader.one_of(&KINDS).ok_or(Unreadable)?;
     let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let named = reader;
-    let name = table_name(&mut reader)?;
-    let head = options(&before);
-    let definition = format!("{head}{} {}", kind.to_uppercase(), named.text());
-    Ok(Made {
-        kind,
-        name,
-        or_replace,
-        if_not_exists,
-        names_definer: before.find(&["definer"]).is_some(),
-        rest: reader,
-        definition,
-    })
+    let definition = format!("{}{} {}", options(&before), kind.to_uppercase(), reader.text());
+    let (name, names_definer) = (table_name(&mut reader)?, before.find(&["definer"]).is_some());
+    Ok(Made { kind, name, or_replace, if_not_exists, names_definer, rest: reader, definition })
 }
 
 /// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
 fn options(before: &Reader<'_>) -> String {
     let words = before.text().to_lowercase();
-    let mut text = String::new();
-    for algorithm in ["merge", "temptable"] {
-        if words.contains("algorithm") && words.contains(algorithm) {
-            text.push_str(&format!("ALGORITHM={} ", algorithm.to_uppercase()));
-        }
-    }
-    if words.contains("invoker") {
-        text.push_str("SQL SECURITY INVOKER ");
-    }
-    if words.contains("aggregate") {
-        text.push_str("AGGREGATE ");
-    }
-    text
+    let has = |word: &str| words.contains(word);
+    let options = [
+        (has("algorithm") && has("merge"), "ALGORITHM=MERGE "),
+        (has("algorithm") && has("temptable"), "ALGORITHM=TEMPTABLE "),
+        (has("invoker"), "SQL SECURITY INVOKER "),
+        (has("aggregate"), "AGGREGATE "),
+    ];
+    options.into_iter().filter_map(|(is_given, option)| is_given.then_some(option)).collect()
 }
 
 pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
@@ -135,13 +117,12 @@ fn in_mode(engine: Engine, definition: &str, create: String) -> Vec<String> {
 
 fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let mut rest = made.rest;
-    let timing =
-        if rest.word("before") { "BEFORE" } else { rest.word("after").then_some("AFTER").ok_or(Unreadable)? };
-    let event = ["insert", "update", "delete"].into_iter().find(|event| rest.word(event)).ok_or(Unreadable)?;
+    let timing = rest.one_of(&["BEFORE", "AFTER"]).ok_or(Unreadable)?;
+    let event = rest.one_of(&["INSERT", "UPDATE", "DELETE"]).ok_or(Unreadable)?;
     rest.expect(&["on"])?;
     let table = &table_name(&mut rest)?;
     rest.expect(&["for", "each", "row"])?;
-    let (when, written) = (format!("{timing} {}", event.to_uppercase()), made.rest.text());
+    let (when, written) = (format!("{timing} {event}"), made.rest.text());
     let name = &made.name;
     let there = table_of_trigger(rule, name);
     if there.is_some() && made.if_not_exists {
@@ -150,22 +131,18 @@ fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     if there.is_some() {
         return Err(refusal!(TriggerTaken(name)));
     }
-    if rule.catalog.is_complete && rule.lacks_table(table) {
+    if rule.lacks_table(table) {
         return Err(refusal!(NoTableForTrigger(table)));
     }
-    if let Known::Table(_) = rule.catalog.table(table) {
+    if rule.has_table(table) {
         trigger::add(rule.table_mut(table), name, &when, rest);
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
-    let draft = step(
-        format!("trigger {name} of {table}"),
-        Phase::Expand,
-        format!("{verb} TRIGGER {} {written}", q(name)),
-        format!("DROP TRIGGER {}", q(name)),
-    )
-    .holds(table, EXCLUSIVE)
-    .makes("trigger", name, Some(table))
-    .why("The server notes it; rows that are there are not looked at.");
+    let (create, drop) = (format!("{verb} TRIGGER {} {written}", q(name)), format!("DROP TRIGGER {}", q(name)));
+    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, create, drop)
+        .holds(table, EXCLUSIVE)
+        .makes("trigger", name, Some(table))
+        .why("The server notes it; rows that are there are not looked at.");
     Ok(anywhere(vec![draft]).with_hazards(made.names_definer.then(|| hazard!(AgentIsDefiner("trigger", name)))))
 }
 
@@ -177,10 +154,7 @@ fn table_of_trigger(rule: &Rule<'_>, name: &str) -> Option<String> {
 
 /// What is dropped, behind DROP.
 pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let Some(kind) = KINDS.into_iter().find(|kind| reader.is_word(kind)) else {
-        return refused::of_server(&reader, "DROP");
-    };
-    reader.skip();
+    let Some(kind) = reader.one_of(&KINDS) else { return refused::of_server(&reader, "DROP") };
     let if_exists = reader.words(&["if", "exists"]);
     let mut all = Drafts::default();
     loop {
@@ -216,23 +190,21 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool
 }
 
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
+    let drop = format!("DROP TRIGGER {}", q(name));
     let Some(table) = table_of_trigger(rule, name) else {
         if if_exists && rule.catalog.is_complete {
             return Ok(nothing_at_all(hazard!(Absent("trigger", name))));
         }
         let revert = rule.statement.revert_or(refusal!(UnknownTrigger(name)))?;
-        let drop = vec![format!("DROP TRIGGER {}", q(name))];
-        return Ok(anywhere(vec![
-            step(format!("drop trigger {name}"), Phase::Expand, drop, revert).why("It does no more from here on."),
-        ]));
+        let dropped = step(format!("drop trigger {name}"), Phase::Expand, drop, revert);
+        return Ok(anywhere(vec![dropped.why("It does no more from here on.")]));
     };
     let back = trigger::remove(rule.target.engine, rule.table_mut(&table), &table, name);
     let back = rule.statement.directed_revert().unwrap_or(back);
-    let dropped =
-        step(format!("drop trigger {name} of {table}"), Phase::Expand, format!("DROP TRIGGER {}", q(name)), back)
-            .holds(&table, EXCLUSIVE)
-            .drops_object("trigger", name, Some(&table))
-            .why("It does no more from here on; rows that are there are not looked at.");
+    let dropped = step(format!("drop trigger {name} of {table}"), Phase::Expand, drop, back)
+        .holds(&table, EXCLUSIVE)
+        .drops_object("trigger", name, Some(&table))
+        .why("It does no more from here on; rows that are there are not looked at.");
     Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner(name))))
 }
 

@@ -1,16 +1,15 @@
 //! ALTER TABLE: clause by clause, each as safe steps of its own.
 
 use crate::catalog::Known;
-use crate::draft::Drafts;
+use crate::draft::{Drafts, one_by_one};
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, table_name};
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::index::{self, primary_key};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::text::{Reader, same};
-use crate::rules::mysql::{apply_clause, constraint, refused, revert_clause, schema};
+use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Table;
@@ -145,13 +144,9 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
             touches.push(to.clone());
         }
     }
-    let forward = vec![rule.statement.sql.clone()];
-    let mut step = found
-        .ddl(format!("alter {found}"), Phase::Expand, forward, undone.clone())
-        .why("The table is new: nobody waits for it.");
-    if undone.is_empty() {
-        step.step.revert = Some(Action::Nothing);
-    }
+    let revert = if undone.is_empty() { Action::Nothing } else { one_by_one(undone) };
+    let step = found.ddl(format!("alter {found}"), Phase::Expand, rule.statement.sql.clone(), None);
+    let step = step.reverted_by(revert).why("The table is new: nobody waits for it.");
     Ok(Drafts { touches, ..on(found, vec![step]) })
 }
 
@@ -170,13 +165,8 @@ fn refuse_absent(found: &Found, table: &Table, clause: &Clause) -> Result<(), Re
 /// The order in which nothing is missing when its turn comes. What is dropped for good comes last, when nothing depends on it.
 fn pass(clause: &Clause, all: &[Clause]) -> u8 {
     match clause {
-        Clause::DropColumn { name, .. } => {
-            if clause::adds(all, name) {
-                0
-            } else {
-                7
-            }
-        }
+        Clause::DropColumn { name, .. } if clause::adds(all, name) => 0,
+        Clause::DropColumn { .. } => 7,
         Clause::DropForeignKey { .. } | Clause::DropConstraint { .. } => 0,
         Clause::AddColumn { .. } => 1,
         Clause::Change { .. } | Clause::RenameColumn { .. } | Clause::Default { .. } => 2,
@@ -190,10 +180,8 @@ fn pass(clause: &Clause, all: &[Clause]) -> u8 {
 
 fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, heavy: Heavy) -> Planned {
     let mut all = Drafts::default();
-    let pairs = redefined(&mut clauses);
-    for (dropped, key) in pairs {
-        let found = rule.found(name)?;
-        all.append(index::replaced(rule, &found, &dropped, &key)?);
+    while let Some((dropped, key)) = take_redefined(&mut clauses) {
+        all.append(index::replaced(rule, &rule.found(name)?, &dropped, &key)?);
     }
     let has_new_key = |clause: &Clause| matches!(clause, Clause::AddKey(key) if key.kind == KeyKind::Primary);
     let is_key_replaced = clauses.contains(&Clause::DropPrimaryKey) && clauses.iter().any(has_new_key);
@@ -226,28 +214,26 @@ fn asks(found: &Found, clause: &Clause) -> bool {
     new.not_null && found.column(from).is_ok_and(|there| there.nullable)
 }
 
-/// Keys that are dropped and added under the same name: they are exchanged at once.
-fn redefined(clauses: &mut Vec<Clause>) -> Vec<(String, Key)> {
-    let mut pairs = Vec::new();
-    while let Some((at, name, key)) = clauses.iter().enumerate().find_map(|(at, clause)| {
+/// Takes out a key that is dropped and added under the same name: the two are exchanged at once.
+fn take_redefined(clauses: &mut Vec<Clause>) -> Option<(String, Key)> {
+    let (at, name, key) = clauses.iter().enumerate().find_map(|(at, clause)| {
         let Clause::DropIndex { name, .. } = clause else { return None };
-        let key = clauses.iter().find_map(|other| match other {
-            Clause::AddKey(key) if key.name.as_ref().is_some_and(|added| same(added, name)) => Some(key.clone()),
+        clauses.iter().find_map(|other| match other {
+            Clause::AddKey(key) if same(key.name.as_ref()?, name) => Some((at, name.clone(), key.clone())),
             _ => None,
-        })?;
-        Some((at, name.clone(), key))
-    }) {
-        clauses.remove(at);
-        clauses.retain(|clause| *clause != Clause::AddKey(key.clone()));
-        pairs.push((name, key));
-    }
-    pairs
+        })
+    })?;
+    clauses.remove(at);
+    clauses.retain(|clause| *clause != Clause::AddKey(key.clone()));
+    Some((name, key))
 }
 
 fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: bool) -> Planned {
     match clause {
         Clause::AddColumn { new, if_not_exists } => add_column::plan(rule, found, new, *if_not_exists),
-        Clause::AddKey(key) if key.kind == KeyKind::Primary => primary_key::add(rule, found, key, is_key_replaced),
+        Clause::AddKey(key) if key.kind == KeyKind::Primary => {
+            index::add_primary(rule, found, key, is_key_replaced)
+        }
         Clause::AddKey(key) => index::add(rule, found, key),
         Clause::AddForeignKey(key) => constraint::add_foreign_key(rule, found, key),
         Clause::AddCheck { .. } => Err(constraint::add_check(rule.target, found)),

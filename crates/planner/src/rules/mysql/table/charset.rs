@@ -1,15 +1,14 @@
 //! CONVERT TO CHARACTER SET: at once where every value stays as it stands.
 
-use crate::catalog::column::{Attributes, set_collation};
+use crate::catalog::column::set_collation;
 use crate::catalog::table::Options;
-use crate::name::backquote as q;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, charset_of, default_collation, types};
-use crate::rules::mysql::dialect::{Found, Rule, step};
+use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::index::key;
+use crate::rules::mysql::table::copy;
 use crate::rules::mysql::text::{includes, mentions};
-use crate::rules::mysql::{apply_clause, lock, schema};
+use crate::rules::mysql::{apply_clause, lock, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
@@ -23,33 +22,25 @@ pub(crate) fn convert(
     collation: Option<&str>,
 ) -> Planned {
     let wanted = wanted(charset, collation);
-    let own = Options::of(&found.table).collation.map(str::to_owned);
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
-    let of = |column: &Column| Attributes::of(column).collation.map(str::to_owned).or_else(|| own.clone());
-    if own.as_deref() == Some(&wanted) && texts.iter().all(|column| of(column).as_deref() == Some(&wanted)) {
+    let is_done = |column: &&Column| copy::collation(&found.table, column) == Some(&wanted);
+    if Options::of(&found.table).collation == Some(&wanted) && texts.iter().all(is_done) {
         return Ok(nothing(found, hazard!(AlreadyConverted(found, wanted))));
     }
-    let is_free =
-        |column: &&Column| of(column).as_deref() == Some(&wanted) || in_place(&found.table, column).is_some();
+    let is_free = |column: &&Column| is_done(column) || in_place(&found.table, column).is_some();
     let keeps = |column: &&Column| {
-        let from = of(column);
-        let from = from.as_deref().map(charset_of);
-        from == Some(charset_of(&wanted))
-            || (from == Some("utf8mb3") && charset_of(&wanted) == "utf8mb4" && stays(&column.data_type))
+        let (from, to) = (copy::collation(&found.table, column).map(charset_of), charset_of(&wanted));
+        from == Some(to) || (from == Some("utf8mb3") && to == "utf8mb4" && stays(&column.data_type))
     };
     if rule.target.engine != Engine::Mariadb || !texts.iter().all(|column| keeps(column) && is_free(column)) {
         return Err(refusal!(ConvertCopies(found, found.sql())));
     }
-    let clause = Clause::Convert { charset: charset.map(str::to_owned), collation: collation.map(str::to_owned) };
-    let back = back(&found.table).join(", ");
-    let written = format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted));
-    let forward = vec![rule.alter(found, written, Algorithm::NoCopy)];
-    let revert = vec![rule.alter(found, back, Algorithm::Copy)];
-    let step = step(format!("convert {found}"), Phase::Expand, forward, revert)
-        .holds(found, Algorithm::NoCopy.mode())
-        .goes_through(found.rows)
+    let clauses =
+        [format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted)), back(&found.table)];
+    let step = rule
+        .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
         .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
-    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
+    apply_clause::convert(rule.table_mut(found), charset, collation);
     Ok(on(found, vec![step]).instead_of(lock::ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
 }
 
@@ -74,10 +65,9 @@ pub(crate) fn in_place(table: &Table, column: &Column) -> Option<Algorithm> {
 
 /// The key in whose order InnoDB keeps the rows: the primary key, or the first unique one that admits no NULL.
 fn clustered_by(table: &Table) -> Option<Vec<String>> {
-    let filled = |name: &String| schema::column(table, name).is_some_and(|column| !column.nullable);
-    let unique = table.indexes.values().filter(|index| index.unique).map(schema::columns_of);
+    let mut unique = table.indexes.values().filter(|index| index.unique).map(schema::columns_of);
     let primary = schema::primary_key(table).map(<[String]>::to_vec);
-    primary.or_else(|| unique.into_iter().find(|columns| !columns.is_empty() && columns.iter().all(filled)))
+    primary.or_else(|| unique.find(|columns| schema::may_order_rows(table, columns)))
 }
 
 /// The collation that is meant.
@@ -85,20 +75,15 @@ pub(crate) fn wanted(charset: Option<&str>, collation: Option<&str>) -> String {
     collation.map(str::to_owned).or_else(|| charset.map(default_collation)).unwrap_or_default()
 }
 
-/// The clauses that bring a table's texts back to what they are.
-pub(crate) fn back(table: &Table) -> Vec<String> {
-    let own = Options::of(table).collation;
+/// The clauses that restore the collations of a table and its columns.
+fn back(table: &Table) -> String {
     let texts = table.columns.iter().filter(|column| types::is_text(&column.data_type));
-    let column = |column: &Column| format!("MODIFY COLUMN {} {}", q(&column.name), in_full(column, own));
-    let default = own.map(|own| format!("DEFAULT CHARACTER SET {} COLLATE {own}", charset_of(own)));
-    texts.map(column).chain(default).collect()
-}
-
-/// The column's definition, with a collation that the table would otherwise give it.
-fn in_full(column: &Column, own: Option<&str>) -> String {
-    let mut full = column.clone();
-    set_collation(&mut full, Attributes::of(column).collation.or(own));
-    column::definition_of(&full)
+    let modify = |column: &Column| {
+        let mut explicit = column.clone();
+        set_collation(&mut explicit, copy::collation(table, column));
+        column::modify(&explicit)
+    };
+    texts.map(modify).chain(revert_clause::option(table, "charset")).collect::<Vec<_>>().join(", ")
 }
 
 /// True when a length in characters takes as many bytes to note in utf8mb3 and in utf8mb4.

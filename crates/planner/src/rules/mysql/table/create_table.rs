@@ -6,7 +6,7 @@ use crate::name::backquote as q;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, shadow};
 use crate::rules::mysql::dialect::{Rule, step, table_name};
-use crate::rules::mysql::index::key::{self, Constraint, ForeignKey, Key};
+use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::{self, Reader, same};
 use crate::rules::mysql::{apply_clause, constraint, refused, schema};
@@ -14,14 +14,10 @@ use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{hazard, refusal};
+use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
-
-/// A column or what stands beside columns, read.
-enum Element {
-    Column(Box<column::New>),
-    Constraint(Constraint),
-}
+use std::collections::BTreeSet;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_not_exists = reader.words(&["if", "not", "exists"]);
@@ -38,10 +34,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let may_be_there = known == Known::Unknown && if_not_exists;
     let (table, foreign) =
         if let Some(like) = like(reader) { of_like(rule, &like) } else { of_elements(rule, name, reader) }?;
-    let mut targets: Vec<String> =
+    let targets: BTreeSet<String> =
         foreign.into_iter().map(|key| key.target).filter(|target| target != name).collect();
-    targets.sort();
-    targets.dedup();
     let to_come = to_come(rule, &targets)?;
     let checked = |statement: String, is_checked: bool| match is_checked {
         true => vec![statement],
@@ -49,16 +43,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     };
     // A table that is pointed at before it is there is gone again before those that point at it.
     let is_awaited = shadow::pointing_at(rule, name, None).is_some();
-    let create = step(
-        format!("create {name}"),
-        Phase::Expand,
-        checked(format!("CREATE TABLE {written}"), to_come.is_empty()),
-        checked(format!("DROP TABLE {}", q(name)), !is_awaited),
-    )
-    .why("Nobody uses a table that was not there.")
-    .creates(name);
+    let forward = checked(format!("CREATE TABLE {written}"), to_come.is_empty());
+    let revert = checked(format!("DROP TABLE {}", q(name)), !is_awaited);
     let is_in_use = |target: &&String| !rule.catalog.is_created_here(target) && !to_come.contains(target);
-    let create = create.holds_all(targets.iter().filter(is_in_use), EXCLUSIVE);
+    let create = step(format!("create {name}"), Phase::Expand, forward, revert)
+        .holds_all(targets.iter().filter(is_in_use), EXCLUSIVE)
+        .why("Nobody uses a table that was not there.")
+        .creates(name);
     rule.catalog.create_table(name, table);
     Ok(on(name, vec![create])
         .touching(targets)
@@ -67,7 +58,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
 }
 
 /// What a new table points at that is not there yet, as dumps write it with `foreign_key_checks = 0`.
-fn to_come(rule: &Rule<'_>, targets: &[String]) -> Result<Vec<String>, Refused> {
+fn to_come(rule: &Rule<'_>, targets: &BTreeSet<String>) -> Result<Vec<String>, Refused> {
     let absent = targets.iter().filter(|target| rule.lacks_table(target));
     let to_come = absent.map(|target| match rule.later.iter().any(|statement| creates(statement, target)) {
         true => Ok(target.clone()),
@@ -99,28 +90,45 @@ fn of_like(rule: &Rule<'_>, other: &str) -> Result<(Table, Vec<ForeignKey>), Ref
     Ok((table, Vec::new()))
 }
 
-type Made = Result<(Table, Vec<ForeignKey>), Refused>;
-
-fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Made {
+fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Result<(Table, Vec<ForeignKey>), Refused> {
     let Some(group) = reader.group() else { return Err(Refused::CreateTableSelect) };
     let mut table = Table::default();
     table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
     options(reader, &mut table)?;
-    let mut elements = Vec::new();
+    // Columns first, then keys, then foreign keys, which make an index only where there is none.
+    let engine = rule.target.engine;
+    let (mut keys, mut foreign, mut constraints) = (Vec::new(), Vec::new(), Vec::new());
     for mut item in group.items() {
-        let text = item.text();
-        elements.push(element(rule, &mut item).filter(|_| item.is_empty()).ok_or_else(|| refused::clause(text))?);
+        let unknown = refused::clause(item.text());
+        if let Some(constraint) = clause::constraint(&mut item) {
+            item.expect_end().or(Err(unknown))?;
+            constraints.push(constraint);
+        } else {
+            let new = column::read(engine, &mut item).ok_or(unknown)?;
+            apply_clause::add_column(engine, name, &mut table, &new.without_keys());
+            keys.extend(new.keys());
+            foreign.extend(new.references.filter(|_| engine == Engine::Mariadb));
+        }
     }
-    Ok(filled(rule, name, table, elements))
-}
-
-fn element(rule: &Rule<'_>, item: &mut Reader<'_>) -> Option<Element> {
-    let before = *item;
-    if let Some(constraint) = key::read(item) {
-        return Some(Element::Constraint(constraint));
+    let mut checks = Vec::new();
+    for constraint in constraints {
+        match constraint {
+            Clause::AddKey(key) => keys.push(key),
+            Clause::AddForeignKey(key) => foreign.push(key),
+            check => checks.push(check),
+        }
     }
-    *item = before;
-    column::read(rule.target.engine, item).map(|new| Element::Column(Box::new(new)))
+    // Names that are given are taken before others are made up.
+    keys.sort_by_key(|key| key.name.is_none());
+    keys.iter().for_each(|key| schema::put_key(&mut table, key));
+    for key in &foreign {
+        schema::put_foreign_key(&mut table, name, key);
+    }
+    checks.iter().for_each(|check| apply_clause::clause(engine, name, &mut table, check));
+    // Engines other than InnoDB read foreign keys, and ignore them.
+    let keeps_them = Options::of(&table).engine.is_none_or(|engine| same(engine, "InnoDB"));
+    foreign.retain(|key| keeps_them && !key.target.is_empty());
+    Ok((table, foreign))
 }
 
 /// What stands behind the brackets.
@@ -128,15 +136,11 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
     let mut given = Vec::new();
     while !reader.is_empty() {
         reader.symbol(",");
-        if reader.is_word("select")
-            || reader.is_word("as")
-            || reader.is_word("ignore")
-            || reader.is_word("replace")
-        {
+        if reader.one_of(&["select", "as", "ignore", "replace"]).is_some() {
             return Err(Refused::CreateTableSelect);
         }
         if reader.words(&["partition", "by"]) {
-            table.options.insert(PARTITION_BY.to_owned(), reader.take(reader.rest.len()).text().to_owned());
+            table.options.insert(PARTITION_BY.to_owned(), reader.take_text());
             break;
         }
         match clause::table_option(&mut reader).ok_or(Unreadable)? {
@@ -153,47 +157,4 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
         apply_clause::option(table, &name, &value);
     }
     Ok(())
-}
-
-/// Columns first, then keys, then foreign keys, which make an index only where none is there.
-fn filled(rule: &Rule<'_>, name: &str, mut table: Table, elements: Vec<Element>) -> (Table, Vec<ForeignKey>) {
-    let engine = rule.target.engine;
-    let mut foreign = Vec::new();
-    let mut keys = Vec::new();
-    for element in &elements {
-        if let Element::Column(new) = element {
-            let references = new.references.clone();
-            let alone = column::New { references: None, unique: false, primary: false, ..(**new).clone() };
-            apply_clause::add_column(engine, name, &mut table, &alone);
-            if new.primary {
-                keys.push(Key::single(key::KeyKind::Primary, &new.name));
-            }
-            if new.unique {
-                keys.push(Key::single(key::KeyKind::Unique, &new.name));
-            }
-            foreign.extend(references.filter(|_| engine == lockstep_core::Engine::Mariadb));
-        }
-    }
-    let mut checks = Vec::new();
-    for element in elements {
-        match element {
-            Element::Constraint(Constraint::Key(key)) => keys.push(key),
-            Element::Constraint(Constraint::ForeignKey(key)) => foreign.push(key),
-            Element::Constraint(Constraint::Check { name, expression, .. }) => checks.push((name, expression)),
-            Element::Column(_) => {}
-        }
-    }
-    // Names that are given are taken before others are made up.
-    let (named, unnamed): (Vec<_>, Vec<_>) = keys.into_iter().partition(|key| key.name.is_some());
-    named.iter().chain(&unnamed).for_each(|key| schema::put_key(&mut table, key));
-    for key in &foreign {
-        schema::put_foreign_key(&mut table, name, key);
-    }
-    for (check, expression) in checks {
-        schema::put_check(&mut table, engine, name, check.as_deref(), &expression);
-    }
-    // Other engines than InnoDB read them, and forget them.
-    let keeps_them = Options::of(&table).engine.is_none_or(|engine| same(engine, "InnoDB"));
-    foreign.retain(|key| keeps_them && !same(&key.target, ""));
-    (table, foreign)
 }

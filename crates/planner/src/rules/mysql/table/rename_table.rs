@@ -7,17 +7,17 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, switch};
-use crate::name::{self, backquote as q};
+use crate::name::{self, backquote as q, joined};
 use crate::rules::mysql::column::shadow;
 use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
+use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::schema;
-use crate::rules::mysql::text::{Reader, q_list};
+use crate::rules::mysql::text::Reader;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
+use std::mem::take;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);
@@ -43,11 +43,10 @@ pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     if let Some(what) = shadow::used_by(rule, from, None) {
         return Err(refusal!(ChangeUsed(what, from)));
     }
-    let rename = |from: &str, to: &str| vec![format!("RENAME TABLE {} TO {}", q(from), q(to))];
-    let drafts = if found.is_new {
-        removal::rename_new(&found, from, rename(from, to), rename(to, from))
-    } else {
-        both_names(&found, to)?
+    let rename = |from: &str, to: &str| format!("RENAME TABLE {} TO {}", q(from), q(to));
+    let drafts = match found.is_new {
+        true => removal::rename_new(&found, from, rename(from, to), rename(to, from)),
+        false => both_names(&found, to)?,
     };
     rename_in_catalog(rule, from, to);
     Ok(Drafts { touches: vec![from.to_owned(), to.to_owned()], ..drafts })
@@ -62,7 +61,7 @@ fn both_names(found: &Found, to: &str) -> Planned {
     if found.table.columns.iter().any(|column| Attributes::of(column).invisible) {
         return Err(refusal!(RenameWithInvisible(from)));
     }
-    let columns = q_list(&found.table.columns.iter().map(|column| column.name.clone()).collect::<Vec<_>>());
+    let columns = joined(&found.table.columns, ", ", |column| q(&column.name));
     let aside = name::own("renamed", &[from, to]);
     let second = name::own("second", &[from, to]);
     let drop = |name: &str| format!("DROP VIEW {}", q(name));
@@ -77,13 +76,9 @@ fn both_names(found: &Found, to: &str) -> Planned {
     let rotate = |[first, second, third, last]: [&str; 4]| {
         format!("RENAME TABLE {1} TO {0}, {2} TO {1}, {3} TO {2}", q(first), q(second), q(third), q(last))
     };
+    let (forward, revert) = (rotate([&second, to, from, &aside]), rotate([&aside, from, to, &second]));
     let renamed = found
-        .ddl(
-            format!("rename {from}"),
-            Phase::Contract,
-            rotate([&second, to, from, &aside]),
-            rotate([&aside, from, to, &second]),
-        )
+        .ddl(format!("rename {from}"), Phase::Contract, forward, revert)
         .why("One statement: the table takes the view's place. No client is left that says the old name.");
     let views = vec![view(from, to, &columns), view(&second, from, &columns)];
     let dropped = step(format!("drop the name {from}"), Phase::Contract, vec![drop(&second), drop(from)], views)
@@ -96,26 +91,14 @@ fn both_names(found: &Found, to: &str) -> Planned {
 
 fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {
     let Some(table) = rule.catalog.rename_table(from, to) else { return };
-    rename_generated(table, from, to);
-    for table in rule.catalog.schema.tables.values_mut() {
-        for (name, mut key) in schema::foreign_keys(table) {
-            if key.target == from {
-                to.clone_into(&mut key.target);
-                if let Some(constraint) = table.constraints.get_mut(&name) {
-                    constraint.definition = key.definition();
-                }
-            }
-        }
-    }
-}
-
-/// Names that the server made of the table's name follow it.
-fn rename_generated(table: &mut Table, from: &str, to: &str) {
+    // Names that the server made of the table's name follow it.
     let prefix = format!("{from}_ibfk_");
-    let names: Vec<String> = table.constraints.keys().filter(|name| name.starts_with(&prefix)).cloned().collect();
-    for name in names {
-        if let Some(constraint) = table.constraints.remove(&name) {
-            table.constraints.insert(format!("{to}_ibfk_{}", &name[prefix.len()..]), constraint);
+    let renamed =
+        |name: String| name.strip_prefix(&prefix).map_or(name.clone(), |number| format!("{to}_ibfk_{number}"));
+    table.constraints = take(&mut table.constraints).into_iter().map(|(name, key)| (renamed(name), key)).collect();
+    for (name, known) in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.constraints) {
+        if let Some(key) = ForeignKey::of(name, &known.definition).filter(|key| key.target == from) {
+            known.definition = ForeignKey { target: to.to_owned(), ..key }.definition();
         }
     }
 }

@@ -1,48 +1,51 @@
 //! Options of a table, and partitions.
 
 use crate::catalog::table::{Method, Options};
-use crate::draft::Draft;
-use crate::name::{backquote as q, joined};
+use crate::name::joined;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::charset_of;
 use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, KeyKind};
 use crate::rules::mysql::lock::ONLINE;
-use crate::rules::mysql::text::{self, same};
+use crate::rules::mysql::text::{self, q_list, same};
 use crate::rules::mysql::{apply_clause, refused, revert_clause};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) -> Planned {
-    let clause = Clause::Option { name: name.to_owned(), value: value.to_owned() };
-    let planned = match name {
-        "engine" => engine(found, value)?,
-        "comment" => noted(rule, found, &format!("COMMENT = {value}"), None),
-        "auto_increment" => noted(rule, found, &format!("AUTO_INCREMENT = {value}"), None),
-        "charset" | "collate" => default_charset(rule, found, name, value)?,
+    let plain = value.trim_matches(['\'', '"', '`']);
+    let undone = revert_clause::option(&found.table, name).join(", ");
+    let alter = |clause: String| rule.alter(found, clause, algorithm::catalog_only(rule.target));
+    let noted = |clause: String, revert: Option<Vec<String>>| {
+        let step = found.ddl(format!("options of {found}"), Phase::Expand, alter(clause), revert);
+        step.why("Changes the server's catalog only.")
+    };
+    let drafts = match name {
+        "engine" if same(Options::of(&found.table).engine.unwrap_or("InnoDB"), plain) => {
+            nothing(found, hazard!(OptionAlreadySet(name, found, value)))
+        }
+        "engine" => return Err(refusal!(EngineCopies(found))),
+        // Neither is part of the schema, so there is nothing to revert.
+        "comment" | "auto_increment" => {
+            let step = noted(format!("{} = {value}", name.to_uppercase()), None).reverted_by(Action::Nothing);
+            on(found, vec![step.unmerged()]).with_hazard(hazard!(RollbackKeepsOption(name, found)))
+        }
+        "charset" | "collate" if undone.is_empty() => return Err(refusal!(UnknownCharset(found))),
+        "charset" | "collate" => {
+            let option = if name == "charset" { "CHARACTER SET" } else { "COLLATE" };
+            let clause = format!("DEFAULT {option} {}", plain.to_lowercase());
+            on(found, vec![noted(clause, Some(vec![alter(undone)]))])
+        }
         "row_format" | "key_block_size" => {
-            let undone =
-                revert_clause::clause(rule.target.engine, &found.name, &found.table, &clause).unwrap_or_default();
-            let clauses = [format!("{name}={value}"), undone.join(", ")];
+            let clauses = [format!("{name}={value}"), undone];
             let step = rule.rewrite(found, format!("{name} of {found}"), Phase::Expand, clauses);
-            Some(step.why("The table is rewritten online."))
+            on(found, vec![step.why("The table is rewritten online.")])
         }
         _ => return Err(refused::clause(&format!("{name} = {value}"))),
     };
-    apply_clause::clause(rule.target.engine, &found.name, rule.table_mut(found), &clause);
-    match planned {
-        Some(draft) => {
-            let mut drafts = on(found, vec![draft]);
-            if matches!(name, "comment" | "auto_increment") {
-                drafts.warn(hazard!(RollbackKeepsOption(name, found)));
-            }
-            Ok(drafts)
-        }
-        None => Ok(nothing(found, hazard!(OptionAlreadySet(name, found, value)))),
-    }
+    apply_clause::option(rule.table_mut(found), name, value);
+    Ok(drafts)
 }
 
 /// FORCE: the table is rewritten as it is. MySQL forgets the row versions of columns that came and went.
@@ -61,42 +64,6 @@ pub(crate) fn rebuilt(rule: &Rule<'_>, found: &Found) -> Planned {
     Ok(on(found, vec![draft]))
 }
 
-/// A change of the catalog only. `back` undoes it; without one nothing is to be undone.
-fn noted(rule: &Rule<'_>, found: &Found, clause: &str, back: Option<&str>) -> Option<Draft> {
-    let alter = |clause: &str| vec![rule.alter(found, clause, algorithm::catalog_only(rule.target))];
-    let mut draft = found
-        .ddl(format!("options of {found}"), Phase::Expand, alter(clause), back.map(alter))
-        .why("Changes the server's catalog only.");
-    if back.is_none() {
-        // Neither a comment nor where counting goes on belongs to the schema.
-        draft.step.revert = Some(Action::Nothing);
-        draft.joins = false;
-    }
-    Some(draft)
-}
-
-fn engine(found: &Found, value: &str) -> Result<Option<Draft>, Refused> {
-    let now = Options::of(&found.table).engine.unwrap_or("InnoDB");
-    if same(now, value.trim_matches(['\'', '"', '`'])) {
-        return Ok(None);
-    }
-    Err(refusal!(EngineCopies(found)))
-}
-
-fn default_charset(rule: &Rule<'_>, found: &Found, name: &str, value: &str) -> Result<Option<Draft>, Refused> {
-    let plain = value.trim_matches(['\'', '"', '`']).to_lowercase();
-    let clause = if name == "charset" {
-        format!("DEFAULT CHARACTER SET {plain}")
-    } else {
-        format!("DEFAULT COLLATE {plain}")
-    };
-    let Some(own) = Options::of(&found.table).collation else {
-        return Err(refusal!(UnknownCharset(found)));
-    };
-    let back = format!("DEFAULT CHARACTER SET {} COLLATE {own}", charset_of(own));
-    Ok(noted(rule, found, &clause, Some(&back)))
-}
-
 /// Partitions are added at an end without a row being moved; what moves rows or takes them away is refused.
 pub(crate) fn partition(found: &Found, text: &str) -> Planned {
     let lower = text.to_lowercase();
@@ -107,10 +74,8 @@ pub(crate) fn partition(found: &Found, text: &str) -> Planned {
         if names.is_empty() {
             return Err(refused::clause(text));
         }
-        let table = found.sql();
-        let forward = vec![format!("ALTER TABLE {table} {text}")];
-        let dropped = joined(names.iter(), ", ", |name| q(name));
-        let revert = vec![format!("ALTER TABLE {table} DROP PARTITION {dropped}")];
+        let forward = format!("ALTER TABLE {} {text}", found.sql());
+        let revert = format!("ALTER TABLE {} DROP PARTITION {}", found.sql(), q_list(&names));
         let added = found
             .ddl(format!("partition {} of {found}", names.join(", ")), Phase::Expand, forward, revert)
             .why("A new partition is empty: no row is moved.");
