@@ -9,8 +9,9 @@ use crate::rules::sqlite::table::definition::{self, References};
 use crate::rules::sqlite::text::{Token, mentions, tokens};
 use crate::script::Statement;
 use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Phase};
+use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -34,7 +35,7 @@ impl Dialect for Sqlite {
     }
 
     fn rename_table(from: &String, to: &String) -> String {
-        format!("ALTER TABLE {} RENAME TO {}", quote(from), quote(to))
+        renaming(from, to)
     }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
@@ -64,21 +65,33 @@ impl Found {
         if self.is_known { Ok(()) } else { Err(refusal!(NotInCatalog(format!("table `{self}`"), why))) }
     }
 
+    pub(crate) fn drop_column(&self, column: &str) -> String {
+        format!("ALTER TABLE {} DROP COLUMN {}", self.sql(), quote(column))
+    }
+
+    pub(crate) fn rename_column(&self, from: &str, to: &str) -> String {
+        format!("ALTER TABLE {} RENAME COLUMN {} TO {}", self.sql(), quote(from), quote(to))
+    }
+
     /// Statements in one transaction; no lock counts on a table that nobody uses yet.
     pub(crate) fn step(&self, name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
         step(name, phase, forward, revert).holds_all((!self.is_new).then_some(self), LOCK)
     }
 }
 
-/// The name as the catalog has it: SQLite compares names without regard to the case of ASCII letters.
-pub(crate) fn spelled(catalog: &Catalog, name: &str) -> String {
-    let same = |known: &&String| known.eq_ignore_ascii_case(name);
-    catalog.schema.tables.keys().find(same).cloned().unwrap_or_else(|| name.to_owned())
+/// The entry of this name: SQLite compares names without regard to the case of ASCII letters.
+pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
+    all.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))
+}
+
+/// The table's column of this name.
+pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
+    table.columns.iter().find(|known| known.name.eq_ignore_ascii_case(name))
 }
 
 /// The table of this name, as far as it is known.
 pub(crate) fn find(rule: &Rule<'_>, name: &str) -> Option<Found> {
-    let name = spelled(rule.catalog, name);
+    let name = named(&rule.catalog.schema.tables, name).map_or(name, |(known, _)| known).to_owned();
     match rule.catalog.table(&name) {
         Known::Absent => None,
         Known::Unknown => Some(Found::unknown(name)),
@@ -86,9 +99,9 @@ pub(crate) fn find(rule: &Rule<'_>, name: &str) -> Option<Found> {
     }
 }
 
-/// True when a table is known to have this name.
-pub(crate) fn is_table(catalog: &Catalog, name: &str) -> bool {
-    catalog.schema.tables.contains_key(&spelled(catalog, name))
+/// True when a table or view is known to have this name.
+pub(crate) fn is_taken(catalog: &Catalog, name: &str) -> bool {
+    named(&catalog.schema.tables, name).is_some() || object(catalog, "view", name).is_some()
 }
 
 /// The table of this name; refused when there is none.
@@ -102,12 +115,12 @@ pub(crate) fn table(rule: &Rule<'_>, name: &str) -> Result<Found, Refused> {
 
 /// An object that is no table: its name as the catalog has it, and its definition.
 pub(crate) fn object<'a>(catalog: &'a Catalog, kind: &str, name: &str) -> Option<(&'a String, &'a String)> {
-    catalog.schema.objects.get(kind)?.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))
+    named(catalog.schema.objects.get(kind)?, name)
 }
 
 /// Tables and views that a text names: what it touches.
 pub(crate) fn touched(catalog: &Catalog, text: &[Token]) -> Vec<String> {
-    let views = catalog.schema.objects.get("view").into_iter().flat_map(|views| views.keys());
+    let views = catalog.objects("view").map(|(name, _)| name);
     catalog.schema.tables.keys().chain(views).filter(|name| mentions(text, name)).cloned().collect()
 }
 
@@ -151,17 +164,25 @@ pub(crate) fn without_orphans(draft: Draft) -> Draft {
 }
 
 /// What a statement as written would cost on a table.
-pub(crate) fn cost(found: &Found, scans: bool, rewrites: bool) -> Option<Impact> {
+pub(crate) fn cost(found: &Found, scans: bool, rewrites: bool) -> Impact {
     let locks = if found.is_new { Vec::new() } else { LOCK.on(found).locks };
-    Some(Impact { locks, scans, rewrites, rows_estimate: found.rows })
+    Impact { locks, scans, rewrites, rows_estimate: found.rows }
 }
 
-/// Clients may use a new name from here on; none has to yet.
-pub(crate) fn offer(phase: Phase, name: String, why: &str) -> Draft {
-    Draft::traceless(name, phase, Action::Nothing).role(Role::Switch).why(why)
+/// Clients may write and read a new name from here on; none has to yet. `to` and `from` follow the verbs in the reasons.
+pub(crate) fn offers(name: &str, [to, from]: [&str; 2]) -> [Draft; 2] {
+    [(Phase::SwitchWrites, "write", to), (Phase::SwitchReads, "read", from)].map(|(phase, verb, preposition)| {
+        let step = Draft::traceless(format!("{verb} {name}"), phase, Action::Nothing).role(Role::Switch);
+        step.why(&format!("Clients may {verb} {preposition}the new name from here on."))
+    })
 }
 
-/// Drafts of one statement.
+/// The statement that renames a table.
+pub(crate) fn renaming(from: &str, to: &str) -> String {
+    format!("ALTER TABLE {} RENAME TO {}", quote(from), quote(to))
+}
+
+/// Drafts that touch these tables.
 pub(crate) fn drafts(steps: Vec<Draft>, touches: Vec<String>) -> Drafts {
     Drafts { steps, touches, ..Drafts::default() }
 }

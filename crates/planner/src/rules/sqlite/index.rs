@@ -1,17 +1,16 @@
 //! CREATE INDEX and DROP INDEX.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, assertion, step, switch};
-use crate::name::quote;
-use crate::rules::reader::{Lexeme, items};
+use crate::draft::{assertion, step, switch};
+use crate::name::{joined, quote};
 use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, table};
+use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, named, table};
 use crate::rules::sqlite::table::create_table::surely;
-use crate::rules::sqlite::text::{Reader, Token, definition_of, render};
+use crate::rules::sqlite::text::{Reader, Token, definition_of, index_terms, render};
 use crate::wording::Refused::Unreadable;
 use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Index;
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Assertion, Phase};
 
 /// `CREATE [UNIQUE] INDEX [IF NOT EXISTS] name ON table (...) [WHERE ...]`.
 pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) -> Planned {
@@ -25,21 +24,23 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
         return Err(Unreadable);
     }
     let found = table(rule, &on_table)?;
-    if let Some((owner, _, _)) = find_index(rule.catalog, &name) {
-        let is_same = if_not_exists && owner.eq_ignore_ascii_case(&found.name);
-        return if is_same {
-            Ok(nothing_at_all(hazard!(IndexKept(name))))
-        } else {
-            Err(refusal!(NameTaken(name)))
-        };
+    match find_index(rule.catalog, &name) {
+        Some((owner, ..)) if if_not_exists && *owner == found.name => {
+            return Ok(nothing_at_all(hazard!(IndexKept(name))));
+        }
+        Some(_) => return Err(refusal!(NameTaken(name))),
+        None => {}
     }
     let sql = surely(&rule.statement.sql, if_not_exists);
     if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
         known.indexes.insert(name.clone(), Index { unique, valid: true, definition: sql.clone() });
     }
-    let (mut draft, restricts) = (build(&found, &name, sql), unique && !found.is_new);
-    let distinct = format!("no two rows of {found} are equal in {}", render(terms).trim());
-    draft.require(restricts.then(|| assertion(distinct, duplicates(&found.name, terms, condition))));
+    let build =
+        found.step(format!("build index {name}"), Phase::Expand, sql, format!("DROP INDEX {}", quote(&name)));
+    let why = "SQLite builds an index in one go: writes wait while it reads the table, reads go on.";
+    let mut draft = if found.is_new { build.why("The table is new.") } else { build.scans(found.rows).why(why) };
+    let restricts = unique && !found.is_new;
+    draft.require(restricts.then(|| no_duplicates(&found, terms, condition)));
     Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then_some(Hazard::DuplicateFails)))
 }
 
@@ -48,41 +49,20 @@ fn touches(found: &Found, name: &str) -> Vec<String> {
     vec![found.name.clone(), format!("index {}", name.to_lowercase())]
 }
 
-fn build(found: &Found, name: &str, sql: String) -> Draft {
-    let revert = Some(vec![format!("DROP INDEX {}", quote(name))]);
-    let draft = found.step(format!("build index {name}"), Phase::Expand, sql, revert);
-    if found.is_new {
-        draft.why("The table is new.")
-    } else {
-        draft
-            .scans(found.rows)
-            .why("SQLite builds an index in one go: writes wait while it reads the table, reads go on.")
-    }
-}
-
-/// Rows that a unique index would not take.
-pub(crate) fn duplicates(table: &str, terms: &[Token], condition: Option<&[Token]>) -> String {
-    let terms: Vec<String> = items(terms)
-        .into_iter()
-        .map(|term| {
-            let is_direction = term.last().is_some_and(|last| last.is_word("asc") || last.is_word("desc"));
-            render(&term[..term.len() - usize::from(is_direction)])
-        })
-        .collect();
-    let list = terms.join(", ");
-    let mut conditions: Vec<String> = terms.iter().map(|term| format!("({term}) IS NOT NULL")).collect();
+/// Asserts that a unique index takes all rows.
+fn no_duplicates(found: &Found, terms: &[Token], condition: Option<&[Token]>) -> Assertion {
+    let list = joined(index_terms(terms), ", ", render);
+    let mut conditions = Vec::from_iter(index_terms(terms).map(|term| format!("({}) IS NOT NULL", render(term))));
     conditions.extend(condition.map(|condition| format!("({})", render(condition))));
-    format!(
-        "SELECT {list}, count(*) AS \"rows\" FROM {} WHERE {} GROUP BY {list} HAVING count(*) > 1",
-        quote(table),
-        conditions.join(" AND ")
-    )
+    let rows = format!("{} WHERE {}", found.sql(), conditions.join(" AND "));
+    let query = format!("SELECT {list}, count(*) AS \"rows\" FROM {rows} GROUP BY {list} HAVING count(*) > 1");
+    assertion(format!("no two rows of {found} are equal in {}", render(terms)), query)
 }
 
 /// The table of an index, its name, and the index.
-pub(crate) fn find_index<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
+fn find_index<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
     catalog.schema.tables.iter().find_map(|(table, known)| {
-        let (name, index) = known.indexes.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))?;
+        let (name, index) = named(&known.indexes, name)?;
         Some((table, name, index))
     })
 }
@@ -92,26 +72,18 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pl
     let Some((owner, known, index)) = find_index(rule.catalog, name) else {
         return not_found(rule, name, if_exists);
     };
-    let definition = definition_of(known, &index.definition);
-    let (found, index) = (table(rule, owner)?, index.clone());
-    if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
-        known.indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
-    }
-    let revert = vec![definition];
-    let phase = if index.unique && !found.is_new { Phase::Contract } else { Phase::Expand };
-    let forward = vec![format!("DROP INDEX {}", quote(name))];
-    let draft = found
-        .step(format!("drop index {name}"), phase, forward, revert)
+    let (found, revert) = (table(rule, owner)?, definition_of(known, &index.definition));
+    let is_relied_on = index.unique && !found.is_new;
+    rule.table_mut(&found).indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
+    let why = "An upsert that names the columns of a unique index fails without it: clients leave it first.";
+    let leave = is_relied_on.then(|| switch(Phase::SwitchWrites, format!("do without index {name}")).why(why));
+    let phase = if is_relied_on { Phase::Contract } else { Phase::Expand };
+    let drop = found
+        .step(format!("drop index {name}"), phase, format!("DROP INDEX {}", quote(name)), revert)
         .why("Only the list of definitions is written; to undo it rebuilds the index.");
-    let mut steps = Vec::new();
-    if phase == Phase::Contract {
-        let why = "An upsert that names the columns of a unique index fails without it: clients leave it first.";
-        steps.push(switch(Phase::SwitchWrites, format!("do without index {name}")).why(why));
-    }
-    steps.push(draft);
-    let hazards = if found.is_new { Vec::new() } else { vec![Hazard::QueriesScan] };
-    let as_written = if phase == Phase::Contract { cost(&found, false, false) } else { None };
-    Ok(drafts(steps, touches(&found, name)).instead_of(as_written).with_hazards(hazards))
+    Ok(drafts(leave.into_iter().chain([drop]).collect(), touches(&found, name))
+        .instead_of(is_relied_on.then(|| cost(&found, false, false)))
+        .with_hazards((!found.is_new).then_some(Hazard::QueriesScan)))
 }
 
 fn not_found(rule: &Rule<'_>, name: &str, if_exists: bool) -> Planned {

@@ -18,7 +18,6 @@ use crate::rules::reader::beginning;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::dialect::Rule;
-use crate::rules::sqlite::object::view_trigger;
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
 use crate::rules::sqlite::text::Reader;
 use crate::script::{Directive, Statement};
@@ -57,13 +56,12 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
     if rule.statement.says(&Directive::Opaque) {
         return refused::opaque(rule, &tokens);
     }
-    let verbs = ["create", "drop", "alter", "insert", "replace", "update", "delete"];
-    let planned = match verbs.into_iter().find(|verb| reader.word(verb)) {
+    let planned = match reader.one_of(&["create", "drop", "alter", "insert", "replace", "update", "delete"]) {
         Some("create") => create(rule, reader),
         Some("drop") => drop_object(rule, reader),
         Some("alter") if reader.word("table") => alter_table(rule, reader),
-        Some("insert" | "replace") => dml::insert(rule, &tokens),
-        Some("update") => dml::update(rule, &tokens),
+        Some("insert" | "replace") => dml::insert(rule, reader, &tokens),
+        Some("update") => dml::update(rule, reader, &tokens),
         Some("delete") if reader.word("from") => dml::delete(rule, reader, &tokens),
         _ => refused::other(rule.statement, &tokens),
     };
@@ -75,38 +73,38 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 
 fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let kinds = ["temp", "temporary", "table", "virtual", "index", "unique", "view", "trigger"];
-    match kinds.into_iter().find(|kind| reader.word(kind)).ok_or(Unreadable)? {
+    match reader.one_of(&kinds).ok_or(Unreadable)? {
         "temp" | "temporary" => Err(Refused::TemporaryObject),
         "table" => create_table::plan(rule, reader),
         "virtual" if reader.word("table") => create_table::plan_virtual(rule, reader),
         "index" => index::create(rule, reader, false),
         "unique" if reader.word("index") => index::create(rule, reader, true),
-        "view" => view_trigger::create_view(rule, reader),
-        "trigger" => view_trigger::create_trigger(rule, reader),
+        "view" => object::create_view(rule, reader),
+        "trigger" => object::create_trigger(rule, reader),
         _ => Err(Unreadable),
     }
 }
 
 fn drop_object(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let kind = ["table", "index", "view", "trigger"].into_iter().find(|kind| reader.word(kind));
+    let kind = reader.one_of(&["table", "index", "view", "trigger"]);
     let if_exists = reader.words(&["if", "exists"]);
     let name = reader.object().filter(|_| reader.is_empty()).ok_or(Unreadable)?;
     match kind.ok_or(Unreadable)? {
         "table" => drop_table::plan(rule, &name, if_exists),
         "index" => index::drop_index(rule, &name, if_exists),
-        "view" => view_trigger::drop_view(rule, &name, if_exists),
-        _ => view_trigger::drop_trigger(rule, &name, if_exists),
+        "view" => object::drop_view(rule, &name, if_exists),
+        _ => object::drop_trigger(rule, &name, if_exists),
     }
 }
 
 fn alter_table(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let table = dialect::table(rule, &reader.object().ok_or(Unreadable)?)?;
     if reader.word("add") {
-        let _ = reader.word("column");
+        reader.word("column");
         return add_column::plan(rule, table, reader);
     }
     if reader.word("drop") {
-        let _ = reader.word("column");
+        reader.word("column");
         let column = reader.name().ok_or(Unreadable)?;
         return reader.expect_end().and_then(|()| drop_column::plan(rule, table, &column));
     }

@@ -11,11 +11,8 @@ use lockstep_core::step::Phase;
 
 /// A statement that is none of those that have rules.
 pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Planned {
-    let first = match tokens.first().ok_or(Unreadable)? {
-        Token::Word(word) => word.to_lowercase(),
-        _ => return Err(Unreadable),
-    };
-    Err(match first.as_str() {
+    let Some(Token::Word(first)) = tokens.first() else { return Err(Unreadable) };
+    Err(match first.to_lowercase().as_str() {
         "pragma" => return pragma(statement, tokens),
         "vacuum" => Refused::Vacuum,
         "attach" | "detach" => Refused::Attach,
@@ -24,7 +21,7 @@ pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Planned {
         "analyze" => Refused::Analyze,
         "select" | "values" | "explain" => Refused::Query,
         "with" => Refused::With,
-        _ => return Err(Unreadable),
+        _ => Unreadable,
     })
 }
 
@@ -43,8 +40,7 @@ fn pragma(statement: &Statement, tokens: &[Token]) -> Planned {
     ];
     let name = Reader::new(&tokens[1..]).object().unwrap_or_default().to_lowercase();
     if OF_THE_CONNECTION.contains(&name.as_str()) {
-        let sql = &statement.sql;
-        return Ok(nothing_at_all(hazard!(PragmaIgnored(sql))));
+        return Ok(nothing_at_all(hazard!(PragmaIgnored(statement.sql))));
     }
     Err(refusal!(Pragma(name)))
 }
@@ -54,6 +50,5 @@ pub(crate) fn opaque(rule: &Rule<'_>, tokens: &[Token]) -> Planned {
     let revert = rule.statement.revert_or(Refused::OpaqueWithoutRevert)?;
     let draft = step("run a statement as written", Phase::Expand, rule.statement.sql.clone(), revert)
         .why("It was accepted as it is: nothing is known of what it does to others.");
-    let hazards = vec![Hazard::UnknownEffect];
-    Ok(drafts(vec![draft], touched(rule.catalog, tokens)).with_hazards(hazards))
+    Ok(drafts(vec![draft], touched(rule.catalog, tokens)).with_hazard(Hazard::UnknownEffect))
 }

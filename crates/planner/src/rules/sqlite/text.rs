@@ -59,13 +59,9 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token> {
             Kind::Symbol => Token::Symbol(piece.text.to_owned()),
             _ => Token::Word(piece.text.to_owned()),
         };
-        match joined(&tokens, &token) {
-            Some((pieces, whole)) => {
-                tokens.truncate(tokens.len() - pieces);
-                tokens.push(whole);
-            }
-            None => tokens.push(token),
-        }
+        let (pieces, whole) = joined(&tokens, &token).unwrap_or((0, token));
+        tokens.truncate(tokens.len() - pieces);
+        tokens.push(whole);
     }
     tokens
 }
@@ -130,36 +126,45 @@ pub(crate) fn mentions(tokens: &[Token], name: &str) -> bool {
     tokens.iter().any(|token| token.names(name))
 }
 
+/// As [`mentions`], for a definition in the catalog.
+pub(crate) fn uses(definition: &str, name: &str) -> bool {
+    mentions(&tokens(definition), name)
+}
+
 /// The text with a name replaced wherever it stands, calls of a function of the same name aside.
 pub(crate) fn renamed(tokens: &[Token], from: &str, to: &str) -> Vec<Token> {
-    let is_call = |position: usize| {
-        matches!(tokens[position], Token::Word(_))
-            && tokens.get(position + 1).is_some_and(|next| next.is_symbol("("))
-    };
     let text = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map(Token::text).unwrap_or_default();
-    let is_grammar = |position: usize| {
-        let before = [text(position.checked_sub(2)), text(position.checked_sub(1))];
-        let after = text(Some(position + 1));
-        matches!(&tokens[position], Token::Word(word) if name::is_grammar([&before[0], &before[1]], word, &after))
+    let is_syntax = |at: usize| {
+        let [far, near, after] = [at.checked_sub(2), at.checked_sub(1), Some(at + 1)].map(text);
+        matches!(&tokens[at], Token::Word(word) if after == "(" || name::is_grammar([&far, &near], word, &after))
     };
-    let replaced = |(position, token): (usize, &Token)| {
-        if token.names(from) && !is_call(position) && !is_grammar(position) {
-            Token::Quoted(to.to_owned())
-        } else {
-            token.clone()
-        }
+    let replaced = |(at, token): (usize, &Token)| {
+        if token.names(from) && !is_syntax(at) { Token::Quoted(to.to_owned()) } else { token.clone() }
     };
     tokens.iter().enumerate().map(replaced).collect()
 }
 
 /// As [`renamed`], for a definition in the catalog.
 pub(crate) fn with_name(definition: &str, from: &str, to: &str) -> String {
-    render(&renamed(&tokens(definition), from, to)).trim().to_owned()
+    render(&renamed(&tokens(definition), from, to))
 }
 
 /// The name that each item of a list begins with.
 pub(crate) fn names_of(list: &[Token]) -> Vec<String> {
     items(list).into_iter().filter_map(|item| Reader::new(item).name()).collect()
+}
+
+/// The terms of an index, without ASC and DESC.
+pub(crate) fn index_terms(list: &[Token]) -> impl Iterator<Item = &[Token]> {
+    items(list).into_iter().map(|term| match term {
+        [term @ .., order] if order.is_word("asc") || order.is_word("desc") => term,
+        term => term,
+    })
+}
+
+/// `text` for each of the columns, quoted, with AND between.
+pub(crate) fn for_all(columns: &[String], text: impl Fn(String) -> String) -> String {
+    name::joined(columns, " AND ", |column| text(quote(column)))
 }
 
 /// True when the name is one of these.
@@ -175,7 +180,19 @@ pub(crate) fn quoted_list(names: &[String]) -> String {
 /// Reads tokens from the front.
 pub(crate) type Reader<'a> = reader::Reader<'a, Token>;
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    /// What follows these words, if the tokens begin with them.
+    pub(crate) fn after(tokens: &'a [Token], words: &[&str]) -> Option<Self> {
+        let mut reader = Self::new(tokens);
+        reader.words(words).then_some(reader)
+    }
+
+    /// Skips to ON, and takes the table of an index or trigger.
+    pub(crate) fn on_table(&mut self) -> Option<String> {
+        self.take_until(&["on"]);
+        self.word("on").then(|| self.object())?
+    }
+
     /// A name. SQLite takes a string for one where only a name can stand.
     pub(crate) fn name(&mut self) -> Option<String> {
         let name = match self.rest.first()? {
@@ -183,7 +200,7 @@ impl Reader<'_> {
             Token::Literal(text) if text.starts_with('\'') => lockstep_sql::unquoted(text),
             _ => return None,
         };
-        self.rest = &self.rest[1..];
+        self.skip();
         Some(name)
     }
 

@@ -3,8 +3,8 @@
 use crate::catalog::column::Attributes;
 use crate::draft::Draft;
 use crate::name::quote;
-use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{Found, Rule, backfill_of, cost, drafts};
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{Found, Rule, backfill_of, cost};
 use crate::rules::sqlite::table::copy::{Value, may_be_null, plain_values};
 use crate::rules::sqlite::table::definition::{
     self, ColumnRead, is_constant, read_column, write_column, write_table,
@@ -19,7 +19,7 @@ use lockstep_core::step::{Phase, RowWrite};
 
 /// The statement that adds a column as it is.
 pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refused> {
-    Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, false, &[])?))
+    Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, &[])?))
 }
 
 /// `ALTER TABLE table ADD [COLUMN] ...`.
@@ -28,32 +28,25 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     check(&found, &read, rule.statement)?;
     let is_volatile = read.column.default.as_deref().is_some_and(|default| !is_constant(default));
     if !found.is_new && (is_volatile || is_mandatory(&read.column)) {
-        return through_a_copy(rule, found.clone(), read);
+        return through_a_copy(rule, found, read);
     }
     let name = read.column.name.clone();
-    let step = format!("add {found}.{name}");
-    let table = found.sql();
-    let revert = vec![format!("ALTER TABLE {table} DROP COLUMN {}", quote(&name))];
-    let add = found.step(&step, Phase::Expand, rule.statement.sql.clone(), revert);
+    let (forward, revert) = (rule.statement.sql.clone(), found.drop_column(&name));
+    let add = found.step(format!("add {found}.{name}"), Phase::Expand, forward, revert);
     let is_tested = read.has(ConstraintKind::Check) || (read.column.generated.is_some() && !read.column.nullable);
     let add = if is_tested && !found.is_new {
         add.scans(found.rows).why("SQLite tests every row against the new condition while writes wait.")
     } else {
         add.why("Only the definition is written; rows that are there get the default when they are read.")
     };
-    let mut steps = vec![add];
-    let mut hazards = Vec::new();
-    if let Some(expression) = backfill_of(rule.statement, &name) {
-        steps.push(fill(&found, &read.column, expression)?);
-        hazards.push(hazard!(InsertsGetDefault(name)));
-    }
-    if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
-        known.columns.push(read.column);
-        known.constraints.extend(read.constraints.into_iter().map(|c| (c.describe(), c)));
+    let fill = backfill_of(rule.statement, &name).map(|value| fill(&found, &read.column, value)).transpose()?;
+    let hazard = fill.is_some().then(|| hazard!(InsertsGetDefault(name)));
+    if found.is_known {
+        read.add_to(rule.table_mut(&found));
     }
     rule.catalog.create_column(&found.name, &name.to_lowercase());
-    let as_written = if is_tested { cost(&found, true, false) } else { None };
-    Ok(drafts(steps, vec![found.name.clone()]).instead_of(as_written).with_hazards(hazards))
+    let drafts = on(&found, [add].into_iter().chain(fill).collect());
+    Ok(drafts.instead_of(is_tested.then(|| cost(&found, true, false))).with_hazards(hazard))
 }
 
 /// Batches that give rows which are there another value than the default.
@@ -71,7 +64,7 @@ fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refus
 /// As [`Found::batch_key`], for rows that show whether they still need it: their numbers are key enough.
 fn key_or_number(found: &Found) -> Result<Vec<String>, Refused> {
     const NUMBER: &str = "rowid";
-    let is_hidden = found.table.columns.iter().any(|column| column.name.eq_ignore_ascii_case(NUMBER));
+    let is_hidden = found.column(NUMBER).is_ok();
     match found.batch_key() {
         Ok(key) if is_hidden || may_be_null(&found.table, &key).is_empty() => Ok(key),
         Err(refusal) if is_hidden => Err(refusal),
@@ -108,35 +101,26 @@ fn is_mandatory(column: &Column) -> bool {
 /// must be filled.
 fn through_a_copy(rule: &mut Rule<'_>, mut found: Found, read: ColumnRead) -> Planned {
     found.must_be_known("the table must be rewritten, with this column")?;
-    let column = read.column;
-    let name = column.name.clone();
-    let mut becomes = found.table.clone();
-    becomes.columns.push(column.clone());
-    becomes.constraints.extend(read.constraints.into_iter().map(|constraint| (constraint.describe(), constraint)));
+    let (column, mut becomes) = (read.column.clone(), found.table.clone());
+    read.add_to(&mut becomes);
+    let (name, purpose) = (column.name.clone(), format!("add {}", found.shown(&column.name)));
     let default = column.default.as_deref().map(definition::write_default);
     let filled = backfill_of(rule.statement, &name).map(str::to_owned).or(default).unwrap_or_default();
-    let mut values = plain_values(&found.table);
-    let mut steps = Vec::new();
-    if is_mandatory(&column) {
+    let (mut values, mut steps) = (plain_values(&found.table), Vec::new());
+    let expression = if is_mandatory(&column) {
         // Releases that know the column must be able to write it before all others are gone.
         let optional = Column { nullable: true, ..column };
-        let revert = vec![format!("ALTER TABLE {} DROP COLUMN {}", found.sql(), quote(&name))];
-        let add = vec![self::statement(&found, &optional)?];
-        steps.push(
-            found
-                .step(format!("add {found}.{name}, optional"), Phase::Expand, add, revert)
-                .why("Old releases insert rows without it, new ones with it: for a while it may be missing."),
-        );
+        let (add, drop) = (statement(&found, &optional)?, found.drop_column(&name));
+        let why = "Old releases insert rows without it, new ones with it: for a while it may be missing.";
+        steps.push(found.step(format!("{purpose}, optional"), Phase::Expand, add, drop).why(why));
         found.table.columns.push(optional);
-        values.push(Value { column: name.clone(), expression: format!("coalesce({}, {filled})", quote(&name)) });
+        format!("coalesce({}, {filled})", quote(&name))
     } else {
-        values.push(Value { column: name.clone(), expression: format!("({filled})") });
-    }
-    let purpose = format!("add {found}.{name}");
+        format!("({filled})")
+    };
+    values.push(Value { column: name, expression });
     let create = write_table(&copy_name(&found.name), &becomes)?;
-    let redefinition = Redefinition { found: &found, becomes, values, purpose };
-    steps.extend(redefinition.steps(create)?);
-    let as_written = cost(&found, true, true);
-    rule.catalog.schema.tables.insert(found.name.clone(), redefinition.becomes);
-    Ok(drafts(steps, vec![found.name]).instead_of(as_written))
+    steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps(create)?);
+    *rule.table_mut(&found) = becomes;
+    Ok(on(&found, steps).instead_of(cost(&found, true, true)))
 }

@@ -3,13 +3,13 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Sql};
 use crate::name::{own, quote};
-use crate::rules::rule::Planned;
+use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::add_column;
-use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, drafts, users_of};
+use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, users_of};
 use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{References, is_constant, write_table};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::text::{includes, mentions, tokens};
+use crate::rules::sqlite::text::{includes, uses};
 use crate::rules::strategy::removal;
 use crate::script::Statement;
 use crate::wording::{Refused, refusal};
@@ -23,23 +23,17 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
     check_uses(rule.catalog, &found, &known.name)?;
     let steps = if found.is_new {
         let (name, revert) = (format!("drop {found}.{}", known.name), add_column::statement(&found, &known)?);
-        vec![found.step(name, Phase::Expand, statement(&found, &known), revert).why("The table is new.")]
+        vec![found.step(name, Phase::Expand, found.drop_column(&known.name), revert).why("The table is new.")]
     } else {
         steps(rule, &found, &known)?
     };
-    if let Some(table) = rule.catalog.schema.tables.get_mut(&found.name) {
-        table.columns.retain(|other| other.name != known.name);
-        table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
-    }
-    let as_written = if found.is_new { None } else { cost(&found, true, true) };
+    let table = rule.table_mut(&found);
+    table.columns.retain(|other| other.name != known.name);
+    table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     let is_simple = steps.first().is_some_and(|first| first.step.phase == Phase::SwitchReads);
-    let drafts = drafts(steps, vec![found.name.clone()]).instead_of(as_written);
+    let drafts = on(&found, steps).instead_of((!found.is_new).then(|| cost(&found, true, true)));
     let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts);
     Ok(if is_simple { drafts.of_columns(&[&known.name]) } else { drafts })
-}
-
-fn statement(found: &Found, column: &Column) -> String {
-    format!("ALTER TABLE {} DROP COLUMN {}", found.sql(), quote(&column.name))
 }
 
 /// Clients leave the column, it is hidden, and then it is dropped.
@@ -50,22 +44,13 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
     steps.push(removal::do_without(&shown).why("Clients stop reading and writing the column before it goes."));
     // What the same change made has no values that anybody misses.
     let is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
-    let mut column = known.clone();
-    if !is_of_own {
-        column.name = own("dropped", &[&found.name, &known.name]);
-        let rename =
-            |from, to| format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.sql(), quote(from), quote(to));
-        steps.push(removal::hiding(
-            found,
-            &shown,
-            rename(&known.name, &column.name),
-            rename(&column.name, &known.name),
-        ));
-    }
+    let name = if is_of_own { known.name.clone() } else { own("dropped", &[&found.name, &known.name]) };
+    let (hide, show) = (found.rename_column(&known.name, &name), found.rename_column(&name, &known.name));
+    steps.extend((!is_of_own).then(|| removal::hiding(found, &shown, hide, show)));
     let again =
         (is_of_own && stands_alone(found, known)).then(|| add_column::statement(found, known)).transpose()?;
     let mut drop = found
-        .step(format!("drop {shown}"), Phase::Contract, statement(found, &column), again.map(Sql::statements))
+        .step(format!("drop {shown}"), Phase::Contract, found.drop_column(&name), again.map(Sql::statements))
         .why("Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.");
     (drop.is_of_own, drop.impact.rewrites, drop.impact.rows_estimate) =
         (is_of_own, known.generated.is_none(), found.rows);
@@ -90,82 +75,49 @@ fn optional(statement: &Statement, found: &Found, column: &Column) -> Result<Vec
     }
     let purpose = format!("give {found}.{} a default", column.name);
     let create = write_table(&copy_name(&found.name), &becomes)?;
-    Redefinition { found, becomes, values: values_with_rowid(&found.table), purpose }.steps(create)
+    Redefinition { found, becomes: &becomes, values: values_with_rowid(&found.table), purpose }.steps(create)
 }
 
 /// A value that says nothing, for types where there is one.
 fn plain_default(column: &Column) -> Option<String> {
     let is = |part: &str| column.data_type.contains(part);
-    if is("int") {
-        Some("0".to_owned())
-    } else if is("char") || is("clob") || is("text") {
-        Some("''".to_owned())
-    } else {
-        None
-    }
+    let is_text = is("char") || is("clob") || is("text");
+    if is("int") { Some("0".to_owned()) } else { is_text.then(|| "''".to_owned()) }
 }
 
 /// True for a constraint that goes with the column.
 fn is_own(constraint: &Constraint, column: &str) -> bool {
     match constraint.kind {
-        ConstraintKind::Check => mentions(&tokens(&constraint.definition), column),
+        ConstraintKind::Check => uses(&constraint.definition, column),
         _ => constraint.columns.len() == 1 && constraint.columns[0].eq_ignore_ascii_case(column),
     }
 }
 
-/// What SQLite refuses to drop, said before it is tried, with what to do.
+/// Refuses in advance what SQLite would refuse to drop.
 fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refused> {
-    let names = |columns: &[String]| includes(columns, column);
+    let others = || found.table.columns.iter().filter(|other| other.name != column);
     for constraint in found.table.constraints.values() {
+        let is_in_key = includes(&constraint.columns, column);
+        let uses_others = || others().any(|other| uses(&constraint.definition, &other.name));
         let what = match constraint.kind {
-            ConstraintKind::PrimaryKey if names(&constraint.columns) => "the primary key",
-            ConstraintKind::Unique if names(&constraint.columns) => "a UNIQUE constraint",
-            ConstraintKind::ForeignKey if names(&constraint.columns) && constraint.columns.len() > 1 => {
-                "a foreign key"
-            }
-            ConstraintKind::Check if is_own(constraint, column) && names_others(found, constraint, column) => {
-                "a CHECK"
-            }
+            ConstraintKind::PrimaryKey if is_in_key => "the primary key",
+            ConstraintKind::Unique if is_in_key => "a UNIQUE constraint",
+            ConstraintKind::ForeignKey if is_in_key && constraint.columns.len() > 1 => "a foreign key",
+            ConstraintKind::Check if is_own(constraint, column) && uses_others() => "a CHECK",
             _ => continue,
         };
         return Err(refusal!(InConstraint(found, column, what)));
     }
-    let mut users: Vec<String> = Vec::new();
-    let indexes = found.table.indexes.iter();
-    users.extend(
-        indexes
-            .filter(|(_, index)| mentions(&tokens(&index.definition), column))
-            .map(|(n, _)| format!("index `{n}`")),
-    );
-    let triggers = found.table.triggers.iter();
-    users.extend(
-        triggers.filter(|(_, text)| mentions(&tokens(text), column)).map(|(n, _)| format!("trigger `{n}`")),
-    );
-    let generated = found.table.columns.iter().filter(|other| other.name != column);
-    let computes = |text: &Option<String>| text.as_ref().is_some_and(|text| mentions(&tokens(text), column));
-    users.extend(
-        generated.filter(|other| computes(&other.generated)).map(|c| format!("generated column `{}`", c.name)),
-    );
-    users.extend(users_of(catalog, &[&found.name, column], Some(&found.name)).iter().map(User::to_string));
-    users.extend(parents(catalog, found, column));
-    match users.first() {
-        None => Ok(()),
-        Some(user) => Err(refusal!(ColumnUsed(user, found, column))),
-    }
-}
-
-fn names_others(found: &Found, constraint: &Constraint, column: &str) -> bool {
-    let text = tokens(&constraint.definition);
-    found
-        .table
-        .columns
-        .iter()
-        .any(|other| !other.name.eq_ignore_ascii_case(column) && mentions(&text, &other.name))
-}
-
-/// Foreign keys of other tables that point at the column.
-fn parents(catalog: &Catalog, found: &Found, column: &str) -> Vec<String> {
+    let index = found.table.indexes.iter().find(|(_, index)| uses(&index.definition, column));
+    let trigger = found.table.triggers.iter().find(|(_, text)| uses(text, column));
+    let generated = others().find(|other| other.generated.as_ref().is_some_and(|text| uses(text, column)));
     let points_here = |key: References| key.is_at(&found.name) && includes(&key.columns, column);
-    let children = catalog.schema.tables.iter().filter(|(_, table)| References::all(table).any(points_here));
-    children.map(|(name, _)| format!("a foreign key of table `{name}`")).collect()
+    let child = catalog.schema.tables.iter().find(|(_, table)| References::all(table).any(points_here));
+    let user = index
+        .map(|(name, _)| format!("index `{name}`"))
+        .or_else(|| trigger.map(|(name, _)| format!("trigger `{name}`")))
+        .or_else(|| generated.map(|other| format!("generated column `{}`", other.name)))
+        .or_else(|| users_of(catalog, &[&found.name, column], Some(&found.name)).first().map(User::to_string))
+        .or_else(|| child.map(|(name, _)| format!("a foreign key of table `{name}`")));
+    user.map_or(Ok(()), |user| Err(refusal!(ColumnUsed(user, found, column))))
 }

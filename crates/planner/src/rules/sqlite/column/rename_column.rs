@@ -7,13 +7,13 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, step};
 use crate::name::{joined, own, quote};
-use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, drafts, offer, users_of, without_orphans};
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, offers, users_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
     self, Copy, copied_indexes, key_for_copy, rename_silently, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, References, write_default, write_table};
-use crate::rules::sqlite::text::{Reader, includes, mentions, tokens, with_name};
+use crate::rules::sqlite::text::{Reader, includes, tokens, uses, with_name};
 use crate::script::Statement;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -22,17 +22,11 @@ use lockstep_core::step::Phase;
 /// `ALTER TABLE table RENAME [COLUMN] from TO to`: the table, and the two names.
 pub(crate) fn read(statement: &Statement) -> Option<(String, (String, String))> {
     let tokens = tokens(&statement.sql);
-    let mut reader = Reader::new(&tokens);
-    reader.words(&["alter", "table"]).then_some(())?;
+    let mut reader = Reader::after(&tokens, &["alter", "table"])?;
     let table = reader.object()?;
-    reader.word("rename").then_some(())?;
-    if reader.words(&["to"]) {
-        return None;
-    }
-    let _ = reader.word("column");
-    let from = reader.name()?;
-    reader.word("to").then_some(())?;
-    let to = reader.name()?;
+    (reader.word("rename") && !reader.is_word("to")).then_some(())?;
+    reader.word("column");
+    let (from, _, to) = (reader.name()?, reader.one_of(&["to"])?, reader.name()?);
     reader.is_empty().then_some((table, (from, to)))
 }
 
@@ -48,12 +42,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
         renamed.push((column, to.as_str()));
     }
     let rename = Rename::of(&found, &renamed);
-    let touches = vec![found.name.clone()];
     // Only the spelling changes, which SQLite does not tell apart; or nobody uses the table.
     if found.is_new || renamed.iter().all(|(column, to)| column.name.eq_ignore_ascii_case(to)) {
         let draft = found.step(rename.title(), Phase::Expand, rename.forth_by_name(), rename.back_by_name());
         rename.move_on(rule.catalog);
-        return Ok(drafts(vec![draft.why("Only the definition is written.")], touches));
+        return Ok(on(&found, vec![draft.why("Only the definition is written.")]));
     }
     for (column, _) in &renamed {
         check(rule.catalog, &found, column)?;
@@ -69,15 +62,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, pairs: &[(String, String)]
             hazard!(TwoFormsBreakInsert(shown)),
         ]
     });
-    Ok(drafts(steps, touches).instead_of(cost(&found, false, false)).with_hazards(hazards))
+    Ok(on(&found, steps).instead_of(cost(&found, false, false)).with_hazards(hazards))
 }
 
 fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refused> {
     let name = format!("`{found}.{}`", column.name);
-    let is_key = |constraint: &Constraint| {
-        constraint.kind == ConstraintKind::PrimaryKey && includes(&constraint.columns, &column.name)
-    };
-    if found.table.constraints.values().any(is_key) {
+    if definition::primary_key(&found.table).is_some_and(|key| includes(key, &column.name)) {
         return Err(refusal!(RenameKeyColumn(name)));
     }
     if column.generated.is_some() {
@@ -94,7 +84,7 @@ fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refuse
     if !definition::is_constant(default) && !default.to_lowercase().starts_with("current_") {
         return Err(refusal!(RenameWithVolatileDefault(name)));
     }
-    let is_unique = copy::replaceable(&found.table, &[]).iter().any(|key| mentions(&tokens(key), &column.name));
+    let is_unique = copy::replaceable(&found.table, &[]).iter().any(|key| uses(key, &column.name));
     if is_unique && !default.eq_ignore_ascii_case("NULL") {
         return Err(refusal!(RenameUniqueWithDefault(name)));
     }
@@ -120,20 +110,15 @@ impl<'a> Rename<'a> {
     }
 
     fn title(&self) -> String {
-        let names = self.renamed.iter().map(|(column, _)| format!("{}.{}", self.found.name, column.name));
-        format!("rename {}", names.collect::<Vec<_>>().join(", "))
-    }
-
-    fn statement(&self, from: &str, to: &str) -> String {
-        format!("ALTER TABLE {} RENAME COLUMN {} TO {}", quote(&self.found.name), quote(from), quote(to))
+        format!("rename {}", joined(self.renamed, ", ", |(column, _)| self.found.shown(&column.name)))
     }
 
     fn forth_by_name(&self) -> Vec<String> {
-        self.renamed.iter().map(|(column, to)| self.statement(&column.name, to)).collect()
+        self.renamed.iter().map(|(column, to)| self.found.rename_column(&column.name, to)).collect()
     }
 
     fn back_by_name(&self) -> Vec<String> {
-        self.renamed.iter().rev().map(|(column, to)| self.statement(to, &column.name)).collect()
+        self.renamed.iter().rev().map(|(column, to)| self.found.rename_column(to, &column.name)).collect()
     }
 
     /// The catalog after the renames.
@@ -147,11 +132,8 @@ impl<'a> Rename<'a> {
     fn both_columns(&self) -> Table {
         let mut table = self.found.table.clone();
         for (column, to) in self.renamed {
-            let optional = Column { nullable: true, ..column.clone() };
-            for column in table.columns.iter_mut().filter(|other| other.name == column.name) {
-                *column = optional.clone();
-            }
-            table.columns.push(Column { name: (*to).to_owned(), ..optional });
+            table.columns.iter_mut().for_each(|other| other.nullable |= other.name == column.name);
+            table.columns.push(Column { name: (*to).to_owned(), nullable: true, ..column.clone() });
             if !column.nullable {
                 let (from, to) = (quote(&column.name), quote(to));
                 let filled = format!("({from} IS NOT NULL OR {to} IS NOT NULL)");
@@ -165,11 +147,9 @@ impl<'a> Rename<'a> {
     /// From the table into the one with both columns.
     fn forth(&self, from: &str, to: &str, key: &[String]) -> Copy {
         let mut values = copy::values_with_rowid(&self.found.table);
-        let second = |(column, to): &(Column, &str)| copy::Value {
-            column: (*to).to_owned(),
-            expression: quote(&column.name),
-        };
-        values.extend(self.renamed.iter().map(second));
+        for (column, to) in self.renamed {
+            values.push(copy::Value { column: (*to).to_owned(), expression: quote(&column.name) });
+        }
         Copy::new(from, to, key, values, "forth")
     }
 
@@ -186,23 +166,20 @@ impl<'a> Rename<'a> {
         Copy::new(from, to, key, values, "back")
     }
 
-    /// Triggers that keep two columns equal, with their names.
-    fn equalizers(&self, key: &[String]) -> Vec<(String, String)> {
+    /// The statements that create and drop the triggers that keep two columns equal.
+    fn equalizers(&self, key: &[String]) -> (Vec<String>, Vec<String>) {
         let table = quote(&self.found.name);
-        let row: Vec<String> = key.iter().map(|column| format!("{0} IS NEW.{0}", quote(column))).collect();
-        let row = row.join(" AND ");
+        let row = copy::is_row(key, "NEW");
         // The row may have had another key: the table aside must not have it twice, whichever trigger comes first.
-        let was: Vec<String> = key.iter().map(|column| format!("{0} IS OLD.{0}", quote(column))).collect();
-        let gone = format!("DELETE FROM {} WHERE {}; ", quote(&self.aside), was.join(" AND "));
+        let gone = format!("DELETE FROM {} WHERE {}; ", quote(&self.aside), copy::is_row(key, "OLD"));
         let of_one = |(column, to): &(Column, &str)| {
             let (old, new, given) = (quote(&column.name), quote(to), given(column, to, "NEW."));
             let differ = format!("WHEN NEW.{old} COLLATE BINARY IS NOT NEW.{new}");
             let update = |purpose: &str, event: &str, before: &str, set: String| {
-                let name = own(purpose, &[&self.found.name, &column.name, to]);
-                let text = format!(
-                    "AFTER {event} ON {table} {differ} BEGIN {before}UPDATE {table} SET {set} WHERE {row}; END"
-                );
-                (name.clone(), format!("CREATE TRIGGER {} {text}", quote(&name)))
+                let name = quote(&own(purpose, &[&self.found.name, &column.name, to]));
+                let body = format!("BEGIN {before}UPDATE {table} SET {set} WHERE {row}; END");
+                let create = format!("CREATE TRIGGER {name} AFTER {event} ON {table} {differ} {body}");
+                (create, format!("DROP TRIGGER {name}"))
             };
             [
                 update("equal_insert", "INSERT", "", format!("{old} = {given}, {new} = {given}")),
@@ -210,42 +187,27 @@ impl<'a> Rename<'a> {
                 update("equal_new", &format!("UPDATE OF {new}"), &gone, format!("{old} = NEW.{new}")),
             ]
         };
-        self.renamed.iter().flat_map(of_one).collect()
-    }
-
-    fn make_equalizers(&self, key: &[String]) -> Vec<String> {
-        self.equalizers(key).into_iter().map(|(_, create)| create).collect()
+        self.renamed.iter().flat_map(of_one).unzip()
     }
 
     fn steps(&self) -> Result<Vec<Draft>, Refused> {
         let name = &self.found.name;
         let key = key_for_copy(self.found)?;
         let before = self.forth(name, &self.both, &key);
-        let mut steps = before.steps(self.found, self.make(&self.both)?).steps();
+        let mut steps = before.steps(self.found, self.make()?).steps();
         steps.push(self.stand_in(&before, &key));
         let names = joined(self.renamed, ", ", |(_, to)| format!("{name}.{to}"));
-        steps.push(offer(
-            Phase::SwitchWrites,
-            format!("write {names}"),
-            "Clients may write the new name from here on.",
-        ));
-        steps.push(offer(
-            Phase::SwitchReads,
-            format!("read {names}"),
-            "Clients may read the new name from here on.",
-        ));
+        steps.extend(offers(&names, ["", ""]));
         steps.push(self.come_back(&key)?);
         Ok(steps)
     }
 
     /// Makes the table with both columns, and its indexes.
-    fn make(&self, both: &str) -> Result<Vec<String>, Refused> {
-        let mut statements = vec![write_table(both, &self.both_columns())?];
-        statements.extend(copied_indexes(self.found, both, &[]));
-        let renamed: Vec<(&str, &str)> =
-            self.renamed.iter().map(|(column, to)| (column.name.as_str(), *to)).collect();
-        statements.extend(copied_indexes(self.found, both, &renamed));
-        Ok(statements)
+    fn make(&self) -> Result<Vec<String>, Refused> {
+        let renamed = Vec::from_iter(self.renamed.iter().map(|(column, to)| (column.name.as_str(), *to)));
+        let [as_they_are, of_new_names] =
+            [&[][..], &renamed].map(|names| copied_indexes(self.found, &self.both, names));
+        Ok([vec![write_table(&self.both, &self.both_columns())?], as_they_are, of_new_names].concat())
     }
 
     /// The table goes aside, and the one with both columns gets its name.
@@ -256,9 +218,8 @@ impl<'a> Rename<'a> {
         forward.extend(same_sequence(&self.found.table, name, &self.both));
         forward.extend(rename_silently(&[(name, &self.aside), (&self.both, name)]));
         forward.extend(after.triggers());
-        forward.extend(self.make_equalizers(key));
-        let drop = |(name, _): &(String, String)| format!("DROP TRIGGER {}", quote(name));
-        let mut revert: Vec<String> = self.equalizers(key).iter().map(drop).collect();
+        let (create, mut revert) = self.equalizers(key);
+        forward.extend(create);
         revert.extend(after.drop_triggers());
         revert.extend(rename_silently(&[(name, &self.both), (&self.aside, name)]));
         revert.extend(before.start());
@@ -275,12 +236,12 @@ impl<'a> Rename<'a> {
         forward.extend(self.forth_by_name());
         let mut revert = self.back_by_name();
         revert.extend(rename_silently(&[(name, &self.aside)]));
-        revert.extend(self.make(&self.both)?);
+        revert.extend(self.make()?);
         revert.push(self.forth(&self.aside, &self.both, key).insert(""));
         revert.extend(same_sequence(&self.found.table, &self.aside, &self.both));
         revert.extend(rename_silently(&[(&self.both, name)]));
         revert.extend(self.back(name, &self.aside, key).triggers());
-        revert.extend(self.make_equalizers(key));
+        revert.extend(self.equalizers(key).0);
         Ok(without_orphans(step(self.title(), Phase::Contract, forward, revert)).holds(name, LOCK).why(
             "The original table, which was kept in sync, comes back with the new name. The old column cannot be hidden: a rollback copies the table again.",
         ))
@@ -296,48 +257,27 @@ fn given(column: &Column, to: &str, row: &str) -> String {
 
 /// The catalog after one rename.
 fn move_on(catalog: &mut Catalog, name: &str, from: &str, to: &str) {
-    for (other, table) in &mut catalog.schema.tables {
-        let is_it = other == name;
-        let constraints = std::mem::take(&mut table.constraints);
-        table.constraints = constraints
-            .into_values()
-            .map(|constraint| renamed_constraint(constraint, is_it, name, from, to))
-            .map(|constraint| (constraint.describe(), constraint))
-            .collect();
-        for trigger in table.triggers.values_mut().filter(|text| is_it || mentions(&tokens(text), name)) {
-            *trigger = with_name(trigger, from, to);
-        }
-        if is_it {
-            for index in table.indexes.values_mut() {
-                index.definition = with_name(&index.definition, from, to);
-            }
-            for column in &mut table.columns {
-                if column.name == from {
-                    to.clone_into(&mut column.name);
-                }
-                if let Some(text) = &mut column.generated {
-                    *text = with_name(text, from, to);
-                }
-            }
-        }
-    }
-}
-
-fn renamed_constraint(mut constraint: Constraint, is_it: bool, name: &str, from: &str, to: &str) -> Constraint {
-    if is_it {
-        for column in constraint.columns.iter_mut().filter(|column| column.eq_ignore_ascii_case(from)) {
+    let rename = |text: &mut String| *text = with_name(text, from, to);
+    let rename_in = |columns: &mut [String]| {
+        for column in columns.iter_mut().filter(|column| column.eq_ignore_ascii_case(from)) {
             to.clone_into(column);
         }
-        if constraint.kind == ConstraintKind::Check {
-            constraint.definition = with_name(&constraint.definition, from, to);
+    };
+    for (other, table) in &mut catalog.schema.tables {
+        if other == name {
+            table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
+            for column in &mut table.columns {
+                rename_in(std::slice::from_mut(&mut column.name));
+                column.generated.iter_mut().for_each(rename);
+            }
+            for constraint in table.constraints.values_mut() {
+                rename_in(&mut constraint.columns);
+                if constraint.kind == ConstraintKind::Check {
+                    rename(&mut constraint.definition);
+                }
+            }
         }
+        table.triggers.values_mut().filter(|text| other == name || uses(text, name)).for_each(rename);
+        References::edit(table, name, |key| rename_in(&mut key.columns));
     }
-    if let Some(mut key) = References::of(&constraint).filter(|key| key.is_at(name)) {
-        key.columns
-            .iter_mut()
-            .filter(|column| column.eq_ignore_ascii_case(from))
-            .for_each(|column| to.clone_into(column));
-        constraint.definition = key.to_string();
-    }
-    constraint
 }

@@ -4,12 +4,15 @@
 //! own triggers notice.
 
 use crate::catalog::column::Attributes;
+use crate::catalog::trigger::Event;
 use crate::draft::{Draft, assertion, step};
 use crate::name::{joined, own, quote};
-use crate::rules::reader::{Lexeme, find_word, items};
-use crate::rules::sqlite::dialect::{Found, LOCK};
-use crate::rules::sqlite::table::definition::key;
-use crate::rules::sqlite::text::{self, Reader, Token, includes, quoted_list, render, tokens};
+use crate::rules::reader::{Lexeme, find_word};
+use crate::rules::sqlite::dialect::{Found, LOCK, renaming};
+use crate::rules::sqlite::table::definition::{key, keys, primary_key};
+use crate::rules::sqlite::text::{
+    self, Reader, Token, for_all, includes, index_terms, quoted_list, render, tokens,
+};
 use crate::rules::strategy::table_copy::TableCopy;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
@@ -18,6 +21,9 @@ use lockstep_core::step::{Phase, RowWrite};
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
+
+/// The purposes of the triggers of [`Copy::noted`].
+const NOTING: [&str; 2] = ["noted_insert", "noted_update"];
 
 /// A value of a copied row.
 #[derive(Clone)]
@@ -50,12 +56,7 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
 
 /// The same, with the rowid where it is no column: full-text indexes refer to it.
 pub(crate) fn values_with_rowid(table: &Table) -> Vec<Value> {
-    let is_key = |column: &Column| {
-        table
-            .constraints
-            .values()
-            .any(|key| key.kind == ConstraintKind::PrimaryKey && key.columns == [&*column.name])
-    };
+    let is_key = |column: &Column| primary_key(table).is_some_and(|key| *key == [&*column.name]);
     let is_rowid = |column: &Column| {
         column.name.eq_ignore_ascii_case("rowid") || column.data_type == "integer" && is_key(column)
     };
@@ -69,58 +70,54 @@ pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refused> {
     key(&found.table).ok_or_else(|| refusal!(CopyWithoutKey(found)))
 }
 
+/// `"a" IS row."a" AND ...`
+pub(crate) fn is_row(key: &[String], row: &str) -> String {
+    for_all(key, |column| format!("{column} IS {row}.{column}"))
+}
+
 impl Copy {
     /// Between tables that have the same unique indexes.
     pub(crate) fn new(from: &str, to: &str, key: &[String], values: Vec<Value>, purpose: &'static str) -> Self {
         Self { from: from.to_owned(), to: to.to_owned(), key: key.to_vec(), values, replaces: Vec::new(), purpose }
     }
 
-    /// `"a" IS row."a" AND ...`
-    fn is_row(&self, row: &str) -> String {
-        let parts = self.key.iter().map(|column| format!("{0} IS {row}.{0}", quote(column)));
-        parts.collect::<Vec<_>>().join(" AND ")
+    /// `text` for each column that gets a value, quoted.
+    fn each_column(&self, separator: &str, text: impl Fn(String) -> String) -> String {
+        joined(&self.values, separator, |value| text(quote(&value.column)))
     }
 
-    fn columns(&self) -> String {
-        joined(&self.values, ", ", |value| quote(&value.column))
+    /// The quoted name of a trigger or table that serves this copy.
+    fn helper(&self, purpose: &str) -> String {
+        quote(&own(purpose, &[&self.from, &self.to]))
+    }
+
+    fn delete(&self, row: &str) -> String {
+        format!("DELETE FROM {} WHERE {}", quote(&self.to), is_row(&self.key, row))
     }
 
     /// Copies the rows that the condition selects.
     pub(crate) fn insert(&self, condition: &str) -> String {
-        let expressions: Vec<&str> = self.values.iter().map(|value| value.expression.as_str()).collect();
+        let (from, to, columns) = (quote(&self.from), quote(&self.to), self.each_column(", ", |column| column));
+        let values = joined(&self.values, ", ", |value| value.expression.clone());
         let condition = if condition.is_empty() { String::new() } else { format!(" WHERE {condition}") };
-        format!(
-            "INSERT INTO {} ({}) SELECT {} FROM {}{condition}",
-            quote(&self.to),
-            self.columns(),
-            expressions.join(", "),
-            quote(&self.from)
-        )
+        format!("INSERT INTO {to} ({columns}) SELECT {values} FROM {from}{condition}")
     }
 
-    /// The table of rows that a write may have replaced: SQLite fires no DELETE trigger for them (`recursive_triggers` is off).
-    fn replaced_name(&self) -> String {
-        own("replaced", &[&self.from, &self.to])
-    }
-
-    fn noted_names(&self) -> [String; 2] {
-        ["noted_insert", "noted_update"].map(|purpose| own(purpose, &[&self.from, &self.to]))
-    }
-
-    /// Before a row is written, those are noted that it may replace.
+    /// Before a row is written, the rows that it may replace are noted in a table: SQLite fires no DELETE trigger for them
+    /// (`recursive_triggers` is off).
     fn noted(&self) -> Vec<String> {
         if self.replaces.is_empty() {
             return Vec::new();
         }
-        let (replaced, from) = (quote(&self.replaced_name()), quote(&self.from));
+        let (replaced, from) = (self.helper("replaced"), quote(&self.from));
         let key = quoted_list(&self.key);
         let body = |also: &str| {
             let note =
                 |row: &String| format!("INSERT INTO {replaced} SELECT {key} FROM {from} WHERE {row}{also}; ");
             self.replaces.iter().map(note).collect::<String>()
         };
-        let [insert, update] = self.noted_names().map(|name| quote(&name));
-        let is_other = format!(" AND NOT ({})", self.is_row("OLD"));
+        let [insert, update] = NOTING.map(|purpose| self.helper(purpose));
+        let is_other = format!(" AND NOT ({})", is_row(&self.key, "OLD"));
         vec![
             format!("CREATE TABLE {replaced} ({key})"),
             format!("CREATE TRIGGER {insert} BEFORE INSERT ON {from} BEGIN {}END", body("")),
@@ -133,123 +130,79 @@ impl Copy {
         if self.replaces.is_empty() {
             return Vec::new();
         }
-        let (replaced, from, to) = (quote(&self.replaced_name()), quote(&self.from), quote(&self.to));
+        let (replaced, from, to) = (self.helper("replaced"), quote(&self.from), quote(&self.to));
         let key = quoted_list(&self.key);
-        let is_there = self.key.iter().map(|column| format!("one.{0} IS {to}.{0}", quote(column)));
-        let is_there = is_there.collect::<Vec<_>>().join(" AND ");
+        let is_there = for_all(&self.key, |column| format!("one.{column} IS {to}.{column}"));
+        let is_gone = format!("NOT EXISTS (SELECT 1 FROM {from} AS one WHERE {is_there})");
         vec![
-            format!(
-                "DELETE FROM {to} WHERE ({key}) IN (SELECT {key} FROM {replaced}) AND NOT EXISTS (SELECT 1 FROM {from} AS one WHERE {is_there})"
-            ),
+            format!("DELETE FROM {to} WHERE ({key}) IN (SELECT {key} FROM {replaced}) AND {is_gone}"),
             format!("DELETE FROM {replaced}"),
         ]
     }
 
-    fn trigger_names(&self) -> [String; 3] {
-        ["insert", "update", "delete"]
-            .map(|event| own(&format!("{}_{event}", self.purpose), &[&self.from, &self.to]))
+    fn trigger_name(&self, event: Event) -> String {
+        self.helper(&format!("{}_{}", self.purpose, event.keyword()))
     }
 
-    fn trigger(&self, event: usize, body: &[String]) -> String {
-        let word = ["INSERT", "UPDATE", "DELETE"][event];
-        let name = quote(&self.trigger_names()[event]);
-        format!("CREATE TRIGGER {name} AFTER {word} ON {} BEGIN {}; END", quote(&self.from), body.join("; "))
+    fn trigger(&self, event: Event, body: &[String]) -> String {
+        let (name, event) = (self.trigger_name(event), event.keyword().to_uppercase());
+        format!("CREATE TRIGGER {name} AFTER {event} ON {} BEGIN {}; END", quote(&self.from), body.join("; "))
     }
 
     /// Triggers that bring each written row over. What was there of it goes first: the conflict clause of the statement that fires
     /// a trigger holds in the trigger too, so the trigger cannot have one of its own.
     pub(crate) fn triggers(&self) -> Vec<String> {
-        let gone = |row: &str| format!("DELETE FROM {} WHERE {}", quote(&self.to), self.is_row(row));
-        let insert = self.insert(&self.is_row("NEW"));
-        let write = |gone: Vec<String>| -> Vec<String> {
-            self.without_replaced().into_iter().chain(gone).chain([insert.clone()]).collect()
-        };
+        let [old, new] = ["OLD", "NEW"].map(|row| self.delete(row));
+        let write = |gone| [self.without_replaced(), gone, vec![self.insert(&is_row(&self.key, "NEW"))]].concat();
         let mut statements = self.noted();
         statements.extend([
-            self.trigger(0, &write(vec![gone("NEW")])),
-            self.trigger(1, &write(vec![gone("OLD"), gone("NEW")])),
-            self.trigger(2, &[gone("OLD")]),
+            self.trigger(Event::Insert, &write(vec![new.clone()])),
+            self.trigger(Event::Update, &write(vec![old.clone(), new])),
+            self.trigger(Event::Delete, &[old]),
         ]);
         statements
     }
 
     /// Triggers for one direction of two: a row that is equal already is not written again, so that it ends.
     pub(crate) fn mutual_triggers(&self) -> Vec<String> {
-        let differs =
-            self.values.iter().map(|value| format!("{0} COLLATE BINARY IS NOT NEW.{0}", quote(&value.column)));
-        let differs = differs.collect::<Vec<_>>().join(" OR ");
-        let news: Vec<String> =
-            self.values.iter().map(|value| format!("{0} = NEW.{0}", quote(&value.column))).collect();
-        let update = |row: &str| {
-            format!(
-                "UPDATE {} SET {} WHERE {} AND ({differs})",
-                quote(&self.to),
-                news.join(", "),
-                self.is_row(row)
-            )
-        };
-        let values: Vec<String> =
-            self.values.iter().map(|value| format!("NEW.{}", quote(&value.column))).collect();
+        let (to, [old, new]) = (quote(&self.to), ["OLD", "NEW"].map(|row| is_row(&self.key, row)));
+        let differs = self.each_column(" OR ", |column| format!("{column} COLLATE BINARY IS NOT NEW.{column}"));
+        let set = self.each_column(", ", |column| format!("{column} = NEW.{column}"));
+        let update = |row: &str| format!("UPDATE {to} SET {set} WHERE {row} AND ({differs})");
+        let [columns, values] = ["", "NEW."].map(|row| self.each_column(", ", |column| format!("{row}{column}")));
         let insert = format!(
-            "INSERT INTO {0} ({1}) SELECT {2} WHERE NOT EXISTS (SELECT 1 FROM {0} WHERE {3})",
-            quote(&self.to),
-            self.columns(),
-            values.join(", "),
-            self.is_row("NEW")
+            "INSERT INTO {to} ({columns}) SELECT {values} WHERE NOT EXISTS (SELECT 1 FROM {to} WHERE {new})"
         );
-        let gone = format!("DELETE FROM {} WHERE {}", quote(&self.to), self.is_row("OLD"));
         vec![
-            self.trigger(0, &[update("NEW"), insert.clone()]),
-            self.trigger(1, &[update("OLD"), insert]),
-            self.trigger(2, &[gone]),
+            self.trigger(Event::Insert, &[update(&new), insert.clone()]),
+            self.trigger(Event::Update, &[update(&old), insert]),
+            self.trigger(Event::Delete, &[self.delete("OLD")]),
         ]
     }
 
     pub(crate) fn drop_triggers(&self) -> Vec<String> {
-        let noted = self.noted_names();
-        let noted = noted.iter().filter(|_| !self.replaces.is_empty());
-        let names = self.trigger_names();
-        let mut statements: Vec<String> =
-            names.iter().chain(noted).map(|name| format!("DROP TRIGGER {}", quote(name))).collect();
+        let mut statements = Event::ALL.map(|event| format!("DROP TRIGGER {}", self.trigger_name(event))).to_vec();
         if !self.replaces.is_empty() {
-            statements.push(format!("DROP TABLE {}", quote(&self.replaced_name())));
+            statements.extend(NOTING.map(|purpose| format!("DROP TRIGGER {}", self.helper(purpose))));
+            statements.push(format!("DROP TABLE {}", self.helper("replaced")));
         }
         statements
     }
 
-    fn view_name(&self) -> String {
-        own("copy", &[&self.from, &self.to])
-    }
-
-    /// The view whose update copies rows.
-    pub(crate) fn view(&self) -> Vec<String> {
-        let view = self.view_name();
-        let missing = format!("NOT EXISTS (SELECT 1 FROM {} WHERE {})", quote(&self.to), self.is_row("NEW"));
-        let key: Vec<String> = self.key.iter().map(|column| quote(column)).collect();
-        vec![
-            format!(
-                "CREATE VIEW {} AS SELECT {}, 0 AS {COPIED} FROM {}",
-                quote(&view),
-                key.join(", "),
-                quote(&self.from)
-            ),
-            format!(
-                "CREATE TRIGGER {} INSTEAD OF UPDATE ON {} BEGIN {}; END",
-                quote(&own("copy_row", &[&self.from, &self.to])),
-                quote(&view),
-                self.insert(&format!("{} AND {missing}", self.is_row("NEW")))
-            ),
-        ]
-    }
-
-    /// Creates the triggers and the view by which the copy is filled.
+    /// Creates the triggers, and the view whose update copies rows.
     pub(crate) fn start(&self) -> Vec<String> {
-        [self.triggers(), self.view()].concat()
+        let (view, trigger) = (self.helper("copy"), self.helper("copy_row"));
+        let (key, row) = (quoted_list(&self.key), is_row(&self.key, "NEW"));
+        let insert = self.insert(&format!("{row} AND NOT EXISTS (SELECT 1 FROM {} WHERE {row})", quote(&self.to)));
+        let mut statements = self.triggers();
+        statements.push(format!("CREATE VIEW {view} AS SELECT {key}, 0 AS {COPIED} FROM {}", quote(&self.from)));
+        statements.push(format!("CREATE TRIGGER {trigger} INSTEAD OF UPDATE ON {view} BEGIN {insert}; END"));
+        statements
     }
 
     /// Drops them.
     pub(crate) fn stop(&self) -> Vec<String> {
-        [vec![format!("DROP VIEW {}", quote(&self.view_name()))], self.drop_triggers()].concat()
+        [vec![format!("DROP VIEW {}", self.helper("copy"))], self.drop_triggers()].concat()
     }
 
     /// Steps that make the copy: the table and its triggers, the rows, the proof.
@@ -266,7 +219,8 @@ impl Copy {
 
     fn fill(&self, found: &Found) -> Draft {
         let write = RowWrite::Set(format!("{COPIED} = 1"));
-        let batches = Found::unknown(self.view_name()).batches(self.key.clone(), write, None);
+        let view = Found::unknown(own("copy", &[&self.from, &self.to]));
+        let batches = view.batches(self.key.clone(), write, None);
         Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
             .goes_through(found.rows)
             .why("Rows that are there are copied in small batches, between which others write.")
@@ -274,7 +228,7 @@ impl Copy {
 
     fn proof(&self, name: &str) -> Draft {
         let (key, from, to) = (quoted_list(&self.key), quote(&self.from), quote(&self.to));
-        let is_row = joined(&self.key, " AND ", |column| format!("other.{0} IS one.{0}", quote(column)));
+        let is_row = for_all(&self.key, |column| format!("other.{column} IS one.{column}"));
         let missing = |of: &str, other: &str, equal: &str| {
             format!(
                 "SELECT {key} FROM {of} AS one WHERE NOT EXISTS (SELECT 1 FROM {other} AS other WHERE {is_row}{equal})"
@@ -328,18 +282,10 @@ pub(crate) fn replaceable(table: &Table, key: &[String]) -> Vec<String> {
         matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey)
             && names(&constraint.columns) != names(key)
     };
-    let same = |constraint: &Constraint| {
-        let columns = constraint.columns.iter().map(|column| format!("{0} = NEW.{0}", quote(column)));
-        columns.collect::<Vec<_>>().join(" AND ")
-    };
+    let same = |key: &Constraint| for_all(&key.columns, |column| format!("{column} = NEW.{column}"));
     let indexes = table.indexes.values().filter(|index| index.unique);
-    table
-        .constraints
-        .values()
-        .filter(is_unique)
-        .map(same)
-        .chain(indexes.filter_map(|index| same_in_index(table, &after_table(&index.definition)?)))
-        .collect()
+    let of_indexes = indexes.filter_map(|index| same_in_index(table, &after_table(&index.definition)?));
+    table.constraints.values().filter(is_unique).map(same).chain(of_indexes).collect()
 }
 
 /// `(a, lower(b)) WHERE c` as a condition on the rows that stand where NEW would.
@@ -354,39 +300,30 @@ fn same_in_index(table: &Table, rest: &[Token]) -> Option<String> {
         };
         part.iter().enumerate().flat_map(one).collect::<Vec<_>>()
     };
-    let same = |part: &&[Token]| {
-        let is_order = part.last().is_some_and(|last| last.is_word("asc") || last.is_word("desc"));
-        let part = &part[..part.len() - usize::from(is_order)];
-        format!("({}) = ({})", render(part).trim(), render(&of_new(part)).trim())
-    };
-    let mut conditions: Vec<String> = items(reader.bracketed()?).iter().map(same).collect();
-    if reader.word("where") {
-        conditions.push(format!("({})", render(reader.rest).trim()));
-    }
+    let same = |term| format!("({}) = ({})", render(term), render(&of_new(term)));
+    let mut conditions: Vec<String> = index_terms(reader.bracketed()?).map(same).collect();
+    conditions.extend(reader.word("where").then(|| format!("({})", render(reader.rest))));
     Some(conditions.join(" AND "))
 }
 
 /// Renames that leave alone what other definitions say: they name the table that has the name, whichever that is.
 pub(crate) fn rename_silently(renames: &[(&str, &str)]) -> Vec<String> {
     let mut statements = vec!["PRAGMA legacy_alter_table = ON".to_owned()];
-    statements
-        .extend(renames.iter().map(|(from, to)| format!("ALTER TABLE {} RENAME TO {}", quote(from), quote(to))));
+    statements.extend(renames.iter().map(|(from, to)| renaming(from, to)));
     statements.push("PRAGMA legacy_alter_table = OFF".to_owned());
     statements
 }
 
 /// Gives a copy the same next row id, also after rows that are deleted.
 pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> {
-    let text = |name: &str| lockstep_sql::literal(Engine::Sqlite, name);
     if !table.columns.iter().any(|column| Attributes::of(column).auto_increment) {
         return Vec::new();
     }
+    let [from, to] = [from, to].map(|name| lockstep_sql::literal(Engine::Sqlite, name));
     vec![
-        format!("DELETE FROM sqlite_sequence WHERE name = {}", text(to)),
+        format!("DELETE FROM sqlite_sequence WHERE name = {to}"),
         format!(
-            "INSERT INTO sqlite_sequence (name, seq) SELECT {}, seq FROM sqlite_sequence WHERE name = {}",
-            text(to),
-            text(from)
+            "INSERT INTO sqlite_sequence (name, seq) SELECT {to}, seq FROM sqlite_sequence WHERE name = {from}"
         ),
     ]
 }
@@ -405,14 +342,11 @@ pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]
         let name = own("copy", &[copy, name, &to]);
         statements.push(format!("CREATE {unique}INDEX {} ON {}{}", quote(&name), quote(copy), render(&rest)));
     }
-    let new_name = |column: &String| {
-        let renamed = renamed.iter().find(|(from, _)| column.eq_ignore_ascii_case(from));
-        renamed.map(|(_, to)| (*to).to_owned())
-    };
-    let uniques = found.table.constraints.values().filter(|constraint| constraint.kind == ConstraintKind::Unique);
-    for constraint in uniques.filter(|unique| unique.columns.iter().any(|column| new_name(column).is_some())) {
-        let columns = constraint.columns.iter().map(|column| quote(&new_name(column).unwrap_or(column.clone())));
-        let columns = columns.collect::<Vec<_>>().join(", ");
+    let new_name =
+        |column: &str| renamed.iter().find(|(from, _)| column.eq_ignore_ascii_case(from)).map(|(_, to)| *to);
+    let is_renamed = |key: &&Vec<String>| key.iter().any(|column| new_name(column).is_some());
+    for key in keys(&found.table, ConstraintKind::Unique).filter(is_renamed) {
+        let columns = joined(key, ", ", |column| quote(new_name(column).unwrap_or(column)));
         let name = own("copy", &[copy, &columns, &to]);
         statements.push(format!("CREATE UNIQUE INDEX {} ON {} ({columns})", quote(&name), quote(copy)));
     }

@@ -1,10 +1,10 @@
 //! CREATE TABLE: nobody uses it yet.
 
-use crate::draft::{Drafts, step};
+use crate::draft::step;
 use crate::name::quote;
 use crate::rules::reader::Lexeme;
-use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{self, Rule, drafts, object, touched};
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::sqlite::dialect::{self, Rule, drafts, named, touched};
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::text::{Reader, render, tokens};
 use crate::wording::Refused::{self, Unreadable};
@@ -34,23 +34,16 @@ pub(crate) fn plan_virtual(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Plann
 }
 
 fn added(rule: &mut Rule<'_>, name: &str, table: Table, if_not_exists: bool) -> Planned {
-    let is_taken = dialect::is_table(rule.catalog, name);
-    if is_taken && if_not_exists {
-        let hazards = vec![hazard!(TableKept(name))];
-        return Ok(Drafts::default().with_hazards(hazards));
+    if if_not_exists && named(&rule.catalog.schema.tables, name).is_some() {
+        return Ok(nothing_at_all(hazard!(TableKept(name))));
     }
-    if is_taken || object(rule.catalog, "view", name).is_some() {
+    if dialect::is_taken(rule.catalog, name) {
         return Err(refusal!(TableNameTaken(name)));
     }
     let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
     touches.push(name.to_owned());
-    let draft = step(
-        format!("create {name}"),
-        Phase::Expand,
-        surely(&rule.statement.sql, if_not_exists),
-        format!("DROP TABLE {}", quote(name)),
-    )
-    .creates(name);
+    let (create, drop) = (surely(&rule.statement.sql, if_not_exists), format!("DROP TABLE {}", quote(name)));
+    let draft = step(format!("create {name}"), Phase::Expand, create, drop).creates(name);
     rule.catalog.create_table(name, table);
     Ok(drafts(vec![draft.why("Nobody uses a table that is not there yet.")], touches))
 }

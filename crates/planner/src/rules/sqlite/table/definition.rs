@@ -2,17 +2,16 @@
 
 use crate::catalog::table::Options;
 use crate::name::quote;
-use crate::rules::reader::{Lexeme, find_word, items};
+use crate::rules::reader::{Lexeme, items};
 use crate::rules::sqlite::text::{self, Reader, Token, includes, names_of, quoted_list, render};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
-/// What stands after the name of a column.
+/// A column's definition.
 pub(crate) struct ColumnRead {
     pub(crate) column: Column,
-    /// Those that stand at the column: PRIMARY KEY, UNIQUE, REFERENCES, CHECK.
+    /// Its own PRIMARY KEY, UNIQUE, REFERENCES and CHECK.
     pub(crate) constraints: Vec<Constraint>,
 }
 
@@ -20,23 +19,15 @@ impl ColumnRead {
     pub(crate) fn has(&self, kind: ConstraintKind) -> bool {
         self.constraints.iter().any(|constraint| constraint.kind == kind)
     }
+
+    pub(crate) fn add_to(self, table: &mut Table) {
+        table.columns.push(self.column);
+        table.constraints.extend(self.constraints.into_iter().map(|own| (own.describe(), own)));
+    }
 }
 
 /// Words that end the type of a column.
-const AFTER_TYPE: [&str; 12] = [
-    "constraint",
-    "primary",
-    "not",
-    "null",
-    "unique",
-    "check",
-    "default",
-    "collate",
-    "references",
-    "generated",
-    "as",
-    "on",
-];
+const AFTER_TYPE: &str = "constraint primary not null unique check default collate references generated as on";
 
 /// Reads what stands between the brackets of a CREATE TABLE, and after them.
 pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
@@ -45,29 +36,16 @@ pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
     for item in items(body) {
         // A quoted word is a name.
         if TABLE_CONSTRAINTS.iter().any(|word| item.first().is_some_and(|first| first.is_word(word))) {
-            for constraint in read_constraint(item, &mut table)? {
-                table.constraints.insert(constraint.describe(), constraint);
-            }
+            read_constraints(item, &mut table)?;
         } else {
-            let read = read_column(item)?;
-            for constraint in read.constraints {
-                table.constraints.insert(constraint.describe(), constraint);
-            }
-            table.columns.push(read.column);
+            read_column(item)?.add_to(&mut table);
         }
     }
-    for option in items(after) {
-        if !option.is_empty() {
-            table.options.insert(render(option).to_lowercase(), String::new());
-        }
-    }
-    let without_rowid = table.options.contains_key("without rowid");
-    for constraint in table.constraints.values().filter(|_| without_rowid) {
-        if constraint.kind == ConstraintKind::PrimaryKey {
-            for column in table.columns.iter_mut().filter(|column| includes(&constraint.columns, &column.name)) {
-                column.nullable = false;
-            }
-        }
+    let options = items(after).into_iter().filter(|option| !option.is_empty());
+    table.options.extend(options.map(|option| (render(option).to_lowercase(), String::new())));
+    if table.options.contains_key("without rowid") {
+        let key = primary_key(&table).cloned().unwrap_or_default();
+        table.columns.iter_mut().for_each(|column| column.nullable &= !includes(&key, &column.name));
     }
     Some(table)
 }
@@ -76,9 +54,7 @@ pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
 pub(crate) fn read_column(item: &[Token]) -> Option<ColumnRead> {
     let mut reader = Reader::new(item);
     let name = reader.name()?;
-    let type_length = find_word(reader.rest, &AFTER_TYPE).unwrap_or(reader.rest.len());
-    let data_type = render(&reader.rest[..type_length]).to_lowercase();
-    reader.rest = &reader.rest[type_length..];
+    let data_type = render(reader.take_until(&Vec::from_iter(AFTER_TYPE.split(' '))).rest).to_lowercase();
     let column = Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
     let mut read = ColumnRead { column, constraints: Vec::new() };
     while !reader.is_empty() {
@@ -92,15 +68,14 @@ fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
     if reader.word("constraint") {
         reader.name()?;
     } else if reader.words(&["primary", "key"]) {
-        let _ = reader.word("asc") || reader.word("desc");
+        reader.one_of(&["asc", "desc"]);
         read.constraints.push(constraint(ConstraintKind::PrimaryKey, own(), String::new()));
     } else if reader.words(&["not", "null"]) {
         read.column.nullable = false;
     } else if reader.word("unique") {
         read.constraints.push(constraint(ConstraintKind::Unique, own(), String::new()));
     } else if reader.word("check") {
-        let condition = format!("({})", render(reader.bracketed()?));
-        read.constraints.push(constraint(ConstraintKind::Check, Vec::new(), condition));
+        read.constraints.push(constraint(ConstraintKind::Check, Vec::new(), read_expression(reader)?));
     } else if reader.word("default") {
         read.column.default = Some(read_default(reader)?);
     } else if reader.word("collate") {
@@ -109,11 +84,11 @@ fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
         let definition = read_references(reader)?;
         read.constraints.push(constraint(ConstraintKind::ForeignKey, own(), definition));
     } else if reader.words(&["generated", "always"]) || reader.word("as") {
-        let _ = reader.word("as");
-        let expression = render(reader.bracketed()?);
-        let kept = if reader.word("stored") { "stored" } else { "virtual" };
-        let _ = reader.word("virtual");
-        read.column.generated = Some(format!("({expression}) {kept}"));
+        reader.word("as");
+        let expression = read_expression(reader)?;
+        let kept = reader.one_of(&["stored"]).unwrap_or("virtual");
+        reader.word("virtual");
+        read.column.generated = Some(format!("{expression} {kept}"));
     } else {
         read.column.options.push(read_option(reader)?);
     }
@@ -121,7 +96,8 @@ fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
 }
 
 fn read_option(reader: &mut Reader<'_>) -> Option<String> {
-    const OPTIONS: [&[&str]; 7] = [
+    const OPTIONS: [&[&str]; 8] = [
+        &["null"],
         &["autoincrement"],
         &["deferrable", "initially", "deferred"],
         &["deferrable", "initially", "immediate"],
@@ -133,20 +109,19 @@ fn read_option(reader: &mut Reader<'_>) -> Option<String> {
     if reader.words(&["on", "conflict"]) {
         return Some(format!("on conflict {}", reader.name()?.to_lowercase()));
     }
-    if reader.word("null") {
-        return Some("null".to_owned());
-    }
     OPTIONS.iter().find(|words| reader.words(words)).map(|words| words.join(" "))
 }
 
+/// An expression, with its brackets.
+fn read_expression(reader: &mut Reader<'_>) -> Option<String> {
+    Some(format!("({})", render(reader.bracketed()?)))
+}
+
 fn read_default(reader: &mut Reader<'_>) -> Option<String> {
-    if let Some(expression) = reader.bracketed() {
-        return Some(format!("({})", render(expression)));
-    }
-    let length = 1 + usize::from(reader.rest.first()?.is_symbol("-") || reader.rest.first()?.is_symbol("+"));
-    let value = reader.rest.get(..length)?;
-    reader.rest = &reader.rest[length..];
-    Some(value.iter().map(|token| render(std::slice::from_ref(token))).collect())
+    read_expression(reader).or_else(|| {
+        let sign = ["-", "+"].into_iter().find(|sign| reader.symbol(sign)).unwrap_or_default();
+        (!reader.is_empty()).then(|| format!("{sign}{}", render(reader.take(1).rest)))
+    })
 }
 
 /// As introspection has it.
@@ -174,29 +149,31 @@ fn read_foreign_action(reader: &mut Reader<'_>) -> Option<String> {
     ACTIONS.iter().find(|words| reader.words(words)).map(|words| words.join(" "))
 }
 
-fn read_constraint(item: &[Token], table: &mut Table) -> Option<Vec<Constraint>> {
+/// Reads constraints of the table that no comma separates.
+fn read_constraints(item: &[Token], table: &mut Table) -> Option<()> {
     let mut reader = Reader::new(item);
-    let mut read = Vec::new();
     while !reader.is_empty() {
-        if reader.word("constraint") {
+        let read = if reader.word("constraint") {
             reader.name()?;
+            continue;
         } else if reader.words(&["primary", "key"]) {
-            read.push(constraint(ConstraintKind::PrimaryKey, names_of(reader.bracketed()?), String::new()));
+            constraint(ConstraintKind::PrimaryKey, names_of(reader.bracketed()?), String::new())
         } else if reader.word("unique") {
-            read.push(constraint(ConstraintKind::Unique, names_of(reader.bracketed()?), String::new()));
+            constraint(ConstraintKind::Unique, names_of(reader.bracketed()?), String::new())
         } else if reader.word("check") {
-            let condition = format!("({})", render(reader.bracketed()?));
-            read.push(constraint(ConstraintKind::Check, Vec::new(), condition));
+            constraint(ConstraintKind::Check, Vec::new(), read_expression(&mut reader)?)
         } else if reader.words(&["foreign", "key"]) {
             let columns = names_of(reader.bracketed()?);
-            let definition = if reader.word("references") { read_references(&mut reader)? } else { return None };
-            read.push(constraint(ConstraintKind::ForeignKey, columns, definition));
+            reader.word("references").then_some(())?;
+            constraint(ConstraintKind::ForeignKey, columns, read_references(&mut reader)?)
         } else {
             read_option(&mut reader)?;
             table.options.insert("clauses".to_owned(), render(item));
-        }
+            continue;
+        };
+        table.constraints.insert(read.describe(), read);
     }
-    Some(read)
+    Some(())
 }
 
 fn constraint(kind: ConstraintKind, columns: Vec<String>, definition: String) -> Constraint {
@@ -218,54 +195,35 @@ pub(crate) fn is_constant(default: &str) -> bool {
 
 /// The columns that identify a row: a primary key, or else a unique key without NULL.
 pub(crate) fn key(table: &Table) -> Option<Vec<String>> {
-    let is_filled = |constraint: &&Constraint| {
-        let mut columns = table.columns.iter().filter(|column| includes(&constraint.columns, &column.name));
-        columns.all(|column| !column.nullable)
-    };
-    let of = |kind: ConstraintKind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
-    of(ConstraintKind::PrimaryKey)
-        .next()
-        .or_else(|| of(ConstraintKind::Unique).find(is_filled))
-        .map(|constraint| constraint.columns.clone())
+    let is_filled =
+        |key: &&Vec<String>| table.columns.iter().all(|column| !column.nullable || !includes(key, &column.name));
+    primary_key(table).or_else(|| keys(table, ConstraintKind::Unique).find(is_filled)).cloned()
+}
+
+pub(crate) fn primary_key(table: &Table) -> Option<&Vec<String>> {
+    keys(table, ConstraintKind::PrimaryKey).next()
+}
+
+/// The columns of each constraint of a kind.
+pub(crate) fn keys(table: &Table, kind: ConstraintKind) -> impl Iterator<Item = &Vec<String>> {
+    table.constraints.values().filter(move |key| key.kind == kind).map(|key| &key.columns)
 }
 
 /// Writes a CREATE TABLE.
 pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> {
-    let by_column: BTreeMap<&str, &Column> =
-        table.columns.iter().map(|column| (column.name.as_str(), column)).collect();
-    let is_alone = |constraint: &&Constraint| {
-        constraint.kind == ConstraintKind::PrimaryKey
-            && constraint.columns.len() == 1
-            && by_column.contains_key(constraint.columns[0].as_str())
+    // Primary and foreign keys of one column are written with that column.
+    let is_inline = |key: &&Constraint| match (key.kind, &key.columns[..]) {
+        (ConstraintKind::PrimaryKey, [own]) => table.columns.iter().any(|column| column.name == *own),
+        (kind, columns) => kind == ConstraintKind::ForeignKey && columns.len() == 1,
     };
-    let primary = table.constraints.values().find(is_alone);
-    let mut parts: Vec<String> = Vec::new();
-    for column in &table.columns {
-        let is_primary =
-            primary.is_some_and(|constraint| constraint.columns[0].eq_ignore_ascii_case(&column.name));
-        parts.push(write_column(column, is_primary, &foreign_of(table, &column.name))?);
-    }
-    for constraint in table.constraints.values() {
-        let is_written = primary == Some(constraint)
-            || (constraint.kind == ConstraintKind::ForeignKey && constraint.columns.len() == 1);
-        if !is_written {
-            parts.push(write_constraint(constraint)?);
-        }
-    }
+    let (inline, others): (Vec<_>, Vec<_>) = table.constraints.values().partition(is_inline);
+    let columns = table.columns.iter().map(|column| write_column(column, &inline));
+    let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
     if table.options.contains_key("clauses") || Options::of(table).is_virtual {
         return Err(refusal!(Unwritable(name, "clauses of its constraints")));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
     Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
-}
-
-fn foreign_of<'a>(table: &'a Table, column: &str) -> Vec<&'a Constraint> {
-    let is_own = |constraint: &&Constraint| {
-        constraint.kind == ConstraintKind::ForeignKey
-            && constraint.columns.len() == 1
-            && constraint.columns[0].eq_ignore_ascii_case(column)
-    };
-    table.constraints.values().filter(is_own).collect()
 }
 
 /// A default, as it can stand after DEFAULT.
@@ -275,40 +233,30 @@ pub(crate) fn write_default(default: &str) -> String {
     if is_bare { text.replace("- ", "-").replace("+ ", "+") } else { format!("({text})") }
 }
 
-pub(crate) fn write_column(column: &Column, is_primary: bool, foreign: &[&Constraint]) -> Result<String, Refused> {
+/// A column's definition, with those of the `keys` that are on it.
+pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<String, Refused> {
+    let own = |kind| keys.iter().filter(move |key| key.kind == kind && includes(&key.columns, &column.name));
+    let is_deferrable = |option: &String| option.contains("deferrable") || option.contains("initially");
+    let (mut deferrable, others): (Vec<_>, Vec<_>) = column.options.iter().cloned().partition(is_deferrable);
     let mut parts = vec![quote(&column.name)];
-    if !column.data_type.is_empty() {
-        parts.push(text::executable(&column.data_type));
-    }
-    let (deferrable, others): (Vec<&String>, Vec<&String>) =
-        column.options.iter().partition(|option| option.contains("deferrable") || option.contains("initially"));
-    if is_primary {
-        parts.push("PRIMARY KEY".to_owned());
-    }
-    if others.iter().any(|option| *option == "autoincrement") {
-        parts.push("AUTOINCREMENT".to_owned());
-    }
-    if !column.nullable {
-        parts.push("NOT NULL".to_owned());
-    }
+    parts.extend((!column.data_type.is_empty()).then(|| text::executable(&column.data_type)));
+    parts.extend(own(ConstraintKind::PrimaryKey).map(|_| "PRIMARY KEY".to_owned()));
+    parts.extend(others.iter().find(|option| *option == "autoincrement").map(|option| option.to_uppercase()));
+    parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
     parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {}", write_default(default))));
     parts.extend(column.generated.as_ref().map(|text| format!("GENERATED ALWAYS AS {}", text::executable(text))));
-    for option in others.iter().filter(|option| **option != "autoincrement" && **option != "null") {
+    for option in others.into_iter().filter(|option| option != "autoincrement" && option != "null") {
         if !option.starts_with("collate ") {
             return Err(refusal!(Unwritable(column.name, format!("`{option}`"))));
         }
-        parts.push((*option).clone());
+        parts.push(option);
     }
-    for constraint in foreign {
-        parts.push(write_references(constraint)?);
+    for key in own(ConstraintKind::ForeignKey) {
+        parts.push(write_references(key)?);
     }
-    if !deferrable.is_empty() {
-        let mut words: Vec<&str> = deferrable.iter().map(|option| option.as_str()).collect();
-        // Introspection has them in alphabetical order, which is the order in which SQL wants them.
-        words.sort_unstable();
-        parts.push(words.join(" "));
-    }
-    Ok(parts.join(" "))
+    // Introspection has them in alphabetical order, which is the order in which SQL wants them.
+    deferrable.sort_unstable();
+    Ok([parts, deferrable].concat().join(" "))
 }
 
 fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
@@ -342,6 +290,17 @@ impl References {
 
     pub(crate) fn all(table: &Table) -> impl Iterator<Item = Self> {
         table.constraints.values().filter_map(Self::of)
+    }
+
+    /// Changes the table's foreign keys that point at `parent`. Every constraint is then listed under its new description.
+    pub(crate) fn edit(table: &mut Table, parent: &str, edit: impl Fn(&mut Self)) {
+        for mut constraint in std::mem::take(&mut table.constraints).into_values() {
+            if let Some(mut key) = Self::of(&constraint).filter(|key| key.is_at(parent)) {
+                edit(&mut key);
+                constraint.definition = key.to_string();
+            }
+            table.constraints.insert(constraint.describe(), constraint);
+        }
     }
 
     pub(crate) fn is_at(&self, table: &str) -> bool {

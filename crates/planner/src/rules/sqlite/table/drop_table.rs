@@ -1,18 +1,16 @@
 //! DROP TABLE: clients leave it, it is hidden, and only then it goes.
 
-use crate::catalog::Catalog;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, step};
+use crate::draft::step;
 use crate::name::{own, quote};
-use crate::rules::dialect::Dialect as _;
-use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::rule::{Planned, nothing_at_all, on};
 use crate::rules::sqlite::dialect::{
-    LOCK, Rule, Sqlite, User, children, cost, drafts, find, table, users_of, without_orphans,
+    LOCK, Rule, User, children, cost, find, renaming, table, users_of, without_orphans,
 };
 use crate::rules::sqlite::table::definition::write_table;
 use crate::rules::sqlite::table::redefine;
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 
 /// `DROP TABLE [IF EXISTS] name`.
@@ -21,50 +19,31 @@ pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned 
         return Ok(nothing_at_all(hazard!(NoObject("table", name))));
     }
     let found = table(rule, name)?;
-    let name = found.name.clone();
-    check_users(rule.catalog, &name)?;
-    let steps = if found.is_new {
-        let mut revert = vec![write_table(&name, &found.table)?];
-        revert.extend(redefine::belongings(&found.table));
-        let forward = vec![format!("DROP TABLE {}", quote(&name))];
-        vec![
-            step(format!("drop {name}"), Phase::Expand, forward, revert)
-                .why("The same change made it: nobody uses it."),
-        ]
-    } else if Options::of(&found.table).is_virtual {
-        vec![leave(&name), gone(&name, &name)]
-    } else {
-        let hidden = own("hidden", &[&name]);
-        let hide = removal::hiding(
-            &found,
-            &name,
-            Sqlite::rename_table(&name, &hidden),
-            Sqlite::rename_table(&hidden, &name),
-        );
-        vec![leave(&name), hide.restored_at_once(), gone(&name, &hidden).housekeeping()]
-    };
-    let as_written = if found.is_new { None } else { cost(&found, false, false) };
-    let hazards = (!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name)));
-    rule.catalog.schema.tables.remove(&name);
-    let drafts = drafts(steps, vec![name]).instead_of(as_written).with_hazards(hazards);
-    Ok(removal::with_constraints_named(&found, None, drafts))
-}
-
-fn check_users(catalog: &Catalog, name: &str) -> Result<(), Refused> {
-    let user = children(catalog, name).first().map(|child| format!("a foreign key of table `{child}`"));
-    match user.or_else(|| users_of(catalog, &[name], Some(name)).first().map(User::to_string)) {
-        None => Ok(()),
-        Some(user) => Err(refusal!(TableNamed(user, name))),
+    let name = found.name.as_str();
+    let child = children(rule.catalog, name).first().map(|child| format!("a foreign key of table `{child}`"));
+    if let Some(user) = child.or_else(|| users_of(rule.catalog, &[name], Some(name)).first().map(User::to_string))
+    {
+        return Err(refusal!(TableNamed(user, name)));
     }
-}
-
-fn leave(name: &str) -> Draft {
-    removal::do_without(name).why("Clients stop reading and writing it before it goes.")
-}
-
-fn gone(name: &str, hidden: &str) -> Draft {
-    let forward = vec![format!("DROP TABLE {}", quote(hidden))];
-    without_orphans(step(format!("drop {name}"), Phase::Contract, forward, None))
-        .holds(hidden, LOCK)
-        .why("Its rows are gone for good after this: approve it when nobody missed the table for long enough.")
+    let drop = |table: &str, phase, revert| {
+        step(format!("drop {name}"), phase, format!("DROP TABLE {}", quote(table)), revert)
+    };
+    let leave = removal::do_without(name).why("Clients stop reading and writing it before it goes.");
+    let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
+    let gone = |table: &str| without_orphans(drop(table, Phase::Contract, None)).holds(table, LOCK).why(why);
+    let steps = if found.is_new {
+        let revert = [vec![write_table(name, &found.table)?], redefine::belongings(&found.table)].concat();
+        vec![drop(name, Phase::Expand, Some(revert)).why("The same change made it: nobody uses it.")]
+    } else if Options::of(&found.table).is_virtual {
+        vec![leave, gone(name)]
+    } else {
+        let hidden = own("hidden", &[name]);
+        let hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
+        vec![leave, hide.restored_at_once(), gone(&hidden).housekeeping()]
+    };
+    rule.catalog.schema.tables.remove(name);
+    let drafts = on(name, steps)
+        .instead_of((!found.is_new).then(|| cost(&found, false, false)))
+        .with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name))));
+    Ok(removal::with_constraints_named(&found, None, drafts))
 }

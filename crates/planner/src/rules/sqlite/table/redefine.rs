@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
-use crate::rules::sqlite::dialect::{Found, LOCK, without_orphans};
+use crate::rules::sqlite::dialect::{Found, LOCK, column_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence, values_with_rowid,
 };
@@ -16,10 +16,10 @@ use lockstep_core::step::{ClientRequirement, Phase};
 pub(crate) struct Redefinition<'a> {
     pub(crate) found: &'a Found,
     /// The table that takes its place, with its indexes and triggers.
-    pub(crate) becomes: Table,
+    pub(crate) becomes: &'a Table,
     /// What its rows are made of.
     pub(crate) values: Vec<Value>,
-    /// The names of clients' doing, for steps.
+    /// What it is for; the steps are named after it.
     pub(crate) purpose: String,
 }
 
@@ -50,16 +50,13 @@ impl Redefinition<'_> {
             let why = "Clients must be at home with both definitions when the one takes the other's place.";
             steps.push(switch(Phase::SwitchReads, format!("be ready: {}", self.purpose)).why(why));
         }
-        steps.push(self.swap(&copy, create)?);
+        steps.push(self.swap(&copy, create));
         Ok(steps)
     }
 
     fn copy(&self) -> Result<Copy, Refused> {
         let key = key_for_copy(self.found)?;
-        let is_kept = |column: &String| {
-            self.values.iter().any(|value| value.column.eq_ignore_ascii_case(column) && is_plain(value, column))
-        };
-        if !key.iter().all(is_kept) {
+        if !key.iter().all(|column| self.is_copied(column)) {
             return Err(refusal!(CopyChangesKey(self.found.name, key.join(", "))));
         }
         let (from, to) = (self.found.name.clone(), copy_name(&self.found.name));
@@ -67,78 +64,62 @@ impl Redefinition<'_> {
         Ok(Copy { from, to, key, values: self.values.clone(), replaces, purpose: "forth" })
     }
 
-    fn swap(&self, copy: &Copy, create: String) -> Result<Draft, Refused> {
+    fn swap(&self, copy: &Copy, create: String) -> Draft {
         let name = &self.found.name;
-        let mut forward = copy.stop();
-        forward.extend(same_sequence(&self.becomes, name, &copy.to));
-        forward.push(format!("DROP TABLE {}", quote(name)));
-        forward.extend(rename_silently(&[(&copy.to, name)]));
-        forward.extend(belongings(&self.becomes));
+        let forward = [copy.stop(), replace(copy, self.becomes)].concat();
         let revert = self.back(copy, create);
-        let has_revert = revert.is_some();
-        let draft = step(&self.purpose, Phase::Contract, forward, revert);
-        let mut draft = without_orphans(draft)
-            .holds(name, LOCK)
-            .why("The copy takes the table's place in one transaction; readers see the one or the other.");
-        draft.step.needs_approval = !has_revert || !self.is_harmless();
+        let mut draft = without_orphans(step(&self.purpose, Phase::Contract, forward, revert)).holds(name, LOCK);
+        draft.step.needs_approval = draft.step.revert.is_none() || !self.is_harmless();
         if self.is_harmless() {
             draft.step.requires = ClientRequirement::Nothing;
         }
-        if !self.becomes.indexes.is_empty() {
-            draft = draft
-                .scans(self.found.rows)
-                .why("The copy takes the table's place in one transaction. Its indexes are built in it, under their names.");
+        if self.becomes.indexes.is_empty() {
+            return draft
+                .why("The copy takes the table's place in one transaction; readers see the one or the other.");
         }
-        Ok(draft)
+        let why =
+            "The copy takes the table's place in one transaction. Its indexes are built in it, under their names.";
+        draft.scans(self.found.rows).why(why)
     }
 
     /// The way back from the new definition to the old one; `None` when rows could stand in its way.
     fn back(&self, copy: &Copy, create_copy: String) -> Option<Vec<String>> {
         let old = &self.found.table;
-        let is_kept = |column: &&Column| column.generated.is_some() || self.kept(column).is_some();
         let is_filled = |column: &Column| {
-            let now = self.becomes.columns.iter().find(|other| other.name.eq_ignore_ascii_case(&column.name));
-            column.nullable || now.is_some_and(|now| !now.nullable)
+            column.nullable || column_of(self.becomes, &column.name).is_some_and(|now| !now.nullable)
         };
         let is_looser = old.columns.iter().all(is_filled)
-            && new_constraints(&self.becomes, old).is_empty()
+            && new_constraints(self.becomes, old).is_empty()
             && old.options.keys().all(|option| self.becomes.options.contains_key(option));
-        if !is_looser || !old.columns.iter().all(|column| is_kept(&column)) {
+        if !is_looser || !old.columns.iter().all(|column| self.is_kept(column)) {
             return None;
         }
         let Ok(create) = write_table(&copy.to, old) else { return None };
         let keeps_rowids = self.values.iter().any(|value| value.column == "rowid");
         let values = if keeps_rowids { values_with_rowid(old) } else { plain_values(old) };
         let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
-        let mut statements = vec![create, again.insert("")];
-        statements.extend(same_sequence(old, &again.from, &again.to));
-        statements.push(format!("DROP TABLE {}", quote(&again.from)));
-        statements.extend(rename_silently(&[(&again.to, &again.from)]));
-        statements.extend(belongings(old));
-        // The copy of before is there again, too.
-        statements.push(create_copy);
-        statements.push(copy.insert(""));
-        statements.extend(copy.start());
-        Some(statements)
+        let table_again = [vec![create, again.insert("")], replace(&again, old)].concat();
+        // The copy is there again too, as it was before the step.
+        Some([table_again, vec![create_copy, copy.insert("")], copy.start()].concat())
     }
 
-    /// The value that is the column as it is.
-    fn kept(&self, column: &Column) -> Option<&Value> {
-        self.values
-            .iter()
-            .find(|value| value.column.eq_ignore_ascii_case(&column.name) && is_plain(value, &column.name))
+    /// True when the column gets its old value as it is.
+    fn is_copied(&self, column: &str) -> bool {
+        self.values.iter().any(|value| value.column.eq_ignore_ascii_case(column) && is_plain(value, column))
+    }
+
+    fn is_kept(&self, column: &Column) -> bool {
+        column.generated.is_some() || self.is_copied(&column.name)
     }
 
     /// True when a release that knows the old definition only lives with the new one.
     fn is_harmless(&self) -> bool {
         let is_same = |column: &Column| {
-            let now = self.becomes.columns.iter().find(|other| other.name.eq_ignore_ascii_case(&column.name));
-            now.is_some_and(|now| {
-                now.data_type == column.data_type && now.generated.is_some() == column.generated.is_some()
-            }) && (column.generated.is_some() || self.kept(column).is_some())
+            let now = column_of(self.becomes, &column.name).filter(|now| now.data_type == column.data_type);
+            now.is_some_and(|now| now.generated.is_some() == column.generated.is_some()) && self.is_kept(column)
         };
         let is_optional = |column: &Column| {
-            let is_old = self.found.table.columns.iter().any(|old| old.name.eq_ignore_ascii_case(&column.name));
+            let is_old = self.found.column(&column.name).is_ok();
             is_old || column.nullable || column.default.is_some() || column.generated.is_some()
         };
         self.tighter().is_empty()
@@ -148,7 +129,7 @@ impl Redefinition<'_> {
 
     /// What old releases may write and the new definition does not take.
     fn tighter(&self) -> Vec<String> {
-        let mut tighter: Vec<String> = new_constraints(&self.found.table, &self.becomes);
+        let mut tighter: Vec<String> = new_constraints(&self.found.table, self.becomes);
         tighter.extend(self.must_be_filled().into_iter().map(|(column, _)| format!("{column} NOT NULL")));
         let options = self.becomes.options.keys().filter(|option| option.as_str() == "strict");
         tighter.extend(options.filter(|option| !self.found.table.options.contains_key(*option)).cloned());
@@ -178,6 +159,12 @@ impl Redefinition<'_> {
         column.data_type == "integer"
             && definition::key(&self.found.table).is_some_and(|key| key.len() == 1 && key[0] == column.name)
     }
+}
+
+/// The statements by which a copy with the definition `table` replaces its original.
+fn replace(Copy { from, to, .. }: &Copy, table: &Table) -> Vec<String> {
+    let drop = vec![format!("DROP TABLE {}", quote(from))];
+    [same_sequence(table, from, to), drop, rename_silently(&[(to, from)]), belongings(table)].concat()
 }
 
 /// Constraints of `after` that `before` has not, as people read them.
