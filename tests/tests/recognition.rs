@@ -193,6 +193,29 @@ async fn the_new_release_is_not_mistaken_for_the_old_one(engine: Engine) {
     story.finish().await;
 }
 
+async fn a_release_that_connects_while_a_step_waits_for_its_lock_is_not_broken(engine: Engine) {
+    let story = Story::start(engine, false, "1h").await;
+    story.run("release add shop 1 --user shop").await;
+    let (backup, late) = (story.user("backup").await, story.user("shop").await);
+    story.run("connection ignore --user backup --reason harmless").await;
+    let file = story.cluster.shards.directory().join(format!("{CHANGE}.sql"));
+    std::fs::write(&file, "ALTER TABLE users DROP COLUMN mail;").unwrap();
+    story.run(&format!("change apply {} --yes --no-rehearsal --detach", file.display())).await;
+    story.cluster.wait_for(CHANGE, Status::AwaitingApproval).await;
+    // Preflight would see an older transaction, and the step would not be confirmed.
+    let backup = story.connect(&backup).await;
+    backup.batch("BEGIN; SELECT count(*) FROM users").await.unwrap();
+    story.approve().await;
+    story.shows("cluster why", &[CHANGE, "executing"]).await;
+    let late = story.connect(&late).await;
+    story.shows("cluster why", &[NODE, "release shop 1", "connected lately"]).await;
+    backup.batch("COMMIT").await.unwrap();
+    late.query(OLD_QUERY, &[]).await.expect("the column is still there");
+    story.run(&format!("change cancel {CHANGE} --reason late")).await;
+    story.cluster.wait_for(CHANGE, Status::Reverted).await;
+    story.cluster.finish().await;
+}
+
 macro_rules! on_servers {
     ($($story:ident),+) => {$(
         mod $story {
@@ -214,6 +237,7 @@ on_servers!(
     a_release_is_recognised_by_its_user_and_kept_for_a_rollback,
     a_batch_job_is_waited_for_within_its_window,
     statements_that_name_the_old_column_block,
+    a_release_that_connects_while_a_step_waits_for_its_lock_is_not_broken,
     the_new_release_is_not_mistaken_for_the_old_one
 );
 

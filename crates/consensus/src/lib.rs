@@ -43,6 +43,7 @@ mod snapshotting;
 mod soft;
 mod standstill;
 mod status;
+mod strangers;
 mod token;
 mod upkeep;
 mod vouching;

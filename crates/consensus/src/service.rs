@@ -7,6 +7,7 @@ use crate::peers::{MESSAGE_BYTES_MAX, REFUSED_KEY, Refused, WHOEVER};
 use crate::raft::{Snapshot, TypeConfig, Vote};
 use crate::snapshot::Body;
 use crate::soft::Order;
+use crate::strangers::Queue;
 use crate::{Asked, Error, Proposal, append, certificates, join, propose, vouching};
 use bytes::Bytes;
 use lockstep_core::{AgentId, Command};
@@ -48,7 +49,7 @@ pub(crate) async fn serve(inner: Arc<Inner>, listener: TcpListener) {
         .http2_max_pending_accept_reset_streams(Some(STREAMS_MAX as usize))
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .add_service(service);
+        .add_service(Queue::before(service));
     if let Err(error) = server.serve_with_incoming_shutdown(incoming, stop).await {
         tracing::error!(%error, "the peer port failed; other agents cannot reach this one until it is restarted");
     }

@@ -70,6 +70,10 @@ pub(crate) fn only_said(message: &str, statement: &str) -> String {
     let is_said =
         |part: &str| part.split('.').all(|name| statement.contains(&name.trim_matches(['"', '`']).to_lowercase()));
     let is_quote = |character: char| "\"'«»„“”".contains(character);
+    if message.matches(is_quote).count() % 2 == 1 && message.matches(is_quote).count() > 1 {
+        // A value has a quote of its own, so nobody can tell where it ends.
+        return between(message, message.find(is_quote), message.rfind(is_quote));
+    }
     let mut shown = String::with_capacity(message.len());
     let (mut from, mut is_quoted) = (0, false);
     for (at, quote) in message.match_indices(is_quote).chain([(message.len(), "")]) {
@@ -135,6 +139,7 @@ mod tests {
             ("relation \"SECRET\" does not exist", "relation \"…\" does not exist"),
             ("relation \"public.users\" does not exist", "relation \"public.users\" does not exist"),
             ("bad JSON path: 'a''SECRET'", "bad JSON path: 'a''…'"),
+            ("syntax error in tsquery: \"x\"b) SECRET\"", "syntax error in tsquery: \"…\""),
             ("no such function: f", "no such function: f"),
         ] {
             assert_eq!(only_said(message, "SELECT a FROM \"public\".\"users\""), expected);

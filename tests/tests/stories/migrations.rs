@@ -57,6 +57,16 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     assert!(!changed.status.success());
     assert!(stderr(&changed).contains("0002_orders.sql"), "{}", stderr(&changed));
 
+    let path = folder.path().to_str().expect("a plain path");
+    let (exit, told) = cluster.program(&["release", "add", "shop", "1", "--migrations", path]).await;
+    assert!(exit == Some(7) && told.contains("0002_orders with another text"), "{exit:?}: {told}");
+
+    let renumbered = folder.path().join("0009_email.sql");
+    std::fs::write(&renumbered, EMAIL).expect("the folder is ours");
+    let twice = apply(&cluster, &renumbered).await;
+    assert!(stderr(&twice).contains("has the same text as change 0001_email"), "{}", stderr(&twice));
+    std::fs::remove_file(renumbered).expect("the folder is ours");
+
     let fails = folder.path().join("0004_fails.sql");
     std::fs::write(&fails, FAILS).expect("the folder is ours");
     let refused = apply(&cluster, &fails).await;

@@ -19,6 +19,9 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tonic::transport::Server;
 
+/// Strangers may ask for health, and the agent buffers what they send.
+const HEALTH_REQUEST_BYTES_MAX: usize = 256;
+
 /// Serves until the context's stop token is cancelled and the calls under way are answered.
 ///
 /// `port` says who may connect without TLS. `call_timeout` bounds the time to an answer, or to the first message of a stream; a rehearsal has
@@ -40,7 +43,7 @@ pub(crate) async fn serve(
         .http2_keepalive_timeout(Some(limits::KEEPALIVE_TIMEOUT))
         .http2_max_header_list_size(limits::HEADER_LIST_BYTES_MAX)
         .layer(Guarding { context: Arc::clone(&context), call_timeout })
-        .add_service(health_service)
+        .add_service(health_service.max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX))
         .add_service(reflection())
         .add_service(
             AccessServiceServer::new(Access { context: Arc::clone(&context) })

@@ -71,3 +71,15 @@ async fn strangers_at_its_own_address_cannot_push_out_who_has_shown_a_token() {
     while watch.message().await.unwrap().expect("the watch goes on").status.unwrap().revision <= first {}
     agent.shutdown().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stranger_cannot_send_a_large_request() {
+    let node = Node::first();
+    let agent =
+        Agent::start_with(node.config.clone(), Arc::new(SystemClock::default()), Limits::default()).await.unwrap();
+    let endpoint = tonic::transport::Endpoint::from_shared(format!("http://{}", agent.client_address())).unwrap();
+    let mut health = tonic_health::pb::health_client::HealthClient::new(endpoint.connect().await.unwrap());
+    let request = tonic_health::pb::HealthCheckRequest { service: "x".repeat(1_000) };
+    assert_eq!(health.check(request).await.unwrap_err().code(), Code::OutOfRange);
+    agent.shutdown().await;
+}

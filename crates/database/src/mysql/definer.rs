@@ -6,8 +6,8 @@
 
 use super::connect::{Server, code, meaning};
 use super::ledger::MISSING;
-use super::rights;
 use super::sql::{Token, canonical, literal, tokens, without_database};
+use super::{printed, rights};
 use crate::error::Error;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -39,12 +39,7 @@ impl<'a> Statement<'a> {
             Token::Name(name) => lockstep_sql::unquoted(name),
             other => other.text().to_owned(),
         };
-        let row = tokens.windows(2).position(|pair| pair[0].is_word("each") && pair[1].is_word("row"));
-        let body = row.and_then(|row| match &tokens[row + 2..] {
-            [order, _, first, ..] if is_one_of(order, &["follows", "precedes"]) => Some(first),
-            rest => rest.first(),
-        });
-        Some(Self { head: &sql[..offset(word)], name, body: body.map(|first| &sql[offset(first)..]) })
+        Some(Self { head: &sql[..offset(word)], name, body: printed::body_of_trigger(sql) })
     }
 
     /// The name of the trigger whose definer it asks for, as SQL.
@@ -115,10 +110,13 @@ async fn wanted(
 /// The definer and the body of a trigger. `name` is SQL.
 async fn existing(server: &Server, connection: &mut Conn, name: &str) -> Result<Option<(String, String)>, Error> {
     let sql = format!(
-        "SELECT DEFINER, ACTION_STATEMENT FROM information_schema.TRIGGERS
+        "SELECT TRIGGER_NAME, DEFINER, ACTION_STATEMENT FROM information_schema.TRIGGERS
          WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND CAST(TRIGGER_NAME AS BINARY) = CAST({name} AS BINARY)"
     );
-    connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))
+    let found: Option<(String, String, String)> =
+        connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
+    let Some((name, account, listed)) = found else { return Ok(None) };
+    Ok(Some((account, printed::trigger(server, connection, &name, listed).await?)))
 }
 
 /// SQL for what identifies a trigger, however its body is spelled.

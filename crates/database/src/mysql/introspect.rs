@@ -195,10 +195,13 @@ impl Catalogue<'_> {
         }
         let sql = "SELECT TABLE_NAME, CONSTRAINT_NAME, CHECK_CLAUSE FROM information_schema.CHECK_CONSTRAINTS
              WHERE CONSTRAINT_SCHEMA = DATABASE() AND LEVEL = 'Column'";
-        let rows = self.rows(sql).await?;
-        let check =
-            |row: &Texts| ((row.text("table_name"), row.text("constraint_name")), row.text("check_clause"));
-        Ok(rows.iter().map(check).collect())
+        let mut checks = BTreeMap::new();
+        for mut row in self.rows(sql).await? {
+            let column = row.text("constraint_name");
+            self.fix(&mut row, "check_clause", Place::ColumnCheck(&column)).await?;
+            checks.insert((row.text("table_name"), column), row.text("check_clause"));
+        }
+        Ok(checks)
     }
 
     async fn indexes(&mut self, schema: &mut Schema) -> Result<(), Error> {
@@ -277,10 +280,10 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    /// Puts an expression of MySQL in the place of what its information schema makes of it. See [`printed`].
+    /// Puts an expression in the place of what the information schema makes of it. See [`printed`].
     async fn fix(&mut self, row: &mut Texts, column: &str, place: Place<'_>) -> Result<(), Error> {
-        // Where no text is in it, both say the same.
-        if self.release.engine != Engine::Mysql || !row.get(column).is_some_and(|text| text.contains('\\')) {
+        let sign_of_damage = if self.release.engine == Engine::Mysql { '\\' } else { '?' };
+        if !row.get(column).is_some_and(|text| text.contains(sign_of_damage)) {
             return Ok(());
         }
         let table = row.text("table_name");
@@ -305,16 +308,18 @@ impl Catalogue<'_> {
             let Some(table) = schema.tables.get_mut(row.get("event_object_table").unwrap_or_default()) else {
                 continue;
             };
+            let (name, listed) = (row.text("trigger_name"), row.text("action_statement"));
+            let body = printed::trigger(self.server, &mut self.connection, &name, listed).await?;
             let order = row.get("place").filter(|order| *order != "1");
             let definition = format!(
                 "{} {} FOR EACH ROW{} {}{}",
                 row.text("action_timing"),
                 row.text("event_manipulation"),
                 order.map(|order| format!(" (number {order})")).unwrap_or_default(),
-                canonical(row.get("action_statement").unwrap_or_default()),
+                canonical(&body),
                 self.mode(row.get("sql_mode"))
             );
-            table.triggers.insert(row.text("trigger_name"), definition);
+            table.triggers.insert(name, definition);
         }
         Ok(())
     }

@@ -1,16 +1,50 @@
-//! Expressions as MySQL prints them in `SHOW CREATE TABLE`.
+//! Expressions and trigger bodies as `SHOW CREATE` prints them.
 //!
-//! What its information schema tells of an expression with texts in it is no SQL: quotes come with backslashes, and letters beyond ASCII
-//! in the wrong character set. A revert must be able to run it.
+//! The information schema garbles the texts in them. MySQL writes backslashes before quotes there, MariaDB `?` for some characters, and both
+//! resolve the escapes in a trigger. A revert must be able to run what it reads.
 
-use super::sql::quote;
+use super::connect::{Server, meaning};
+use super::sql::{Token, quote, tokens};
+use crate::error::Error;
 use lockstep_core::Engine;
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, Row};
+
+/// The body of a trigger as it was written. `listed` is what the information schema has.
+pub(super) async fn trigger(
+    server: &Server,
+    connection: &mut Conn,
+    name: &str,
+    listed: String,
+) -> Result<String, Error> {
+    if !listed.contains(['\'', '"']) {
+        return Ok(listed);
+    }
+    let sql = format!("SHOW CREATE TRIGGER {}", quote(name));
+    let row: Option<Row> =
+        connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
+    let create = row.and_then(|row| row.get_opt::<String, _>(2)?.ok());
+    Ok(create.as_deref().and_then(body_of_trigger).map_or(listed, str::to_owned))
+}
+
+/// What follows `FOR EACH ROW` and the order clause in a `CREATE TRIGGER`.
+pub(super) fn body_of_trigger(create: &str) -> Option<&str> {
+    let tokens = tokens(create);
+    let row = tokens.windows(2).position(|pair| pair[0].is_word("each") && pair[1].is_word("row"))?;
+    let first: &Token<'_> = match &tokens[row + 2..] {
+        [order, _, first, ..] if order.is_word("follows") || order.is_word("precedes") => first,
+        rest => rest.first()?,
+    };
+    Some(&create[first.text().as_ptr() as usize - create.as_ptr() as usize..])
+}
 
 /// Where in a table's definition an expression stands.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Place<'a> {
     /// Of a check, by its name.
     Check(&'a str),
+    /// Of MariaDB's check in a column's definition.
+    ColumnCheck(&'a str),
     /// A column's default.
     Default(&'a str),
     /// What a column is generated from.
@@ -25,6 +59,7 @@ pub(super) fn expression<'a>(definition: &'a str, place: Place<'_>) -> Option<&'
     let line = |start: String| definition.lines().find_map(|line| line.trim_start().strip_prefix(&start));
     match place {
         Place::Check(name) => parenthesised(line(format!("CONSTRAINT {} CHECK ", quote(name)))?),
+        Place::ColumnCheck(column) => after(line(format!("{} ", quote(column)))?, "CHECK"),
         Place::Default(column) => after(line(format!("{} ", quote(column)))?, "DEFAULT"),
         Place::Generated(column) => after(line(format!("{} ", quote(column)))?, "AS"),
         Place::IndexPart(name, position) => {

@@ -243,7 +243,8 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &tokio_postgres::Erro
         Some(&SqlState::INSUFFICIENT_PRIVILEGE) => Error::NoPermission {
             database,
             reason: format!("{reason}; statement: {what}"),
-            remedy: "make the agent's role the owner of the object (ALTER ... OWNER TO, or GRANT the owner's role to it)"
+            remedy: "make the agent's role the owner of the object (ALTER ... OWNER TO, or GRANT the owner's role to it); \
+                     if a row policy is in the way: ALTER ROLE ... BYPASSRLS"
                 .to_owned(),
         },
         Some(&SqlState::DISK_FULL) => Error::DiskFull { database, statement: what, reason },

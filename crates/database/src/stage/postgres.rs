@@ -66,11 +66,11 @@ fn create_role(name: &str, attributes: &str) -> String {
     format!("CREATE ROLE {name} {attributes}; COMMENT ON ROLE {name} IS '{MARK}'")
 }
 
-/// Schemas and extensions already exist. Only superusers can own event triggers.
+/// Schemas and extensions already exist. Only superusers can own event triggers. User mappings hold passwords.
 fn to_make(object: &Object) -> Option<Object> {
     // A comment's name begins with the kind of what it is on.
     let kind = if object.kind == "COMMENT" { &object.name } else { &object.kind };
-    if ["EXTENSION", "EVENT TRIGGER"].iter().any(|other| kind.starts_with(other)) {
+    if ["EXTENSION", "EVENT TRIGGER", "USER MAPPING"].iter().any(|other| kind.starts_with(other)) {
         return None;
     }
     let mut object = object.clone();

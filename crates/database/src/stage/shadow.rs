@@ -81,6 +81,8 @@ pub(super) async fn sweep(engine: Engine, lock: &Connection) -> Result<(), Error
     let copies =
         format!("SELECT datname::text FROM pg_database WHERE datname ~ '^{COPIES}' AND {}", is_marked("datdba"));
     for database in names(lock, &copies).await? {
+        // A rehearsed step may have made it one, and a template cannot be dropped.
+        lock.batch(&format!("ALTER DATABASE {} IS_TEMPLATE false", quote(&database))).await?;
         lock.batch(&format!("DROP DATABASE {} WITH (FORCE)", quote(&database))).await?;
     }
     let roles = names(lock, &format!("SELECT rolname::text FROM pg_roles WHERE {}", is_marked("oid"))).await?;

@@ -1,7 +1,7 @@
 //! A detour: the steps of a change, and the rollback of them all. A late database that has not begun one records its versions and runs nothing.
 //!
-//! Running it could damage rows that never saw the change, or fail on rows that are legal again. It is skipped whole or not at all, because the
-//! reverts of a change build on each other. Its versions are recorded under the fence of its last one, so a restart finds the decision in the ledger.
+//! Running it could damage rows that never saw the change, or fail on rows that are legal again. A database that holds the first steps of a detour
+//! skips the rest and its reverts: that is a detour too. Its versions are recorded under the fence of its last one, so a restart finds the decision in the ledger.
 
 use crate::ledger_view::LedgerView;
 use lockstep_core::footprint::Footprint;
@@ -12,13 +12,29 @@ use std::collections::BTreeMap;
 
 /// The fence under which a late database skips this version; `None` if it must run it.
 pub(crate) fn skipped(state: &State, ledger: &LedgerView, entry: &Entry) -> Option<Fence> {
-    let detour = around(state, entry)?;
-    let fence = Fence(state.confirmation(detour.last()?)?.0);
-    let is_skipped = match ledger.rows.get(&detour[0].version) {
-        Some(row) => row.fence == fence,
-        None => !ledger.holds(detour[0].version) && is_traceless(state, &detour, &mut BTreeMap::new()),
-    };
-    is_skipped.then_some(fence)
+    enclosing(state, &around(state, entry)?, entry).into_iter().find_map(|detour| {
+        let fence = Fence(state.confirmation(detour.last()?)?.0);
+        let is_skipped = match ledger.rows.get(&detour[0].version) {
+            Some(row) => row.fence == fence,
+            None => !ledger.holds(detour[0].version) && is_traceless(state, detour, &mut BTreeMap::new()),
+        };
+        is_skipped.then_some(fence)
+    })
+}
+
+/// The parts of a detour that reach from a step to its revert and contain the entry, the longest first.
+fn enclosing<'a, 'e>(state: &State, detour: &'a [&'e Entry], entry: &Entry) -> Vec<&'a [&'e Entry]> {
+    let (mut open, mut parts) = (Vec::<usize>::new(), Vec::new());
+    for (last, next) in detour.iter().enumerate() {
+        if state.record_of(next).rollback_of.is_none() {
+            open.push(last);
+        } else if let Some(first) = open.pop()
+            && (detour[first].version..=next.version).contains(&entry.version)
+        {
+            parts.insert(0, &detour[first..=last]);
+        }
+    }
+    parts
 }
 
 /// Lowers the floor of a ledger view, so that it shows how the detours above it began.

@@ -75,7 +75,7 @@ impl Running {
                 }
                 () = shutdown.cancelled(), if !cancel.is_cancelled() => cancel.cancel(),
                 () = self.state_or_stops_moved() => {
-                    if self.owed().job() != Some(job) {
+                    if self.owed().job() != Some(job) || self.would_break_latecomer(job) {
                         cancel.cancel();
                     }
                 }
@@ -85,6 +85,15 @@ impl Running {
                 }
             }
         }
+    }
+
+    /// A job may wait a minute for its locks, and a release may start meanwhile.
+    fn would_break_latecomer(&self, job: &Job) -> bool {
+        let node = self.parts.node;
+        job.kind == Kind::Forward
+            && self.look(|state| {
+                state.flight(job.version).is_some_and(|flight| !state.latecomers(flight, node).is_empty())
+            })
     }
 
     /// The job of the step that `job` reverts, if that is a step of a rollback and has begun here.

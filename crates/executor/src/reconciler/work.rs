@@ -108,12 +108,20 @@ impl Running {
         }
     }
 
-    /// Right before executing: is the schema as it must be, and nothing in the way? Work that was begun is only finished.
+    /// Right before executing: is the schema as it must be, and nothing in the way? Only clients stop work that was begun.
     async fn last_look(&mut self, duty: &Duty, job: &Job) -> Result<Option<Next>, Problem> {
         let is_begun = self.ledger.as_ref().is_some_and(|ledger| ledger.has_begun(job.version));
         let skipped = self.look(|state| detour::skipped(state, self.ledger.as_ref()?, state.entry(job.version)?));
-        if job.kind != Kind::Forward || is_begun || skipped.is_some() {
+        if job.kind != Kind::Forward || skipped.is_some() {
             return Ok(None);
+        }
+        if is_begun {
+            let Some(mut clients) = self.clients_in_the_way(duty, job.version).await else {
+                return Ok(Some(Next::AtOnce));
+            };
+            return clients
+                .pop()
+                .map_or(Ok(None), |client| Err(Problem::Obstacle { lasting: false, message: client.message }));
         }
         let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
         let (_, drift) = found.map_err(Problem::Database)?;

@@ -45,6 +45,21 @@ async fn rows_that_never_saw_a_change_are_not_damaged_by_its_rollback() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_from_the_middle_of_a_change_skips_the_steps_that_it_never_saw() {
+    let cluster = Cluster::running(1).await;
+    let steps = [("column", COLUMN), ("lossy", LOSSY)].map(|(name, [forward, revert])| {
+        step(name, Phase::Expand, statements(&[forward]), Some(statements(&[revert])))
+    });
+    settle(&cluster, submission(spec_on("users", "both", steps.into()))).await;
+    roll_back(&cluster, "both").await;
+    let restore = "UPDATE users SET name = 'Ann' WHERE id = 1; DELETE FROM lockstep_ledger WHERE version > 1";
+    cluster.sql(0, &format!("BEGIN IMMEDIATE; {}; {restore}; COMMIT", COLUMN[0])).await;
+    apply(&cluster, "effects", "other", ["CREATE INDEX steps ON effects (step)", "DROP INDEX steps"]).await;
+    assert_eq!(cluster.count(0, "SELECT count(*) FROM lockstep_ledger").await, 5);
+    assert_eq!(cluster.count(0, "SELECT count(*) FROM users WHERE name = 'Ann'").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_constraint_that_was_rolled_back_keeps_no_database_out() {
     let mut cluster = Cluster::running(1).await;
     apply(&cluster, "users", "unique", UNIQUE).await;

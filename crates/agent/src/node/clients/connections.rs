@@ -1,17 +1,14 @@
 //! Who has come and who has gone, from one look at a database to the next. No I/O.
 
 use lockstep_core::connection::{Attribution, Login, Presence};
-use lockstep_core::{NodeId, State, text};
+use lockstep_core::{LogIndex, NodeId, State, text};
 use lockstep_database::census::{Census, Counters};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How many application names of one user are told apart. Some programs put a process id there; the rest count as one without a name.
+/// How many application names of one user and release are told apart. Some programs put a process id there.
 const NAMES_PER_USER_MAX: usize = 16;
-
-/// Names that belong to a release have more room, so that others do not crowd them out.
-const NAMES_OF_RELEASES_MAX: usize = 128;
 
 /// Characters of a name that are kept.
 const NAME_CHARS_MAX: usize = 200;
@@ -30,22 +27,24 @@ pub(super) fn all_gone(state: &State, node: NodeId) -> Vec<(Login, Presence)> {
 }
 
 /// When a login counts as gone.
-#[derive(Clone, Copy)]
 pub(super) struct Rule {
     /// For how long it must not have been seen.
     pub(super) window: Duration,
-    /// True: its user's counter must have stood still as well.
-    is_of_release: bool,
+    /// The releases that it belongs to. If there is one, its user's counter must have stood still as well.
+    releases: Vec<LogIndex>,
 }
 
 impl Rule {
     pub(super) fn of(state: &State, login: &Login, usual: Duration) -> Self {
         let Attribution::Releases(releases) = state.attribution(login) else {
-            return Self { window: usual, is_of_release: false };
+            return Self { window: usual, releases: Vec::new() };
         };
         let windows =
             releases.iter().map(|release| release.declaration.gone_after_ms.map_or(usual, Duration::from_millis));
-        Self { window: windows.max().unwrap_or(usual), is_of_release: true }
+        Self {
+            window: windows.max().unwrap_or(usual),
+            releases: releases.iter().map(|release| release.id).collect(),
+        }
     }
 }
 
@@ -84,14 +83,14 @@ impl Tracker {
         self.seen_at.retain(|login, _| known.contains_key(login) && !seen.contains(login));
         let mut news: Vec<_> = seen.iter().map(|login| (login.clone(), Presence::Seen)).collect();
         for login in known.keys().filter(|login| !seen.contains(login)) {
-            let Rule { window, is_of_release } = rule(login);
+            let Rule { window, releases } = rule(login);
             let seen_at = *self.seen_at.entry(login.clone()).or_insert(now);
             let still_since = *self.still_since.entry(login.user.clone()).or_insert(now);
             let is_proved = counter(&census, &login.user).is_some() && now - still_since >= window;
             if now - seen_at >= window {
                 news.push((
                     login.clone(),
-                    if is_proved || !is_of_release { Presence::Gone } else { Presence::Quiet },
+                    if is_proved || releases.is_empty() { Presence::Gone } else { Presence::Quiet },
                 ));
             }
         }
@@ -129,7 +128,7 @@ fn logins_of(
     if logins.is_empty() {
         logins.push(nameless);
     }
-    logins.retain(|login| !counters.are_of_server || rule(login).is_of_release);
+    logins.retain(|login| !counters.are_of_server || !rule(login).releases.is_empty());
     logins
 }
 
@@ -150,17 +149,27 @@ fn bounded(
     known: &BTreeMap<Login, Presence>,
     rule: impl Fn(&Login) -> Rule,
 ) -> BTreeSet<Login> {
-    let mut names: BTreeMap<String, usize> = BTreeMap::new();
-    known.keys().for_each(|login| *names.entry(login.user.clone()).or_default() += 1);
+    let mut groups: BTreeMap<(String, Vec<LogIndex>), Vec<Login>> = BTreeMap::new();
+    for login in known.keys() {
+        groups.entry((login.user.clone(), rule(login).releases)).or_default().push(login.clone());
+    }
     let bound = |login: &Login| {
         let login = Login { user: printable(&login.user), application: printable(&login.application) };
         if known.contains_key(&login) {
             return login;
         }
-        let count = names.entry(login.user.clone()).or_default();
-        *count += 1;
-        let count_max = if rule(&login).is_of_release { NAMES_OF_RELEASES_MAX } else { NAMES_PER_USER_MAX };
-        if *count <= count_max { login } else { Login { application: String::new(), ..login } }
+        let releases = rule(&login).releases;
+        let is_of_release = !releases.is_empty();
+        let group = groups.entry((login.user.clone(), releases)).or_default();
+        if group.len() < NAMES_PER_USER_MAX {
+            group.push(login.clone());
+            login
+        } else if is_of_release {
+            // Without its name it might count for another release.
+            group[0].clone()
+        } else {
+            Login { application: String::new(), ..login }
+        }
     };
     logins.iter().map(bound).collect()
 }
@@ -177,7 +186,10 @@ mod tests {
     fn check(rows: &[(&str, &str)]) {
         let interval = Duration::from_secs(5);
         let (mut tracker, mut known, mut now) = (Tracker::new(interval), BTreeMap::new(), Instant::now());
-        let rule = |login: &Login| Rule { window: WINDOW, is_of_release: login.user.starts_with("shop") };
+        let rule = |login: &Login| Rule {
+            window: WINDOW,
+            releases: Vec::from_iter(login.user.starts_with("shop").then_some(LogIndex(1))),
+        };
         for (number, (look, expected)) in rows.iter().enumerate() {
             let mut census = Census::default();
             for word in look.split_whitespace() {
@@ -262,10 +274,20 @@ mod tests {
     #[test]
     fn application_names_are_bounded_and_printable() {
         let login = |number| Login { user: "ann".to_owned(), application: format!("\u{1b}*{number}") };
-        let rule = |_: &Login| Rule { window: WINDOW, is_of_release: false };
+        let rule = |_: &Login| Rule { window: WINDOW, releases: Vec::new() };
         let logins = bounded(&(0..1_000).map(login).collect(), &BTreeMap::new(), rule);
         assert_eq!(logins.len(), NAMES_PER_USER_MAX + 1);
         assert_eq!(text::problem(&logins), None);
         assert!(logins.iter().all(|login| !login.application.contains('*')));
+    }
+
+    #[test]
+    fn many_names_of_one_release_do_not_hide_another() {
+        let login = |application: String| Login { user: "shop".to_owned(), application };
+        let old = login("old/1".to_owned());
+        let rule = |login: &Login| Rule { window: WINDOW, releases: vec![LogIndex(u64::from(*login == old))] };
+        let all = (0..1_000).map(|number| login(number.to_string())).chain([old.clone()]).collect();
+        let logins = bounded(&all, &BTreeMap::new(), rule);
+        assert!(logins.contains(&old) && logins.len() == NAMES_PER_USER_MAX + 1, "{logins:?}");
     }
 }

@@ -205,6 +205,10 @@ fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
     );
     Err(Failure::new(Exit::Blocked, problem)
         .hint("move the statement of that step to the top of the file, or to a file of its own")
+        .hint(format!(
+            "or, if the new release also works without that step: lockstep release add --understands {}",
+            change.name
+        ))
         .hint("or stop the old release before you start the new one, and leave out --until-usable"))
 }
 

@@ -18,7 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// Changes that are looked at for those that are not at their end.
-const CHANGES_LOOKED_AT_MAX: usize = 1_000;
+pub(super) const CHANGES_LOOKED_AT_MAX: usize = 1_000;
 
 /// What changes are planned against.
 #[derive(Debug)]

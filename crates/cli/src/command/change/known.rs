@@ -1,5 +1,7 @@
 //! Which changes of some files the cluster has already, and whether they were made of the very same files.
 
+use super::ground::CHANGES_LOOKED_AT_MAX;
+use crate::context::collect;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, Kind};
@@ -51,7 +53,47 @@ pub(super) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted
             Err(error) => return Err(error.into()),
         }
     }
+    if !sorted.pending.is_empty() {
+        refuse_renumbered(client, &sorted).await?;
+    }
     Ok(sorted)
+}
+
+/// A file that got another number after a merge would run a second time.
+async fn refuse_renumbered(client: &Client, sorted: &Sorted) -> Result<(), Failure> {
+    let title = |name: &str| name.split_once('_').map(|(_, title)| title.to_owned());
+    let applied = collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
+    let is_gone = |other: &&view::ChangeSummary| sorted.known.iter().all(|known| known.name != other.name);
+    for other in applied.iter().filter(|other| other.steps_settled > 0).filter(is_gone) {
+        for change in sorted
+            .pending
+            .iter()
+            .filter(|change| title(&change.name).is_some_and(|own| Some(own) == title(&other.name)))
+        {
+            let source = client.change(&other.name).await?.change.source;
+            if source.is_some_and(|source| source.sha256 == change.source.sha256) {
+                let problem =
+                    format!("{} has the same text as change {}, which is applied", change.file.shown, other.name);
+                return Err(Failure::new(Exit::Conflict, problem)
+                    .hint("give the file its old name back; or add a comment to it, to run it a second time"));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Fails if the cluster has a change of this name from another text: a release would take that one for its own.
+pub(crate) async fn refuse_namesake(client: &Client, change: &Change) -> Result<(), Failure> {
+    let found = match client.change(&change.name).await {
+        Err(error) if error.kind() == Kind::NotFound => return Ok(()),
+        found => found?.change,
+    };
+    if found.source.is_none_or(|source| source.sha256 == change.source.sha256) {
+        return Ok(());
+    }
+    let problem = format!("{}: the cluster has a change {} with another text", change.file.shown, change.name);
+    Err(Failure::new(Exit::Conflict, problem)
+        .hint("names must be unique among all applications: rename the file, or put its old text back"))
 }
 
 /// A file whose change the cluster has, if it is that very file and the change came to something.

@@ -9,7 +9,7 @@ mod clients;
 pub(super) mod files;
 mod ground;
 mod housekeeping;
-mod known;
+pub(super) mod known;
 mod list;
 mod others;
 mod pause;

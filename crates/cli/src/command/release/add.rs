@@ -1,7 +1,7 @@
 //! `lockstep release add`
 
 use super::Name;
-use crate::command::change::files;
+use crate::command::change::{files, known};
 use crate::command::took_effect;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -44,7 +44,11 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
-    let files = files::read(&arguments.migrations, None)?.into_iter().map(|change| change.name);
+    let (files, client) = (files::read(&arguments.migrations, None)?, context.client().await?);
+    for change in files.iter().rev().take(NEEDS_MAX) {
+        known::refuse_namesake(&client, change).await?;
+    }
+    let files = files.into_iter().map(|change| change.name);
     let mut compatibility = of_files(files.filter(|name| !arguments.understands.contains(name)).collect());
     compatibility.needs.extend(arguments.needs);
     compatibility.understands.extend(arguments.understands);
@@ -60,7 +64,7 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
         uses: arguments.uses.into_iter().collect(),
     };
     let release = arguments.name.release();
-    let revision = context.client().await?.add_release(&release, declaration).await?;
+    let revision = client.add_release(&release, declaration).await?;
     let next = format!("may it start? lockstep release check {release}");
     took_effect(context, "added", format!("release {release}"), revision, &next)
 }
