@@ -332,6 +332,9 @@ messages! {
         "{name} would have to be copied, and foreign key {key} writes it by itself: triggers do not see that",
         "{DROP_KEY_FIRST}";
     CopyWithChecks(name): "{name} would have to be copied, and its checks would get other names", "do it {IN_A_WINDOW}";
+    CopyComputesInUtc(name, column):
+        "{name} would have to be copied in UTC, which could change {column}: it is computed from a timestamp",
+        "compute it from a `datetime` column, or run the statement with `-- lockstep: opaque` while writes wait";
     CopyWithTrigger(name, trigger):
         "{name} would have to be copied, and trigger {trigger} would stay with the old table",
         "drop the trigger before, and make it again after";

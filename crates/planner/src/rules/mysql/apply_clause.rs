@@ -41,8 +41,8 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
         Clause::RenameColumn { from, to } => schema::rename_column(table, from, to),
         Clause::RenameIndex { from, to } => rename_index(table, from, to),
         Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
-        Clause::Convert { charset, collation } => convert(table, charset.as_deref(), collation.as_deref()),
-        Clause::Option { name, value } => option(table, name, value),
+        Clause::Convert { charset, collation } => convert(engine, table, charset.as_deref(), collation.as_deref()),
+        Clause::Option { name, value } => option(engine, table, name, value),
         Clause::Partition(text) => partition(table, text),
         Clause::RenameTable { .. } | Clause::Hint | Clause::Other(_) => {}
     }
@@ -91,8 +91,9 @@ pub(crate) fn set_default(engine: Engine, table: &mut Table, name: &str, value: 
 }
 
 /// All text columns, and the table itself, in another character set.
-pub(crate) fn convert(table: &mut Table, charset: Option<&str>, collation: Option<&str>) {
-    let collation = collation.map(str::to_owned).or_else(|| charset.map(column::default_collation));
+pub(crate) fn convert(engine: Engine, table: &mut Table, charset: Option<&str>, collation: Option<&str>) {
+    let collation =
+        collation.map(str::to_owned).or_else(|| charset.map(|name| column::default_collation(engine, name)));
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
         set_collation(column, None);
     }
@@ -102,14 +103,14 @@ pub(crate) fn convert(table: &mut Table, charset: Option<&str>, collation: Optio
 }
 
 /// An option of the table, as far as it belongs to the schema.
-pub(crate) fn option(table: &mut Table, name: &str, value: &str) {
+pub(crate) fn option(engine: Engine, table: &mut Table, name: &str, value: &str) {
     let plain = value.trim_matches(['\'', '"', '`']).to_owned();
     match name {
         "engine" => {
             let engine = if same(&plain, "innodb") { "InnoDB".to_owned() } else { plain };
             table.options.insert(ENGINE.to_owned(), engine);
         }
-        "charset" => new_collation(table, column::default_collation(&plain.to_lowercase())),
+        "charset" => new_collation(table, column::default_collation(engine, &plain.to_lowercase())),
         "collate" => new_collation(table, plain.to_lowercase()),
         "row_format" | "key_block_size" | "stats_persistent" | "page_compressed" | "pack_keys" | "checksum" => {
             let known = table.options.remove("options").unwrap_or_default();

@@ -101,7 +101,7 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
         .why(why);
     let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(found.rows)
         .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
-    Ok(on(found, vec![added, proven])
+    Ok(on(found, vec![added.can_follow_release(), proven.can_follow_release()])
         .touching([key.target.clone()])
         .instead_of(COPY.rewriting(found, found.rows))
         .with_hazard(hazard!(ForeignKeyUnchecked(name))))

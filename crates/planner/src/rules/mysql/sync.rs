@@ -1,8 +1,10 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
 use crate::name::{self, backquote as q};
+use crate::rules::mysql::column::types;
 use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::text::with_columns;
+use lockstep_core::Engine;
 
 /// The statements that create and drop the triggers of a column.
 pub(crate) struct Triggers {
@@ -27,4 +29,27 @@ pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &s
 pub(crate) fn over_new(found: &Found, expression: &str) -> String {
     let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", q(&known.name)));
     format!("({})", with_columns(expression, &found.name, of_new))
+}
+
+/// True when a value can change on its way from one column to another. MySQL passes a timestamp on as the session's local time, so
+/// in the hour that daylight saving time repeats, the later moment becomes the earlier one.
+pub(crate) fn can_shift(engine: Engine, from: &str, to: &str) -> bool {
+    engine == Engine::Mysql && types::is_timestamp(from) && types::is_timestamp(to)
+}
+
+/// Statements of a trigger that set a column. A value that has shifted ([`can_shift`]) is set again in UTC.
+pub(crate) fn assign(column: &str, value: &str, can_shift: bool) -> String {
+    let set = format!("SET {column} = {value}");
+    if !can_shift {
+        return set;
+    }
+    format!(
+        "{set}; IF ABS(UNIX_TIMESTAMP({column}) - UNIX_TIMESTAMP({value})) > 1 THEN SET @lockstep_zone = @@time_zone; \
+         SET time_zone = '+00:00'; {set}; SET time_zone = @lockstep_zone; END IF"
+    )
+}
+
+/// A timestamp as a number that is the same in every time zone.
+pub(crate) fn moment(value: &str) -> String {
+    format!("UNIX_TIMESTAMP({value})")
 }

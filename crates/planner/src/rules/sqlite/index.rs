@@ -39,6 +39,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
         found.step(format!("build index {name}"), Phase::Expand, sql, format!("DROP INDEX {}", quote(&name)));
     let why = "SQLite builds an index in one go: writes wait while it reads the table, reads go on.";
     let mut draft = if found.is_new { build.why("The table is new.") } else { build.scans(found.rows).why(why) };
+    draft.step.can_follow_release = !unique;
     let restricts = unique && !found.is_new;
     draft.require(restricts.then(|| no_duplicates(&found, terms, condition)));
     Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then_some(Hazard::DuplicateFails)))
@@ -73,7 +74,7 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pl
         return not_found(rule, name, if_exists);
     };
     let (found, revert) = (table(rule, owner)?, definition_of(known, &index.definition));
-    let is_relied_on = index.unique && !found.is_new;
+    let (is_unique, is_relied_on) = (index.unique, index.unique && !found.is_new);
     rule.table_mut(&found).indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
     let why = "An upsert that names the columns of a unique index fails without it: clients leave it first.";
     let leave = is_relied_on.then(|| switch(Phase::SwitchWrites, format!("do without index {name}")).why(why));
@@ -81,6 +82,7 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pl
     let drop = found
         .step(format!("drop index {name}"), phase, format!("DROP INDEX {}", quote(name)), revert)
         .why("Only the list of definitions is written; to undo it rebuilds the index.");
+    let drop = if is_unique { drop } else { drop.can_follow_release() };
     Ok(drafts(leave.into_iter().chain([drop]).collect(), touches(&found, name))
         .instead_of(is_relied_on.then(|| cost(&found, false, false)))
         .with_hazards((!found.is_new).then_some(Hazard::QueriesScan)))

@@ -149,6 +149,22 @@ pub(crate) fn with_name(definition: &str, from: &str, to: &str) -> String {
     render(&renamed(&tokens(definition), from, to))
 }
 
+/// As [`renamed`], for a table. Its name can stand before a list of columns.
+pub(crate) fn table_renamed(tokens: &[Token], from: &str, to: &str) -> Vec<Token> {
+    let mut all = renamed(tokens, from, to);
+    for (before, pair) in tokens.windows(2).enumerate() {
+        if pair[1].names(from) && ["on", "references", "into"].iter().any(|word| pair[0].is_word(word)) {
+            all[before + 1] = Token::Quoted(to.to_owned());
+        }
+    }
+    all
+}
+
+/// A condition that two values differ. To `IS`, 1 and 1.0 are the same.
+pub(crate) fn differ(one: &str, other: &str) -> String {
+    format!("{one} COLLATE BINARY IS NOT {other} OR typeof({one}) <> typeof({other})")
+}
+
 /// The name that each item of a list begins with.
 pub(crate) fn names_of(list: &[Token]) -> Vec<String> {
     items(list).into_iter().filter_map(|item| Reader::new(item).name()).collect()

@@ -89,3 +89,9 @@ fn on_rollback(name: &str, check: Assertion) -> Draft {
     let revert = Action::Assert { assertions: vec![check] };
     Draft::new(name, Phase::Contract, Action::Nothing, Some(revert)).restored_at_once()
 }
+
+/// Follows the Contract step after which `what` has a definition that the new release needs, so that the release waits for that step.
+pub(crate) fn in_effect(what: &str) -> Draft {
+    Draft::traceless(format!("{what} has its new definition"), Phase::Validate, Action::Nothing)
+        .why("Nothing is done; a release that needs the new definition may start from here on.")
+}

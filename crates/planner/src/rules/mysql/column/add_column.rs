@@ -131,7 +131,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
     } else {
         steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
-        steps.push(fill::backfill(&with, &new.name, expression)?);
+        steps.push(fill::backfill(&with, &new.name, expression)?.can_follow_release());
     }
     let as_written = if new.default.is_some() { COPY.rewriting(found, rows) } else { EXCLUSIVE.on(found) };
     Ok(on(found, steps).instead_of(as_written).with_hazards(hazards))

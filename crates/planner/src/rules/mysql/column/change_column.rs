@@ -8,7 +8,9 @@ use crate::name::backquote as q;
 use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::apply_clause::{self, in_place};
-use crate::rules::mysql::column::{self, New, bytes_max, change_type, charset_of, fill, rename_column, types};
+use crate::rules::mysql::column::{
+    self, New, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
+};
 use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
@@ -164,6 +166,7 @@ fn modified(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm
     let why = if algorithm == Algorithm::Instant { "Changes the server's catalog only." } else { "Done online." };
     let clauses = clauses(found, there, new);
     let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
+    step.step.can_follow_release = !conversion::is_needed(there, &made);
     step.require(forbids_null.then(|| found.no_null(&there.name)));
     if let Some(check) = &new.check
         && Attributes::of(there).check != Attributes::of(&made).check

@@ -58,7 +58,10 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
         Some(is_new) => format!("IF({is_new}, NULL, {written})"),
         None => written,
     };
-    let body = format!("SET NEW.{} = {kept}", q(&other));
+    let can_shift = sync::can_shift(rule.target.engine, &there.data_type, &new.data_type);
+    let body = sync::assign(&format!("NEW.{}", q(&other)), &kept, can_shift);
+    let body = if can_shift { format!("BEGIN {body}; END") } else { body };
+    let is_needed = conversion::is_needed(there, &made);
     let triggers = sync::triggers(found, "follow", &there.name, &body, &body);
     let is_hidden = column::can_be_invisible(rule.target);
     let beside = |new: &New| New {
@@ -99,6 +102,8 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
     let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
     let came_back = came_back(found, there, new, &other, is_set_by_server);
     steps.extend([came_back.clone(), swap(rule, found, [&old, new], [&coming, &going]), came_back]);
+    steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
+    steps.extend(is_needed.then(|| shadow_column::in_effect(&shown)));
     let mut retired = shadow::build(rule, &go)?.retire();
     retired.release.extend(fits.clone());
     let holds_more = fits.is_some();
@@ -123,9 +128,9 @@ pub(crate) fn swapped(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &
 fn came_back(found: &Found, there: &Column, new: &New, other: &str, is_set_by_server: bool) -> Draft {
     let (own, other) = (q(&there.name), q(other));
     let kinds = [&there.data_type, &new.data_type].map(|data_type| types::parts(data_type).0);
-    // A float is rounded when it is kept, and not yet when a trigger sees it.
+    // A float is rounded when it is kept, and not yet when a trigger sees it. An integer must come back exactly.
     let is_inexact = kinds.iter().any(|kind| ["float", "double", "json"].contains(kind) || kind.ends_with("blob"));
-    let differs = match is_inexact || is_set_by_server {
+    let differs = match (is_inexact && !types::is_integer(&there.data_type)) || is_set_by_server {
         true => format!("({own} IS NULL) <> ({other} IS NULL)"),
         false => unequal(there, new, &own, &other),
     };
@@ -170,7 +175,10 @@ fn swap(rule: &Rule<'_>, found: &Found, [old, new]: [&New; 2], [coming, going]: 
 fn are_equal(found: &Found, there: &Column, new: &New, other: &str) -> Assertion {
     let (name, one, other) = (&there.name, q(&there.name), q(other));
     let are_both = |is: fn(&str) -> bool| is(&there.data_type) && is(&new.data_type);
-    if are_both(types::is_text) || are_both(|kind| types::is_number(kind) && !types::is_float(kind)) {
+    if are_both(types::is_text)
+        || are_both(types::is_timestamp)
+        || are_both(|kind| types::is_number(kind) && !types::is_float(kind))
+    {
         let differs = unequal(there, new, &other, &one);
         return found.no_row(format!("every row has the same in both forms of {name}"), differs);
     }

@@ -3,6 +3,7 @@
 //! While a column or a table has two forms, every write of a running release is converted. So a conversion must keep every value that
 //! the old type can hold, and must give the same in every session.
 
+use crate::catalog::column::Attributes;
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
 use crate::rules::mysql::dialect::Found;
@@ -35,6 +36,14 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
         return Ok(());
     }
     Err(refusal!(NarrowerType(to, from, shown, there.name)))
+}
+
+/// True when the new release cannot work with the old definition, not even for a while.
+pub(crate) fn is_needed(there: &Column, made: &Column) -> bool {
+    let is_filled = |column: &Column| column.default.is_some() || Attributes::of(column).auto_increment;
+    !types::are_of_one_family(&there.data_type, &made.data_type)
+        || (made.nullable && !there.nullable)
+        || (is_filled(made) && !is_filled(there))
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {

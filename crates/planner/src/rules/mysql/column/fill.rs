@@ -4,7 +4,7 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, switch};
 use crate::name::backquote as q;
-use crate::rules::mysql::column::{self, New};
+use crate::rules::mysql::column::{self, New, types};
 use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::text::same;
@@ -38,7 +38,8 @@ pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draf
     algorithm::refuse_copied_not_null(rule.target, &found.shown(&new.name), &there.data_type)?;
     let definitions = [new.definition() + &new.place(), column::definition_of(there)];
     let clauses = definitions.map(|definition| format!("MODIFY COLUMN {} {definition}", q(&new.name)));
-    let step = rule.rewrite(found, format!("not null {}", found.shown(&new.name)), Phase::Validate, clauses);
+    let mut step = rule.rewrite(found, format!("not null {}", found.shown(&new.name)), Phase::Validate, clauses);
+    step.step.can_follow_release = types::are_of_one_family(&there.data_type, &new.data_type);
     Ok(step
         .with_precondition(found.no_null(&new.name))
         .why("The table is rewritten online; the server stops where it meets a NULL."))

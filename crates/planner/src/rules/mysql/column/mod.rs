@@ -60,6 +60,8 @@ pub(crate) struct New {
     pub(crate) invisible: bool,
     pub(crate) position: Option<Position>,
     pub(crate) is_json: bool,
+    /// `BINARY`: the binary collation of its character set.
+    pub(crate) is_binary: bool,
 }
 
 /// Reads a column: its name, its type, and the rest.
@@ -132,7 +134,7 @@ fn rarer(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
     } else if reader.word("column_format") || reader.word("storage") {
         reader.name()?;
     } else if reader.word("binary") {
-        new.collation = Some("utf8mb4_bin".to_owned());
+        new.is_binary = true;
     } else if !reader.word("visible") {
         return None;
     }
@@ -193,6 +195,7 @@ impl New {
         let parts = [
             Some(if self.is_json { "json".to_owned() } else { self.data_type.clone() }),
             self.charset.as_ref().filter(|_| !self.is_json).map(|charset| format!("CHARACTER SET {charset}")),
+            self.is_binary.then(|| "BINARY".to_owned()),
             self.collation.as_ref().map(|collation| format!("COLLATE {collation}")),
             self.generated.clone().map(generated_clause),
             null.map(str::to_owned),
@@ -237,7 +240,7 @@ impl New {
         let printed = |value: &str| types::printed_default(engine, &self.data_type, value);
         let (collation, check) = match self.is_json && engine == Engine::Mariadb {
             true => (Some("utf8mb4_bin".to_owned()), Some(format!("json_valid({})", q(&self.name)))),
-            false => (self.chosen_collation(), self.check.clone()),
+            false => (self.chosen_collation(engine, table_collation), self.check.clone()),
         };
         let on_update = self.on_update.as_deref().map(|value| printed(value).unwrap_or_default().to_lowercase());
         let options = [
@@ -259,17 +262,21 @@ impl New {
     }
 
     /// The collation that is written, or that of the character set that is.
-    fn chosen_collation(&self) -> Option<String> {
+    fn chosen_collation(&self, engine: Engine, table_collation: Option<&str>) -> Option<String> {
         if !types::is_text(&self.data_type) {
             return None;
         }
-        self.collation.clone().or_else(|| self.charset.as_deref().map(default_collation))
+        let charset = self.charset.as_deref();
+        let binary = || format!("{}_bin", charset_of(charset.or(table_collation).unwrap_or("utf8mb4")));
+        let written = self.collation.clone().or_else(|| self.is_binary.then(binary));
+        written.or_else(|| charset.map(|name| default_collation(engine, name)))
     }
 }
 
-/// The collation that a character set has when none is written: MariaDB 10.5 and 10.11, and for utf8mb4 what the table says.
-pub(crate) fn default_collation(charset: &str) -> String {
+/// The collation that a character set has when none is written, on MySQL and on MariaDB 10.5 and 10.11.
+pub(crate) fn default_collation(engine: Engine, charset: &str) -> String {
     match charset {
+        "utf8mb4" if engine == Engine::Mysql => "utf8mb4_0900_ai_ci".to_owned(),
         "utf8" | "utf8mb3" => "utf8mb3_general_ci".to_owned(),
         "latin1" => "latin1_swedish_ci".to_owned(),
         "binary" => "binary".to_owned(),

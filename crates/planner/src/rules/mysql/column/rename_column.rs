@@ -59,7 +59,7 @@ pub(crate) fn beside(
     let carried = shadow::carried(found, &there.name, &new.name, |name| shadow::own(found, name))?;
     let kept = shadow::carried(found, &there.name, &there.name, str::to_owned)?;
     let is_plain = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
-    let triggers = triggers(found, there, new, &both, [using, back], is_plain);
+    let triggers = triggers(rule.target.engine, found, there, new, &both, [using, back], is_plain);
     let shadow = |new: &New, using: &str, carried| Shadow {
         found,
         shown: found.shown(&new.name),
@@ -259,6 +259,7 @@ fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Bot
 
 /// Whichever form a client writes, the other follows.
 fn triggers(
+    engine: Engine,
     found: &Found,
     there: &Column,
     last: &New,
@@ -282,26 +283,37 @@ fn triggers(
         );
     }
     let agree = equal(&new, &using, &both.new.data_type);
+    let can_shift = sync::can_shift(engine, &there.data_type, &both.new.data_type);
+    let (set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
     let on_insert = format!(
-        "BEGIN {declaration}IF {is_left_out} THEN SET {new} = {using}; ELSEIF NOT {agree} THEN SET {old} = {back}; END IF; END"
+        "BEGIN {declaration}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
     );
     let (old_before, new_before) = (format!("OLD.{}", q(&there.name)), format!("OLD.{}", q(&both.new.name)));
-    let new_is_kept = equal(&new, &new_before, &both.new.data_type);
-    let old_is_kept = equal(&old, &old_before, &there.data_type);
+    let is_kept = |now: &str, before: &str, data_type| match can_shift {
+        true => equal(&sync::moment(now), &sync::moment(before), data_type),
+        false => equal(now, before, data_type),
+    };
+    let new_is_kept = is_kept(&new, &new_before, &both.new.data_type);
+    let old_is_kept = is_kept(&old, &old_before, &there.data_type);
     // Rows that a backfill has not reached, and does not find again when their key changes; it goes either way. With a default, one that
     // is without a value may be so on purpose.
     let has_default = both.new.default.is_some() || both.old.default.is_some();
     let unfilled = if is_plain && !has_default {
         format!(
-            " ELSEIF {new} IS NULL AND {old} IS NOT NULL THEN SET {new} = {using}; \
-             ELSEIF {old} IS NULL AND {new} IS NOT NULL THEN SET {old} = {back};"
+            " ELSEIF {new} IS NULL AND {old} IS NOT NULL THEN {set_new}; \
+             ELSEIF {old} IS NULL AND {new} IS NOT NULL THEN {set_old};"
         )
     } else {
         String::new()
     };
+    // A batch may have written the same local time, but another moment: then the column that it has read is right.
+    let [after_new, after_old] = match can_shift {
+        true => [[&set_new, &set_old], [&set_old, &set_new]]
+            .map(|[again, other]| format!("IF {agree} THEN {again}; ELSE {other}; END IF")),
+        false => [format!("IF NOT {agree} THEN {set_old}; END IF"), set_new],
+    };
     let on_update = format!(
-        "BEGIN IF NOT {new_is_kept} THEN IF NOT {agree} THEN SET {old} = {back}; END IF; ELSEIF NOT {old_is_kept} THEN SET {new} = {using};{unfilled} \
-         END IF; END"
+        "BEGIN IF NOT {new_is_kept} THEN {after_new}; ELSEIF NOT {old_is_kept} THEN {after_old};{unfilled} END IF; END"
     );
     sync::triggers(found, "sync", &there.name, &on_update, &on_insert)
 }
@@ -327,7 +339,7 @@ impl Initial {
             let is_left_out = equal(&written, &format!("current_timestamp({digits})"), data_type);
             return Self { is_left_out, declaration: String::new() };
         }
-        let collation = column.in_catalog(Engine::Mariadb, None);
+        let collation = column.in_catalog(Engine::Mariadb, Options::of(table).collation);
         let collation = Attributes::of(&collation).collation.or_else(|| Options::of(table).collation);
         let charset = collation.filter(|_| types::is_text(data_type)).map(column::charset_of);
         let charset = charset.map(|charset| format!(" CHARACTER SET {charset}")).unwrap_or_default();

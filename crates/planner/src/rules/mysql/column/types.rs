@@ -106,6 +106,19 @@ pub(crate) fn is_timestamp(printed: &str) -> bool {
     parts(printed).0 == "timestamp"
 }
 
+/// True when clients read and write both types alike, apart from what fits. Another label of an enum is more than room.
+pub(crate) fn are_of_one_family(from: &str, to: &str) -> bool {
+    let family = |printed| match parts(printed).0 {
+        name if is_integer(name) => "int",
+        "float" => "double",
+        "enum" | "set" => printed,
+        name if is_text(name) => "text",
+        name if name.ends_with("blob") || name.ends_with("binary") => "blob",
+        name => name,
+    };
+    family(from) == family(to)
+}
+
 /// What the server itself puts into a NOT NULL column without a default when rows come into being without it, as a default that can
 /// be written; `None` where that value is none that a strict server takes.
 pub(crate) fn implicit(engine: Engine, printed: &str) -> Option<String> {

@@ -89,6 +89,7 @@ fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) ->
     };
     let parents = given_up.iter().map(|(foreign, _)| &foreign.target).filter(|target| **target != found.name);
     let mut step = step(format!("index {name} of {found}"), phase, forward, Vec::from_iter(revert));
+    step.step.can_follow_release = key.kind == KeyKind::Plain;
     step.require(no_duplicates(found, key));
     step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE).goes_through(found.rows).why(why)
 }
@@ -207,6 +208,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
     let mut step = rule
         .altering(found, format!("index {name} of {found} anew"), Phase::Validate, clauses, algorithms)
         .why("The new one is built online, and takes the place of the old one in the same moment.");
+    step.step.can_follow_release = key.kind == KeyKind::Plain;
     step.require(no_duplicates(found, key));
     Ok(on(found, vec![step]))
 }
@@ -220,6 +222,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -
     let name = format!("rename index {from} of {found}");
     let step = found
         .ddl(&name, Phase::Expand, rename(from, to), rename(to, from))
+        .can_follow_release()
         .why("Changes the server's catalog only; nobody says an index's name but in a hint.");
     Ok(on(found, vec![step]).instead_of(EXCLUSIVE.on(found)))
 }

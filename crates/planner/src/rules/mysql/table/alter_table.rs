@@ -1,10 +1,10 @@
 //! ALTER TABLE: clause by clause, each as safe steps of its own.
 
 use crate::catalog::Known;
-use crate::draft::{Drafts, one_by_one};
+use crate::draft::{Begins, Drafts, one_by_one};
 use crate::name::backquote as q;
 use crate::rules::mysql::clause::{self, Clause};
-use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column};
+use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column, types};
 use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, table_name};
 use crate::rules::mysql::index::key::{Key, KeyKind};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
@@ -191,7 +191,12 @@ fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, heavy: Heav
     let mut order: Vec<&Clause> = clauses.iter().collect();
     order.sort_by_key(|clause| pass(clause, &clauses));
     let mut copied = Vec::new();
+    // New columns keep their order: once one has to wait for other steps, so do those after it.
+    let mut is_beside = !clauses
+        .iter()
+        .any(|clause| matches!(clause, Clause::DropColumn { name, .. } if clause::adds(&clauses, name)));
     for clause in order {
+        let at = all.steps.len();
         let (found, before) = (rule.found(name)?, rule.catalog.clone());
         match one(rule, &found, clause, is_key_replaced) {
             Err(_) if heavy == Heavy::Copied && rebuild::can(&found, &copied, clause) && !asks(&found, clause) => {
@@ -199,6 +204,14 @@ fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, heavy: Heav
                 copied.push(clause.clone());
             }
             planned => all.append(planned?),
+        }
+        if let Clause::AddColumn { new, .. } = clause
+            && let Some(begins) = all.steps.get_mut(at).and_then(|first| first.begins.as_mut())
+        {
+            let is_computed =
+                new.generated.is_some() || new.check.is_some() || rule.backfill_of(&new.name).is_some();
+            is_beside &= *begins == Begins::Beside || (!is_computed && types::is_stable(new.default.as_deref()));
+            *begins = if is_beside { Begins::Beside } else { Begins::After };
         }
     }
     if !copied.is_empty() {

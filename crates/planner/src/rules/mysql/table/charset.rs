@@ -21,7 +21,7 @@ pub(crate) fn convert(
     charset: Option<&str>,
     collation: Option<&str>,
 ) -> Planned {
-    let wanted = wanted(charset, collation);
+    let wanted = wanted(rule.target.engine, charset, collation);
     let texts: Vec<_> = found.table.columns.iter().filter(|column| types::is_text(&column.data_type)).collect();
     let is_done = |column: &&Column| copy::collation(&found.table, column) == Some(&wanted);
     if Options::of(&found.table).collation == Some(&wanted) && texts.iter().all(is_done) {
@@ -40,7 +40,7 @@ pub(crate) fn convert(
     let step = rule
         .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
         .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
-    apply_clause::convert(rule.table_mut(found), charset, collation);
+    apply_clause::convert(rule.target.engine, rule.table_mut(found), charset, collation);
     Ok(on(found, vec![step]).instead_of(lock::ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
 }
 
@@ -71,8 +71,11 @@ fn clustered_by(table: &Table) -> Option<Vec<String>> {
 }
 
 /// The collation that is meant.
-pub(crate) fn wanted(charset: Option<&str>, collation: Option<&str>) -> String {
-    collation.map(str::to_owned).or_else(|| charset.map(default_collation)).unwrap_or_default()
+pub(crate) fn wanted(engine: Engine, charset: Option<&str>, collation: Option<&str>) -> String {
+    collation
+        .map(str::to_owned)
+        .or_else(|| charset.map(|name| default_collation(engine, name)))
+        .unwrap_or_default()
 }
 
 /// The clauses that restore the collations of a table and its columns.

@@ -14,8 +14,8 @@ use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{includes, literal};
+use crate::rules::mysql::{schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
 use lockstep_core::Engine;
@@ -60,6 +60,29 @@ impl Copy<'_> {
         }
     }
 
+    fn can_shift(&self, (from, to): (&Column, &Column)) -> bool {
+        sync::can_shift(self.target.engine, &from.data_type, &to.data_type)
+    }
+
+    /// True when statements must run in UTC to keep every timestamp.
+    pub(crate) fn needs_utc(&self) -> bool {
+        self.shared().into_iter().any(|pair| self.can_shift(pair))
+    }
+
+    /// The first word of a statement, with the hint that it [needs](Self::needs_utc).
+    fn verb(&self, word: &str) -> String {
+        if self.needs_utc() { format!("{word} /*+ SET_VAR(time_zone = '+00:00') */") } else { word.to_owned() }
+    }
+
+    /// A condition that two rows have the same in a column, whatever the session's time zone.
+    fn is_same(&self, pair: (&Column, &Column), rows: [&str; 2]) -> String {
+        let [one, other] = rows.map(|row| format!("{row}.{}", q(&pair.0.name)));
+        match self.can_shift(pair) {
+            true => format!("{} <=> {}", sync::moment(&one), sync::moment(&other)),
+            false => format!("{one} <=> {other}"),
+        }
+    }
+
     fn is_key(&self, column: &Column) -> bool {
         includes(&self.key, &column.name)
     }
@@ -93,7 +116,8 @@ impl Copy<'_> {
     /// Puts a row there.
     fn put(&self, value: impl Fn(&Column) -> String, takes_values: bool) -> String {
         format!(
-            "INSERT INTO {} ({}) VALUES ({}) {}",
+            "{} INTO {} ({}) VALUES ({}) {}",
+            self.verb("INSERT"),
             q(&self.to),
             self.list(|(_, to)| q(&to.name)),
             self.list(|(from, _)| value(from)),
@@ -105,11 +129,11 @@ impl Copy<'_> {
     /// written: those that `IGNORE` skipped, or the present time in a column that moves by itself. The row is locked by who updates it.
     fn is_unchanged(&self) -> String {
         let keys = joined(&self.key, " AND ", |key| format!("one.{0} = OLD.{0}", q(key)));
-        let same = |(column, _): &(&Column, &Column)| match q(&column.name) {
+        let same = |&(column, to): &(&Column, &Column)| match q(&column.name) {
             name if types::is_text(&column.data_type) || column.data_type == "json" => {
                 format!("CAST(one.{name} AS BINARY) <=> CAST(OLD.{name} AS BINARY)")
             }
-            name => format!("one.{name} <=> OLD.{name}"),
+            _ => self.is_same((column, to), ["one", "OLD"]),
         };
         let values = joined(&self.shared(), " AND ", same);
         format!(
@@ -129,23 +153,29 @@ impl Copy<'_> {
     }
 
     fn triggers(&self) -> Vec<String> {
-        EVENTS.iter().map(|event| self.trigger(event)).collect()
+        let triggers = EVENTS.iter().map(|event| self.trigger(event)).collect();
+        if self.target.engine == Engine::Mariadb {
+            return triggers;
+        }
+        // A trigger runs in the mode in which it was created. In this one, a row keeps the number 0 and a date of zeros.
+        let set = "SET @lockstep_mode = @@sql_mode, sql_mode = 'STRICT_TRANS_TABLES,NO_AUTO_VALUE_ON_ZERO'";
+        [vec![set.to_owned()], triggers, vec!["SET sql_mode = @lockstep_mode".to_owned()]].concat()
     }
 
     fn trigger(&self, event: &str) -> String {
         let copy = q(&self.to);
         let put_new = self.put(|column| format!("NEW.{}", q(&column.name)), true);
         let body = match event {
-            "DELETE" => self.with_old(&format!("DELETE FROM {copy}")),
+            "DELETE" => self.with_old(&format!("{} FROM {copy}", self.verb("DELETE"))),
             "UPDATE" => {
-                let kept = self.key.iter().map(|key| format!("OLD.{0} <=> NEW.{0}", q(key)));
-                let kept = kept.collect::<Vec<_>>().join(" AND ");
+                let kept = self.shared().into_iter().filter(|(_, to)| self.is_key(to));
+                let kept = joined(kept, " AND ", |pair| self.is_same(pair, ["OLD", "NEW"]));
                 // What points at the copy follows a key that changes.
                 let set = self.list(|(from, to)| format!("{} = NEW.{}", q(&to.name), q(&from.name)));
                 format!(
                     "IF NOT {} THEN IF {kept} THEN {put_new}; ELSE {}; END IF; END IF",
                     self.is_unchanged(),
-                    self.with_old(&format!("UPDATE {copy} SET {set}"))
+                    self.with_old(&format!("{} {copy} SET {set}", self.verb("UPDATE")))
                 )
             }
             _ => put_new,
@@ -156,7 +186,8 @@ impl Copy<'_> {
             q(&self.trigger_name(event)),
             q(&self.from.name)
         );
-        if self.counts() && self.target.engine == Engine::Mariadb {
+        let is_numbered = self.shared().iter().any(|(_, to)| Attributes::of(to).auto_increment);
+        if is_numbered && self.target.engine == Engine::Mariadb {
             // A row whose number is 0 keeps it.
             let mode = "CONCAT(@@sql_mode, ',NO_AUTO_VALUE_ON_ZERO')";
             return format!("SET STATEMENT sql_mode = {mode} FOR {create}");
@@ -214,7 +245,7 @@ impl Copy<'_> {
     fn filled(&self) -> Draft {
         let (columns, values) = (self.list(|(_, to)| q(&to.name)), self.list(|(from, _)| q(&from.name)));
         let write = RowWrite::Insert {
-            select: format!("INSERT INTO {} ({columns}) SELECT {values}", q(&self.to)),
+            select: format!("{} INTO {} ({columns}) SELECT {values}", self.verb("INSERT"), q(&self.to)),
             end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)),
         };
         backfill::fill(self.from, &self.label, self.from.batches(self.key.clone(), write, None))
@@ -234,7 +265,8 @@ impl Copy<'_> {
             _ => String::new(),
         };
         let violations_query = format!(
-            "SELECT {list} FROM {} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {} AS other WHERE {is_same}{values})",
+            "{} {list} FROM {} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {} AS other WHERE {is_same}{values})",
+            self.verb("SELECT"),
             q(from),
             q(to)
         );
@@ -298,7 +330,10 @@ impl Copy<'_> {
             let one = self.alike(pair, "one");
             return Some(format!("CAST({other} AS BINARY) <=> CAST({one} AS BINARY)"));
         }
-        if from.data_type == to.data_type || (is_alike(types::is_number) && !is_float) {
+        if from.data_type == to.data_type
+            || is_alike(types::is_timestamp)
+            || (is_alike(types::is_number) && !is_float)
+        {
             return Some(format!("{other} <=> {one}"));
         }
         Some(format!("({other} IS NULL) = ({one} IS NULL)"))

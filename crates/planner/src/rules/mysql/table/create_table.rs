@@ -94,7 +94,7 @@ fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Result<(T
     let Some(group) = reader.group() else { return Err(Refused::CreateTableSelect) };
     let mut table = Table::default();
     table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
-    options(reader, &mut table)?;
+    options(rule.target.engine, reader, &mut table)?;
     // Columns first, then keys, then foreign keys, which make an index only where there is none.
     let engine = rule.target.engine;
     let (mut keys, mut foreign, mut constraints) = (Vec::new(), Vec::new(), Vec::new());
@@ -132,7 +132,7 @@ fn of_elements(rule: &Rule<'_>, name: &str, mut reader: Reader<'_>) -> Result<(T
 }
 
 /// What stands behind the brackets.
-fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
+fn options(engine: Engine, mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
     let mut given = Vec::new();
     while !reader.is_empty() {
         reader.symbol(",");
@@ -154,7 +154,7 @@ fn options(mut reader: Reader<'_>, table: &mut Table) -> Result<(), Refused> {
     // A collation says more than its character set.
     given.sort_by_key(|(name, _)| name == "collate");
     for (name, value) in given {
-        apply_clause::option(table, &name, &value);
+        apply_clause::option(engine, table, &name, &value);
     }
     Ok(())
 }

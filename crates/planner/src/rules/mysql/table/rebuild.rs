@@ -8,6 +8,7 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
+use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
 use crate::name::{backquote as q, own};
@@ -19,13 +20,13 @@ use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::table::copy::{Copy, collation};
-use crate::rules::mysql::text::{includes, literal, same};
+use crate::rules::mysql::text::{includes, literal, mentions, same};
 use crate::rules::mysql::{algorithm, apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
-use lockstep_core::schema::{ConstraintKind, Table};
+use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 use std::collections::BTreeMap;
 
@@ -88,6 +89,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         key,
         label: format!("a copy of {name}"),
     };
+    refuse_computed_in_utc(&come)?;
     let rows = rule.rows(name);
     let foreign = schema::foreign_keys(&found.table);
     let own_keys: Vec<_> = foreign.iter().map(|(known, key)| (shadow::own(found, known), key.clone())).collect();
@@ -109,6 +111,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         Vec::from_iter(foreign.iter().map(|(known, key)| shadow::without(rule, found, known, key, rows).why(why)));
     last.extend(children.iter().map(|child| child.points_at_copy(rule, &names)));
     last.push(names.swap(&come));
+    let is_needed = is_needed(found, &form.becomes, clauses);
+    last.extend(is_needed.then(|| shadow_column::in_effect(name)));
     last.extend(trigger::named(&found.table, name, &names.old));
     last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
     last.push(names.gone());
@@ -119,6 +123,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
     }
     steps.extend(last);
+    steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
     let mut hazards = hazards(name, &come);
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
     hazards.extend(children.iter().map(|child| hazard!(CopyFailsIgnore(child.name, child.table))));
@@ -146,11 +151,37 @@ fn altered(table: &str, clauses: &[String], partitions: Option<&String>) -> Vec<
 
 /// Columns whose type clients can tell, as they are shown.
 fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
-    let is_other = |column: &&lockstep_core::schema::Column| {
+    let is_other = |column: &&Column| {
         let old = schema::column(&found.table, &column.name);
-        old.is_some_and(|old| old.data_type != column.data_type) && !types::is_text(&column.data_type)
+        let is_text = |old: &str| types::is_text(old) && types::is_text(&column.data_type);
+        old.is_some_and(|old| old.data_type != column.data_type && !is_text(&old.data_type))
     };
     becomes.columns.iter().filter(is_other).map(|column| found.shown(&column.name)).collect()
+}
+
+/// True when the new release cannot work before the copy has the name. `MATCH` fails without its index.
+fn is_needed(found: &Found, becomes: &Table, clauses: &[Clause]) -> bool {
+    let is_needed = |made: &Column| {
+        schema::column(&found.table, &made.name).is_none_or(|there| conversion::is_needed(there, made))
+    };
+    let is_fulltext = |clause: &Clause| matches!(clause, Clause::AddKey(key) if key.kind == KeyKind::Fulltext);
+    becomes.columns.iter().any(is_needed) || clauses.iter().any(is_fulltext)
+}
+
+/// What is computed from a timestamp and then stored or indexed depends on the time zone of the statement that writes the row.
+fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
+    let Table { columns, indexes, .. } = come.becomes;
+    let is_local = |column: &&Column| {
+        let Some((expression, is_stored)) = Attributes::of(column).generated else { return false };
+        (is_stored || indexes.values().any(|index| mentions(&index.definition, &column.name)))
+            && columns
+                .iter()
+                .any(|other| types::is_timestamp(&other.data_type) && mentions(expression, &other.name))
+    };
+    match columns.iter().find(is_local).filter(|_| come.needs_utc()) {
+        Some(column) => Err(refusal!(CopyComputesInUtc(come.from, come.from.shown(&column.name)))),
+        None => Ok(()),
+    }
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
@@ -297,7 +328,7 @@ fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refu
             form.partitions = Some(text.clone());
             continue;
         }
-        form.clauses.push(written(&clause));
+        form.clauses.push(written(engine, &clause));
     }
     Ok(form)
 }
@@ -342,7 +373,7 @@ fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), R
 }
 
 /// A clause as the copy gets it.
-fn written(clause: &Clause) -> String {
+fn written(engine: Engine, clause: &Clause) -> String {
     match clause {
         Clause::AddColumn { new, .. } => {
             let mut text = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
@@ -364,7 +395,7 @@ fn written(clause: &Clause) -> String {
         }
         Clause::DropPrimaryKey => "DROP PRIMARY KEY".to_owned(),
         Clause::Convert { charset, collation } => {
-            let wanted = charset::wanted(charset.as_deref(), collation.as_deref());
+            let wanted = charset::wanted(engine, charset.as_deref(), collation.as_deref());
             format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted))
         }
         _ => String::new(),

@@ -44,7 +44,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
         }
         _ => return Err(refused::clause(&format!("{name} = {value}"))),
     };
-    apply_clause::option(rule.table_mut(found), name, value);
+    apply_clause::option(rule.target.engine, rule.table_mut(found), name, value);
     Ok(drafts)
 }
 

@@ -13,7 +13,7 @@ use crate::rules::sqlite::table::copy::{
     self, Copy, copied_indexes, key_for_copy, rename_silently, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, References, write_default, write_table};
-use crate::rules::sqlite::text::{Reader, includes, tokens, uses, with_name};
+use crate::rules::sqlite::text::{Reader, differ, includes, tokens, uses, with_name};
 use crate::script::Statement;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -174,11 +174,11 @@ impl<'a> Rename<'a> {
         let gone = format!("DELETE FROM {} WHERE {}; ", quote(&self.aside), copy::is_row(key, "OLD"));
         let of_one = |(column, to): &(Column, &str)| {
             let (old, new, given) = (quote(&column.name), quote(to), given(column, to, "NEW."));
-            let differ = format!("WHEN NEW.{old} COLLATE BINARY IS NOT NEW.{new}");
+            let differ = differ(&format!("NEW.{old}"), &format!("NEW.{new}"));
             let update = |purpose: &str, event: &str, before: &str, set: String| {
                 let name = quote(&own(purpose, &[&self.found.name, &column.name, to]));
                 let body = format!("BEGIN {before}UPDATE {table} SET {set} WHERE {row}; END");
-                let create = format!("CREATE TRIGGER {name} AFTER {event} ON {table} {differ} {body}");
+                let create = format!("CREATE TRIGGER {name} AFTER {event} ON {table} WHEN {differ} {body}");
                 (create, format!("DROP TRIGGER {name}"))
             };
             [

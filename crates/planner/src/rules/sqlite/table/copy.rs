@@ -166,7 +166,7 @@ impl Copy {
     /// Triggers for one direction of two: a row that is equal already is not written again, so that it ends.
     pub(crate) fn mutual_triggers(&self) -> Vec<String> {
         let (to, [old, new]) = (quote(&self.to), ["OLD", "NEW"].map(|row| is_row(&self.key, row)));
-        let differs = self.each_column(" OR ", |column| format!("{column} COLLATE BINARY IS NOT NEW.{column}"));
+        let differs = self.each_column(" OR ", |column| text::differ(&column, &format!("NEW.{column}")));
         let set = self.each_column(", ", |column| format!("{column} = NEW.{column}"));
         let update = |row: &str| format!("UPDATE {to} SET {set} WHERE {row} AND ({differs})");
         let [columns, values] = ["", "NEW."].map(|row| self.each_column(", ", |column| format!("{row}{column}")));

@@ -9,8 +9,8 @@ use crate::rules::sqlite::dialect::{Found, Rule, column_of, cost, named, table};
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::create_table;
 use crate::rules::sqlite::table::definition::read_table;
-use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::text::{Reader, Token, names_of, renamed, render, tokens};
+use crate::rules::sqlite::table::redefine::{Affinity, Redefinition, copy_name};
+use crate::rules::sqlite::text::{Reader, Token, names_of, render, table_renamed, tokens};
 use crate::script::{Directive, Statement};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Index, Table};
@@ -176,7 +176,7 @@ fn planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
         return Err(refusal!(NoIndexOnOldTable(missing, found)));
     }
     // What points at the copy means the table.
-    let body = renamed(&sequence.body, &sequence.interim, &found.name);
+    let body = table_renamed(&sequence.body, &sequence.interim, &found.name);
     let read = read_table(&body, &sequence.options).ok_or_else(|| refusal!(UnreadableTable(found)))?;
     let Table { indexes, triggers, .. } = sequence.belongings.clone();
     let becomes = Table { indexes, triggers, ..read };
@@ -214,19 +214,14 @@ fn values(sequence: &Sequence, old: &Table, new: &Table) -> Result<Vec<Value>, R
         let Some(from) = column_of(old, name) else {
             return Ok(Value { column, expression });
         };
-        if column_of(new, &column).is_some_and(|to| is_number(&to.data_type) && !is_number(&from.data_type)) {
+        if column_of(new, &column)
+            .is_some_and(|to| Affinity::of(to).is_number() && !Affinity::of(from).is_number())
+        {
             return Err(refusal!(NumericAffinity(column, expression)));
         }
         Ok(Value { column, expression: quote(&from.name) })
     };
     columns.into_iter().zip(expressions).map(value).collect()
-}
-
-/// True for a column that turns text into numbers where it can: by its type's name, as SQLite's manual says under "type affinity".
-fn is_number(data_type: &str) -> bool {
-    let name = data_type.to_lowercase();
-    let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
-    has(&["int"]) || !(name.is_empty() || has(&["char", "clob", "text", "blob"]))
 }
 
 /// Without the name that SELECT gives it, and without the name of the one table before a column.

@@ -2,12 +2,14 @@
 
 use crate::draft::{Draft, assertion, step, switch};
 use crate::name::{own, quote};
+use crate::rules::reader::Lexeme;
 use crate::rules::sqlite::dialect::{Found, LOCK, column_of, without_orphans};
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence, values_with_rowid,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
 use crate::rules::sqlite::text::{self, definition_of, quoted_list};
+use crate::rules::strategy::shadow_column;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Constraint, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -51,6 +53,11 @@ impl Redefinition<'_> {
             steps.push(switch(Phase::SwitchReads, format!("be ready: {}", self.purpose)).why(why));
         }
         steps.push(self.swap(&copy, create));
+        if self.is_needed() {
+            steps.push(shadow_column::in_effect(name));
+        } else {
+            steps.iter_mut().for_each(|draft| draft.step.can_follow_release = true);
+        }
         Ok(steps)
     }
 
@@ -127,6 +134,25 @@ impl Redefinition<'_> {
             && self.becomes.columns.iter().all(is_optional)
     }
 
+    /// True when the new release cannot work with the old definition, not even for a while.
+    fn is_needed(&self) -> bool {
+        let is_required =
+            |column: &Column| !column.nullable && column.default.is_none() && column.generated.is_none();
+        let is_converted = |column: &Column| {
+            let value = self.values.iter().find(|value| value.column.eq_ignore_ascii_case(&column.name));
+            value.is_some_and(|value| !is_plain(value, &column.name) && !replaces_null(value))
+        };
+        let is_other = |old: &Column| match column_of(self.becomes, &old.name) {
+            None => is_required(old),
+            Some(new) => {
+                let is_looser = (new.nullable && !old.nullable) || (is_required(old) && !is_required(new));
+                Affinity::of(old) != Affinity::of(new) || is_converted(old) || (is_looser && !self.is_row_id(old))
+            }
+        };
+        self.found.table.columns.iter().any(is_other)
+            || self.becomes.columns.iter().any(|new| self.found.column(&new.name).is_err())
+    }
+
     /// What old releases may write and the new definition does not take.
     fn tighter(&self) -> Vec<String> {
         let mut tighter: Vec<String> = new_constraints(&self.found.table, self.becomes);
@@ -178,6 +204,41 @@ fn new_constraints(before: &Table, after: &Table) -> Vec<String> {
 /// True when the value is this column as it is.
 fn is_plain(value: &Value, column: &str) -> bool {
     matches!(text::tokens(&value.expression).as_slice(), [token] if token.names(column))
+}
+
+/// True when the value is its own column, unless that is NULL.
+fn replaces_null(value: &Value) -> bool {
+    matches!(text::tokens(&value.expression).as_slice(), [function, _, first, comma, ..]
+        if (function.names("coalesce") || function.names("ifnull")) && first.names(&value.column) && comma.is_symbol(","))
+}
+
+/// What a column converts values to. SQLite's manual has the rules under "type affinity".
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Affinity {
+    Integer,
+    Text,
+    Blob,
+    Real,
+    Numeric,
+}
+
+impl Affinity {
+    pub(crate) fn of(column: &Column) -> Self {
+        let name = column.data_type.to_lowercase();
+        let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
+        match () {
+            () if has(&["int"]) => Self::Integer,
+            () if has(&["char", "clob", "text"]) => Self::Text,
+            () if has(&["blob"]) || name.is_empty() => Self::Blob,
+            () if has(&["real", "floa", "doub"]) => Self::Real,
+            () => Self::Numeric,
+        }
+    }
+
+    /// True when it turns text into numbers where it can.
+    pub(crate) fn is_number(self) -> bool {
+        !matches!(self, Self::Text | Self::Blob)
+    }
 }
 
 /// What makes a table's indexes and triggers.

@@ -11,7 +11,7 @@ use crate::rules::sqlite::dialect::{
 };
 use crate::rules::sqlite::table::copy::{Copy, copied_indexes, key_for_copy, plain_values, same_sequence};
 use crate::rules::sqlite::table::definition::{References, write_table};
-use crate::rules::sqlite::text::{uses, with_name};
+use crate::rules::sqlite::text::{render, table_renamed, tokens, uses};
 use crate::wording::{Refused, refusal};
 use lockstep_core::step::Phase;
 
@@ -67,7 +67,7 @@ fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
 
 /// The catalog after the rename.
 fn move_on(catalog: &mut Catalog, from: &str, to: &str) {
-    let rename = |text: &mut String| *text = with_name(text, from, to);
+    let rename = |text: &mut String| *text = render(&table_renamed(&tokens(text), from, to));
     if let Some(table) = catalog.rename_table(from, to) {
         table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
     }
