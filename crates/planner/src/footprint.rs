@@ -417,7 +417,8 @@ impl Claims<'_> {
 /// True for the definition of a foreign key that passes writes to `parent` on. `keeps_rows`: none of them is a delete.
 fn cascades_from(definition: &str, parent: &str, keeps_rows: bool) -> bool {
     let words = Words::of([definition]);
-    let acts_on = |event| words.has(&format!("on {event} cascade")) || words.has(&format!("on {event} set"));
+    let spaced = name::words_in(&words.text).join(" ");
+    let acts_on = |event| ["cascade", "set"].iter().any(|action| spaced.contains(&format!("on {event} {action}")));
     words.mentions(parent) && (acts_on("update") || !keeps_rows && acts_on("delete"))
 }
 

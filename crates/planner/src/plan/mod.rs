@@ -121,23 +121,6 @@ pub enum Finding {
     Missing(String),
 }
 
-impl Refusal {
-    /// A refusal.
-    pub fn new(reason: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { reason: reason.into(), remedy: remedy.into(), finding: None }
-    }
-
-    /// The statement would make `name`, which already exists.
-    pub fn exists(name: &str, reason: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { finding: Some(Finding::Exists(name.to_owned())), ..Self::new(reason, remedy) }
-    }
-
-    /// The statement needs `name`, which does not exist.
-    pub fn missing(name: &str, reason: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { finding: Some(Finding::Missing(name.to_owned())), ..Self::new(reason, remedy) }
-    }
-}
-
 /// Plans a file. `name` becomes the name of the change. The catalog is moved on to what it will be after the change.
 ///
 /// # Errors

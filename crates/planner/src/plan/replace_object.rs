@@ -84,7 +84,8 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
 
 fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
     group.retain(|draft| draft.step.forward != Action::Nothing);
-    let names: Vec<String> = group.iter().filter_map(created).map(Object::to_string).collect();
+    let mut names: Vec<String> = group.iter().filter_map(created).map(Object::to_string).collect();
+    names.dedup();
     // Requests of running releases may name a column, or expect a type, that it had before.
     let asks = |draft: &Draft| dropped(draft).is_some_and(|object| ["view", "function"].contains(&object.kind));
     let has_way_back = group.iter().all(|draft| draft.step.revert.is_some());

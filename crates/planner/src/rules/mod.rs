@@ -68,7 +68,10 @@ fn reads_more(catalog: &Catalog, sql: &str) -> bool {
     let functions = catalog.objects("function").map(|(name, _)| name);
     let mut names =
         functions.map(|name| name.split('(').next().unwrap_or(name).rsplit('.').next().unwrap_or(name));
-    (0..words.len()).any(joins) || names.any(|name| words.contains(&name.to_lowercase().as_str()))
+    // A quoted name may consist of several words.
+    let is_called =
+        |name: &str| name::words_in(&name.to_lowercase()).iter().all(|part| words.iter().any(|word| word == part));
+    (0..words.len()).any(joins) || names.any(is_called)
 }
 
 /// Functions of all engines whose answer depends on what the same session did before.

@@ -94,6 +94,8 @@ messages! {
         "name the zone, as in `(created_at AT TIME ZONE 'UTC')::date`";
     CheckOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "write NOT VALID behind it, so that it counts for what is written from here on, or add a CHECK to each table";
+    CollationBlocks(column): "giving {column} a collation this way would block the table while its rows are read",
+        "change the type in a statement of its own; drop the column's indexes and constraints before, and create them again after";
     ColumnExists(column, name): "{column} already exists", "leave the statement out, or choose another name";
     ColumnHasHeirs(column): "other tables inherit {column}, and no trigger would keep theirs in step",
         "make the tables independent before (NO INHERIT)";

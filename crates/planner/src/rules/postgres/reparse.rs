@@ -13,6 +13,7 @@ pub(crate) fn parse(sql: &str) -> Option<ast::Statement> {
     let kind = if is(0, "create") && is(1, "or") && is(2, "replace") { 3 } else { 1 };
     let kept = match () {
         () if is(0, "create") && is(kind, "function") => without_estimates(&words),
+        () if is(0, "create") && (is(kind, "trigger") || is(kind, "constraint")) => without_arguments(&words)?,
         () if is(0, "create") && is(1, "extension") => with_with(&words),
         () if is(0, "create") && is(1, "sequence") => up_to_type(&words),
         () if Words::new(&words).words(&["alter", "index", "if", "exists"]) => [&words[..2], &words[4..]].concat(),
@@ -64,6 +65,12 @@ fn without_estimates(words: &[Token]) -> Vec<Token> {
     let is_kept =
         |at: &usize| !is_estimate(*at) && (*at == 0 || !is_estimate(*at - 1)) && !words[*at].is_word("leakproof");
     (0..words.len()).filter(is_kept).map(|at| words[at].clone()).collect()
+}
+
+/// A trigger without the arguments that it gives its function.
+fn without_arguments(words: &[Token]) -> Option<Vec<Token>> {
+    let start = words.iter().rposition(|token| *token == Token::LParen)?;
+    Some([&words[..=start], &[Token::RParen]].concat())
 }
 
 /// `CREATE EXTENSION a SCHEMA b` as `CREATE EXTENSION a WITH SCHEMA b`.

@@ -1,8 +1,10 @@
 //! What a plan cannot know, such as who had a right before, is noted in the database when the statement is run: what it changed. The
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
+use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::table_name::Name;
+use lockstep_sql::unquoted;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands
 /// between its statements.
@@ -65,11 +67,11 @@ fn restoring(statement: &str) -> String {
 }
 
 /// Keeps the owner, rights and comments of an object that `drop` takes away, and that a revert creates again. Returns what runs before
-/// the drop, and what runs once the object is back; nothing for an object without an owner of its own.
+/// the drop, and what runs once the object is back; nothing for other kinds of objects.
 pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<String>) {
     let dropped = drop.trim_start_matches("DROP ").trim_start_matches("MATERIALIZED ");
-    let (kind, name) = dropped.split_once(' ').unwrap_or_default();
-    let name = literal(name);
+    let (kind, written) = dropped.split_once(' ').unwrap_or_default();
+    let name = literal(written);
     let (class, id) = match kind {
         "VIEW" | "SEQUENCE" => ("pg_class", format!("{name}::regclass")),
         "FUNCTION" => ("pg_proc", format!("{name}::regprocedure")),
@@ -78,6 +80,14 @@ pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<S
         "STATISTICS" => {
             let address = format!("pg_get_object_address('statistics object', parse_ident({name}), '{{}}')");
             ("pg_statistic_ext", format!("(SELECT objid FROM {address})"))
+        }
+        "RULE" => {
+            let (own, table) = written.split_at(outside_quotes(written, " ON ").unwrap_or_default());
+            let [own, table] = [&*unquoted(own), table.trim_start_matches(" ON ")].map(literal);
+            (
+                "pg_rewrite",
+                format!("(SELECT oid FROM pg_rewrite WHERE rulename = {own} AND ev_class = {table}::regclass)"),
+            )
         }
         _ => return (Vec::new(), None),
     };

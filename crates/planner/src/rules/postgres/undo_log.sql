@@ -89,11 +89,12 @@ CREATE OR REPLACE FUNCTION lockstep.commented(class oid, id oid, part integer, r
 $lockstep$;
 
 -- Notes whose an object is, who may use it and what is said of it, before the statement drops it: made again, it would be the agent's, and
--- others would have the rights that the agent's role gives them by default.
+-- others would have the rights that the agent's role gives them by default. Also notes the defaults of a view and the state of a rule.
 CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid) RETURNS void LANGUAGE sql AS $lockstep$
     WITH known AS (
         SELECT * FROM lockstep.rights WHERE place = CASE class WHEN 'pg_proc'::regclass THEN 'routine ' WHEN 'pg_type'::regclass THEN 'type '
-            WHEN 'pg_namespace'::regclass THEN 'schema ' WHEN 'pg_statistic_ext'::regclass THEN 'statistics ' ELSE 'relation ' END || id
+            WHEN 'pg_namespace'::regclass THEN 'schema ' WHEN 'pg_statistic_ext'::regclass THEN 'statistics '
+            WHEN 'pg_class'::regclass THEN 'relation ' END || id
         UNION ALL SELECT * FROM lockstep.rights WHERE class = 'pg_class'::regclass AND relation = id AND columns <> ''
     ), given (grantee) AS (
         SELECT DISTINCT one.grantee FROM pg_default_acl, aclexplode(defaclacl) AS one
@@ -113,6 +114,11 @@ CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid)
         FROM own, aclexplode(nullif(rights, '{}')::aclitem[]) AS one WHERE one.grantee <> owner
         UNION ALL SELECT 4, lockstep.commented(classoid, objoid, objsubid, description) FROM pg_description WHERE classoid = class
             AND (objoid = id OR class = 'pg_class'::regclass AND objoid IN (SELECT indexrelid FROM pg_index WHERE indrelid = id))
+        UNION ALL SELECT 5, format('ALTER VIEW %s ALTER COLUMN %I SET DEFAULT %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid))
+        FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum WHERE class = 'pg_class'::regclass AND adrelid = id
+        UNION ALL SELECT 5, format('ALTER TABLE %s %s RULE %I', ev_class::regclass,
+            CASE ev_enabled WHEN 'D' THEN 'DISABLE' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE ALWAYS' END, rulename)
+        FROM pg_rewrite WHERE class = 'pg_rewrite'::regclass AND oid = id AND ev_enabled <> 'O'
     )
     INSERT INTO lockstep.changed (said, undo) SELECT statement, coalesce(array_agg(line ORDER BY rank, line), '{}') FROM lines
 $lockstep$;

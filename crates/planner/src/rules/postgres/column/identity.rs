@@ -168,10 +168,8 @@ impl<'a> Said<'a> {
 /// without the column would fail, and a new sequence would repeat numbers. Also returns how many statements it takes.
 pub(crate) fn from_serial(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Planned)> {
     let mut said = Said::default();
-    let length = rest.iter().take(3).position(|statement| {
-        let goes_on = said.take(statement);
-        !goes_on || (said.identity.is_some() && said.drops.is_some())
-    })? + 1;
+    let completes = |statement| said.take(statement).then(|| said.identity.is_some() && said.drops.is_some());
+    let length = rest.iter().take(3).map_while(completes).position(|is_complete| is_complete)? + 1;
     let (table, column, identity) = (said.table?, said.column?, said.identity?);
     let found = rule.found(table).ok().filter(|found| !found.is_new)?;
     let sequence = Name::of(said.drops?).ok()?;

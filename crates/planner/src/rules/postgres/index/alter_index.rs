@@ -41,7 +41,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
     let why = "No statement of a client says an index's name.";
     let step =
         expand(format!("rename index {from}"), forward, revert, why).holds_all(&touches, SHARE_UPDATE_EXCLUSIVE);
-    Ok(on(touches.as_deref().unwrap_or(EVERYTHING), vec![step]))
+    Ok(on(touches.as_deref().unwrap_or(EVERYTHING), vec![step.can_follow_release()]))
 }
 
 /// SET and RESET of what an index is kept with, and indexes of partitions.

@@ -1,9 +1,10 @@
 //! ALTER of what is no table, and what the parser does not know of it: new names, owners, sequences.
 
-use crate::draft::step;
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, step};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, SHARE_ROW_EXCLUSIVE};
-use crate::rules::postgres::object::{self, alter_user_type, one_step, sequence};
+use crate::rules::postgres::object::{self, alter_user_type, one_step, sequence, user_type};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
@@ -22,7 +23,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let name = if kind == "schema" { Name::new("", &words.ident()?) } else { words.name()? };
     let key_of = |name: &Name| if kind == "schema" { as_printed(&name.name) } else { name.key() };
     let key = key_of(&name);
-    let is_known = rule.object(kind, &key).is_some();
+    // The catalog has domains among the types.
+    let held = if kind == "domain" { "type" } else { kind };
+    let is_known = rule.object(held, &key).is_some();
     if if_exists && !is_known && rule.catalog.is_complete && !kind.ends_with("view") {
         return Ok(nothing_at_all(hazard!(Absent(kind, key))));
     }
@@ -39,9 +42,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     if words.words(&["RENAME", "TO"]) {
         let after = name.beside(&words.ident()?);
         let rename = |from: &Name, to: &Name| alter(from, format!("RENAME TO {}", q(&to.name)));
-        let drafts =
-            object::renaming(rule, kind, &key, &key_of(&after), [rename(&name, &after), rename(&after, &name)]);
-        rename_in_catalog(rule, kind, &key, &key_of(&after));
+        let mut drafts =
+            object::renaming(rule, held, &key, &key_of(&after), [rename(&name, &after), rename(&after, &name)]);
+        if kind == "sequence" && numbers_a_column(rule, &name) {
+            drafts.steps = drafts.steps.into_iter().map(Draft::can_follow_release).collect();
+        }
+        rename_in_catalog(rule, held, &key, &key_of(&after));
         return Ok(drafts);
     }
     // Clients name the schema, or find it by their search path: a move is like a rename.
@@ -49,8 +55,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         let after = Name::new(&words.ident()?, &name.name);
         let moved = |from: &Name, to: &Name| alter(from, format!("SET SCHEMA {}", q(&to.schema)));
         let drafts =
-            object::renaming(rule, kind, &key, &after.key(), [moved(&name, &after), moved(&after, &name)]);
-        let held = if kind == "domain" { "type" } else { kind };
+            object::renaming(rule, held, &key, &after.key(), [moved(&name, &after), moved(&after, &name)]);
         if let Some(definition) = rule.catalog.drop_object(held, &key) {
             object::put(rule, held, &after.key(), definition);
         }
@@ -84,7 +89,22 @@ fn of_view(rule: &Rule<'_>, key: &str, forward: String, mut words: Words) -> Pla
     one_step(format!("settings of view {key}"), forward, revert, why)
 }
 
+/// True for the sequence of a serial or identity column: inserts use it without naming it.
+fn numbers_a_column(rule: &Rule<'_>, sequence: &Name) -> bool {
+    let call = format!("nextval('{sequence}'::");
+    rule.catalog.schema.tables.values().flat_map(|table| &table.columns).any(|column| match &column.default {
+        Some(default) => default.contains(&call),
+        None => {
+            Attributes::of(column).identity.is_some() && sequence.name.ends_with(&format!("_{}_seq", column.name))
+        }
+    })
+}
+
 fn rename_in_catalog(rule: &mut Rule<'_>, kind: &str, from: &str, to: &str) {
+    if kind == "type" {
+        let is_new = rule.catalog.is_object_created_here(kind, from);
+        return user_type::rename_in_catalog(rule, from, to, is_new);
+    }
     let is_meant =
         |known: &&String| *known == from || (kind == "function" && known.starts_with(&format!("{from}(")));
     let keys: Vec<String> = rule.catalog.objects(kind).map(|(key, _)| key).filter(is_meant).cloned().collect();

@@ -13,7 +13,8 @@ use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
-    ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, OperateFunctionArg,
+    ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, FunctionDesc,
+    OperateFunctionArg,
 };
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateFunction) -> Planned {
@@ -50,14 +51,16 @@ fn signature(rule: &Rule<'_>, name: &Name, arguments: &[OperateFunctionArg]) -> 
     format!("{name}({})", types.collect::<Vec<_>>().join(","))
 }
 
+/// The signature of a function that a statement names, with or without its arguments.
+pub(crate) fn key(rule: &Rule<'_>, name: &Name, described: &FunctionDesc) -> String {
+    described.args.as_ref().map_or_else(|| only_one(rule, name), |arguments| signature(rule, name, arguments))
+}
+
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropFunction) -> Planned {
     let mut all = Drafts::default();
     for described in &dropped.func_desc {
         let name = Name::of(&described.name)?;
-        let key = match &described.args {
-            Some(arguments) => signature(rule, &name, arguments),
-            None => only_one(rule, &name),
-        };
+        let key = key(rule, &name, described);
         let old = rule.object("function", &key);
         if dropped.if_exists && old.is_none() && rule.catalog.is_complete {
             all.append(nothing_at_all(hazard!(Absent("function", key))));

@@ -5,6 +5,7 @@ pub(crate) mod alter_user_type;
 pub(crate) mod comment;
 pub(crate) mod create_object;
 pub(crate) mod function;
+pub(crate) mod owner;
 pub(crate) mod policy;
 pub(crate) mod publication;
 pub(crate) mod rewrite_rule;

@@ -106,7 +106,8 @@ fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
         .with_hazards([hazard!(ArrayNeedsCast(key, after)), hazard!(RollbackDropsTypeName(key))]))
 }
 
-fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
+/// Columns and their defaults follow a type to its new name.
+pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
     if let Some(definition) = rule.catalog.drop_object("type", from) {
         rule.catalog.put_object("type", to, definition);
     }

@@ -7,7 +7,9 @@ use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::table::{rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::words::{Words, parsed, significant};
 use crate::rules::rule::{Planned, nothing};
+use crate::script::{Kind, Statement};
 use crate::wording::{hazard, refusal};
 use sqlparser::ast::{
     AlterTable, AlterTableOperation, ColumnDef, DropBehavior, Ident, RenameTableNameKind, TableConstraint,
@@ -22,6 +24,28 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
     let mut operations: Vec<_> = alter.operations.iter().filter(|operation| !is_taken_along(operation)).collect();
     operations.sort_by_key(|operation| pass(operation, &alter.operations));
     operations.into_iter().map(|operation| one(rule, alter, &name, operation)).collect()
+}
+
+/// The server accepts ALTER TABLE for a sequence, a view or an index, too. Returns the statement with the proper word.
+pub(crate) fn of_other_relation(rule: &Rule<'_>) -> Option<Statement> {
+    let tokens = significant(&rule.statement.sql);
+    let mut words = Words::new(&tokens);
+    words.expect(&["ALTER", "TABLE"]).ok()?;
+    words.words(&["IF", "EXISTS"]);
+    words.word("ONLY");
+    let name = words.name().ok().filter(|name| !rule.has_table(name))?;
+    let is_index = || {
+        rule.catalog.schema.tables.iter().any(|(key, table)| {
+            (table.indexes.contains_key(&name.name) || table.constraints.contains_key(&name.name))
+                && Name::from_key(key).is_some_and(|table| table.schema == name.schema)
+        })
+    };
+    let kind = ["sequence", "view"].into_iter().find(|kind| rule.object(kind, &name.key()).is_some());
+    let kind = kind.or_else(|| is_index().then_some("index"))?;
+    let sql = format!("ALTER {} {} {}", kind.to_uppercase(), name.sql(), words.text());
+    let unknown = || Kind::Opaque(format!("{name} is no table"));
+    let kind = parsed(&sql).map_or_else(unknown, |parsed| Kind::Parsed(parsed.into()));
+    Some(Statement { sql, kind, ..rule.statement.clone() })
 }
 
 /// The server does not go through the operations in their order, but in passes. What is dropped for good comes last here, when

@@ -4,13 +4,13 @@ use crate::catalog::column::{Attributes, Generation, set_collation};
 use crate::catalog::postgres::Checking;
 use crate::draft::{Mode, step, switch};
 use crate::name::quote as q;
-use crate::rules::postgres::column::{identity, types};
+use crate::rules::postgres::column::{identity, shadow, types};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table::{partition, rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{Words, parsed};
+use crate::rules::postgres::{references, undo_log};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::{Kind, Statement};
 use crate::wording::{Refused, hazard, refusal};
@@ -116,8 +116,8 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
         let lock = if what == "STATISTICS" { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
         return setting(rule, lock, "It counts for rows that are written from here on, or for the next ANALYZE.");
     }
-    if (words.word("TYPE") || words.words(&["SET", "DATA", "TYPE"])) && (found.is_new || found.is_empty_here()) {
-        return collated(rule, found, column, &rest);
+    if words.word("TYPE") || words.words(&["SET", "DATA", "TYPE"]) {
+        return collated(rule, found, column, &rest, words);
     }
     if words.words(&["SET", "EXPRESSION"]) {
         return Err(refusal!(SetExpression(shown)));
@@ -140,26 +140,49 @@ fn of_column(rule: &mut Rule<'_>, found: &Found, column: &str, mut words: Words,
     Err(refusal!(NotUnderstood(reason)))
 }
 
-/// Another type or collation in words that the parser does not know: indexes are recreated, which is nothing where there is no row.
-fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str) -> Planned {
+/// `TYPE ... COLLATE`, which the parser does not know. The server rebuilds indexes and checks constraints again under its lock, so a table
+/// with rows only gets another collation for a column that has neither.
+fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str, mut words: Words) -> Planned {
     let known = found.column(column)?.clone();
     let unknown = || refusal!(NotUnderstood("a type that it does not know"));
-    let (data_type, collation) = change.split_once(" COLLATE ").ok_or_else(unknown)?;
-    let collation = collation.split_whitespace().next().unwrap_or_default();
-    let data_type = data_type.trim_start_matches("SET DATA ").trim_start_matches("TYPE ");
+    let data_type = words.take_until(&["COLLATE"]).text();
+    words.expect(&["COLLATE"]).map_err(|_| unknown())?;
+    let collation = words.take_until(&["USING"]).text().replace(" . ", ".");
     let parsed = parsed(&format!("CREATE TABLE t (c {data_type})"));
     let Some(sqlparser::ast::Statement::CreateTable(create)) = parsed else { return Err(unknown()) };
     let printed = create.columns.first().map(|written| types::printed(rule.catalog, &written.data_type));
     let alter = |change: &str| found.name.alter_column(column, change);
+    let is_empty = found.is_new || found.is_empty_here();
+    if !is_empty {
+        shadow::refuse_used(rule, found, column)?;
+        let indexes = found.table.indexes.values().map(|index| &index.definition);
+        let mut definitions = indexes.chain(found.table.constraints.values().map(|known| &known.definition));
+        let is_used = definitions.any(|text| references::mentions(text, column));
+        let has_heirs = rule
+            .catalog
+            .schema
+            .tables
+            .values()
+            .any(|table| table.parents().any(|parent| parent == found.name.key()));
+        if is_used || has_heirs || !words.is_empty() || printed.as_ref() != Some(&known.data_type) {
+            return Err(refusal!(CollationBlocks(found.shown(column))));
+        }
+    }
     let before = Attributes::of(&known).collation;
     let back = alter(&format!("TYPE {} COLLATE {}", known.data_type, before.unwrap_or("pg_catalog.\"default\"")));
-    let step = found.ddl(format!("type of {}", found.shown(column)), Phase::Expand, alter(change), back).why(
-        "Indexes are recreated, and it is done only where the table is empty: then there is nothing to make.",
-    );
-    let step = if found.is_new { step } else { step.with_precondition(found.without_rows()) };
+    let why = match is_empty {
+        true => {
+            "Indexes are recreated, and it is done only where the table is empty: then there is nothing to make."
+        }
+        false => "No index or constraint uses the column: the server changes its catalog only.",
+    };
+    let mut step =
+        found.ddl(format!("type of {}", found.shown(column)), Phase::Expand, alter(change), back).why(why);
+    step.require((is_empty && !found.is_new).then(|| found.without_rows()));
+    let schema = if collation.contains('.') { "" } else { "pg_catalog." };
     rule.edit_column(found, column, |mine| {
         mine.data_type = printed.unwrap_or_default();
-        set_collation(mine, Some(&format!("pg_catalog.{collation}")));
+        set_collation(mine, Some(&format!("{schema}{collation}")));
     });
     Ok(on(found, vec![step]))
 }

@@ -38,9 +38,8 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
-    if let Some(key) = foreign_key::pointing_at(rule.catalog, name, |_| true).first()
-        && !together.contains(&key.of)
-    {
+    let keys = foreign_key::pointing_at(rule.catalog, name, |_| true);
+    if let Some(key) = keys.iter().find(|key| !together.contains(&key.of)) {
         return Err(refusal!(DropReferencedTable(key.name, key.of, name, q(&key.name))));
     }
     if let Some(view) = shadow::view_on(rule, name, None) {

@@ -36,7 +36,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
         | AlterTableOperation::ForceRowLevelSecurity
         | AlterTableOperation::NoForceRowLevelSecurity => Ok(row_security(rule, found, operation)),
         AlterTableOperation::OwnerTo { .. } => {
-            let revert = rule.statement.revert_or(Refused::UnknownOwner)?;
+            let revert = match rule.statement.revert_or(Refused::UnknownOwner) {
+                Err(_) if found.is_new => Some(vec![found.name.alter("OWNER TO CURRENT_USER")]),
+                revert => revert?,
+            };
             one_step("owner", found.name.alter(operation), revert, "The server notes it in its catalog.")
         }
         AlterTableOperation::SetOptionsParens { .. } => Ok(settings(rule, found, &operation.to_string())),
