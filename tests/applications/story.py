@@ -56,9 +56,6 @@ class Application(ABC):
     releases: dict[str, list[str]]
     #: Changes without a Contract step.
     additions: tuple[str, ...] = ()
-    #: Changes with an Expand step after a Contract step. They do not become usable while the old release runs, so the new one only
-    #: understands them. Each must be the last change of its release.
-    never_usable: tuple[str, ...] = ()
     #: The host, port and database of each shard.
     shards: list[dict]
 
@@ -139,13 +136,9 @@ class Story:
         self.application.create_user(f"shop_{version}")
         for change in self.application.releases[version]:
             (self.migrations / f"{change}.sql").write_text(self.application.sql(version, change))
-        known, how = ["--migrations", self.migrations], [self.migrations, "--until-usable"]
-        if change in self.application.never_usable:
-            needs = [f"--needs={file.stem}" for file in self.migrations.iterdir() if file.stem != change]
-            known, how = [*needs, f"--understands={change}"], [self.migrations / f"{change}.sql", "--detach"]
-        lockstep("release", "add", "shop", version, *known, "--user", f"shop_{version}")
+        lockstep("release", "add", "shop", version, "--migrations", self.migrations, "--user", f"shop_{version}")
         # A rehearsal would start another server for each release, and has tests of its own.
-        lockstep("change", "apply", *how, "--yes", "--no-rehearsal")
+        lockstep("change", "apply", self.migrations, "--until-usable", "--yes", "--no-rehearsal")
         say(lockstep("release", "check", "shop", version, "--wait", "--hold", "30m").strip())
         self.releases.append(Release(self.application, version))
         self.serve(*self.releases[-2:])

@@ -161,6 +161,8 @@ pub struct Draft {
     pub lines: BTreeSet<usize>,
     /// Set on the first step of each later part of a statement, such as a second clause of ALTER TABLE.
     pub begins: Option<Begins>,
+    /// The table that the foreign key of its `effect` points at.
+    pub(crate) parent: Option<String>,
     /// What it is for.
     pub(crate) role: Option<Role>,
 }
@@ -216,6 +218,8 @@ pub struct Drafts {
     pub columns: Option<Vec<String>>,
     /// True: tables or columns are there afterwards that were not.
     pub makes_names: bool,
+    /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
+    pub(crate) outdates: Vec<String>,
 }
 
 impl Draft {
@@ -279,6 +283,7 @@ impl Draft {
             effect: None,
             lines: BTreeSet::new(),
             begins: None,
+            parent: None,
             role: None,
         }
     }
@@ -470,6 +475,12 @@ impl Drafts {
         Self { as_written: as_written.into(), ..self }
     }
 
+    /// If `can`, marks every step with [`Draft::can_follow_release`].
+    pub(crate) fn can_follow_release_if(mut self, can: bool) -> Self {
+        self.steps.iter_mut().for_each(|draft| draft.step.can_follow_release |= can);
+        self
+    }
+
     /// Adds a hazard.
     pub(crate) fn warn(&mut self, hazard: Hazard) {
         self.hazards.push(hazard.to_string());
@@ -565,6 +576,7 @@ impl Drafts {
             _ => None,
         };
         self.steps.extend(more.steps);
+        self.outdates.extend(more.outdates);
         add_missing(&mut self.hazards, more.hazards);
         more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));
         self.as_written = match (self.as_written.take(), more.as_written) {

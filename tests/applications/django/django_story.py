@@ -26,7 +26,6 @@ def flags(token):
 class Django(Application):
     # The new key conflicts with the rename, so it cannot start until that has settled.
     releases = {"1": ["0001_initial"], "2": ["0002_email", "0003_plan", "0004_fax"], "3": ["0005_big_key"]}
-    never_usable = ("0005_big_key",)
     shards = [{"host": dsn["host"], "port": dsn["port"], "database": dsn["dbname"]} for dsn in map(conninfo_to_dict, SHARDS)]
 
     def __init__(self):

@@ -43,6 +43,8 @@ pub struct Catalog {
     formless: BTreeSet<String>,
     /// Keys that this change has dropped and that stay until their replacement is ready, with their tables.
     pub(crate) outgoing_keys: BTreeSet<(String, String)>,
+    /// Foreign keys and indexes that this change has dropped and that stay because it creates them again, with their tables.
+    pub(crate) kept: BTreeSet<(String, String)>,
 }
 
 /// What is known of a table.

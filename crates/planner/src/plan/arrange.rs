@@ -1,35 +1,66 @@
 //! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
 
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing};
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing};
 use crate::script::Statement;
+use crate::wording::{Refused, refusal};
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Orders the steps by phase, as far as that keeps their meaning: a statement never overtakes an unfinished earlier one on the same
 /// table, unless they are about different columns.
-pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Vec<Draft> {
-    let mut done: Vec<Draft> = Vec::new();
-    let mut segment: Vec<Placed> = Vec::new();
-    // The segment's statements that are unfinished after its Expand steps.
+///
+/// Fails with the line of a function that cannot be replaced in time.
+pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (usize, Refused)> {
+    let mut segments: Vec<Vec<Placed>> = vec![Vec::new()];
+    // The last segment's statements that are unfinished after its Expand steps.
     let mut busy: Vec<&Drafts> = Vec::new();
+    // For each outdated function, the segment and the line that take a name away from it.
+    let mut outdated: BTreeMap<&String, (usize, usize)> = BTreeMap::new();
     for (statement, drafts) in drafted {
+        let steps = placed(statement.line, &drafts.steps);
+        if let Some((function, (segment, line))) = function_of(drafts).and_then(|key| outdated.remove_entry(key)) {
+            if !can_overtake(&segments[segment..]) {
+                return Err((statement.line, refusal!(FunctionReplacedTooLate(function, line))));
+            }
+            segments[segment].extend(steps.map(|placed| Placed { reached: Phase::Validate, ..placed }));
+            continue;
+        }
         if busy.iter().any(|before| meet(before, drafts)) {
-            done.extend(by_phase(std::mem::take(&mut segment)));
+            segments.push(Vec::new());
             busy.clear();
         }
         if drafts.steps.iter().any(|draft| draft.step.phase != Phase::Expand) {
             busy.push(drafts);
         }
-        segment.extend(placed(statement.line, &drafts.steps));
+        let last = segments.len() - 1;
+        segments[last].extend(steps);
+        for function in &drafts.outdates {
+            outdated.entry(function).or_insert((last, statement.line));
+        }
     }
-    done.extend(by_phase(segment));
+    let mut done: Vec<Draft> = segments.into_iter().flat_map(by_phase).collect();
     // A step that another one follows cannot wait for days.
     let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
     let_releases_overlap(&mut done);
     keep_needed_steps_first(&mut done);
     number_equal_names(&mut done);
-    done
+    Ok(done)
+}
+
+/// The function that a statement creates or replaces.
+fn function_of(drafts: &Drafts) -> Option<&String> {
+    drafts.steps.iter().find_map(|draft| match &draft.effect {
+        Some(Effect::Makes(object)) if object.kind == "function" => Some(&object.name),
+        _ => None,
+    })
+}
+
+/// True when a step can run before the switch of the first segment: nothing after that makes what the step may need.
+fn can_overtake(segments: &[Vec<Placed>]) -> bool {
+    let late = segments[0].iter().filter(|placed| placed.reached > Phase::Validate);
+    late.chain(segments[1..].iter().flatten())
+        .all(|Placed { draft, .. }| is_switch(draft) || !draft.step.is_needed_by_new_release())
 }
 
 /// A step, and the furthest phase that its statement has reached with it: a step that its rule puts behind a later phase stays there.

@@ -165,7 +165,10 @@ pub(crate) fn plan_script(
     let drafted =
         draft(target, file, statements, catalog, |now| created.extend(footprint::created(&before, now)))?;
     let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
-    let mut steps = arrange::arrange(&drafted);
+    let mut steps = arrange::arrange(&drafted).map_err(|(line, refused)| {
+        let [reason, remedy] = refused.sentences();
+        Error::Refused { file: file.to_owned(), line, refusal: Refusal::new(reason, remedy) }
+    })?;
     let explained = explain(drafted, &steps);
     if steps.is_empty() {
         // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.

@@ -24,7 +24,7 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
             let exchanged = exchanged(engine, group.into_iter().map(|(_, draft)| draft).collect());
             steps.insert(at, (last, Draft { lines, ..exchanged }));
         } else if let Some(object) = dropped(&steps[at].1)
-            && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| created(draft) == Some(object))
+            && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| succeeds(draft, &steps[at].1))
         {
             let hazard = hazard!(AbsentMeanwhile(object, drafted[*maker].0.line)).to_string();
             let step = &mut steps[at].1.step;
@@ -53,6 +53,13 @@ fn created(draft: &Draft) -> Option<&Object> {
         Some(Effect::Makes(object)) => Some(object),
         _ => None,
     }
+}
+
+/// True when a step creates what `drop` drops, or another foreign key between the same tables.
+fn succeeds(draft: &Draft, drop: &Draft) -> bool {
+    created(draft).zip(dropped(drop)).is_some_and(|(new, old)| {
+        new == old || (drop.parent.is_some() && draft.parent == drop.parent && new.table == old.table)
+    })
 }
 
 /// The last step of the exchange that begins here, if any. An exchange recreates all that it drops, and does nothing else.

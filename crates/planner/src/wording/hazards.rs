@@ -63,6 +63,8 @@ messages! {
     DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
     DuplicatesFail: "from here on writes fail that would make two rows equal";
     ExtensionFiles: "its files must be on every node";
+    FillMeetsCheck(name): "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
+         such rows first, or drop the check";
     FollowsSource(column, expression): "until the last step, an UPDATE that changes `{expression}` also changes {column} \
          where the two were equal, even if a client wrote that value: to keep such values, add the column in an earlier \
          change, and backfill it with SET NOT NULL";
@@ -83,6 +85,7 @@ messages! {
     IndexIncomplete(index): "no query uses index {index} until one of each partition is attached to it";
     JsonbNormalizes(column): "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
+    Kept(name, line): "{name} is not dropped: line {line} creates the same again";
     LocksDeletedRows(because): "it runs in one transaction, which holds the locks of all rows that go: {because}";
     NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
     NoConstraint(table, name): "table {table} has no constraint {name}: nothing is done";
@@ -91,6 +94,8 @@ messages! {
     NoStatistics(name): "there are no statistics {name}: nothing is done";
     NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
+    NullStopsChange(column, name): "a row with NULL in {column} stops the change, also one that the old release writes \
+         later: `-- lockstep: backfill {name} = EXPRESSION` above the statement fills such rows";
     ObjectLost: "the last step cannot be taken back";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
@@ -129,13 +134,19 @@ messages! {
     SubscribersMissRows: "rows that are written until a rollback do not reach subscribers";
     SubscribersNeedColumns(table, columns): "if {table} is published, subscribers stop unless their table has \
          {columns}: add that there first";
+    TwinNotDeferred(name): "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
+         must use `SET CONSTRAINTS ALL DEFERRED`";
     TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";
     TwoFormsMoveColumn(column): "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
          column, where an INSERT without a list of columns writes its values elsewhere: name the columns";
+    TypeChangesAtSwap(column, from, to): "{column} stays {from} until the swap, which waits for older releases to leave. A \
+         release that runs before the swap must work with both {from} and {to}: declare it with `--understands`, or give the \
+         column a new name with `-- lockstep: as`";
     UpsertsRace(column): "meanwhile {column} has a second unique index: of two upserts of one new key at the same moment, \
          one can fail with a duplicate key and must be retried";
     ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";
     ViolationsFail(name): "from here on writes fail that break {name}";
+    WidensLater(column, from, to): "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
     // MariaDB and MySQL.
     AlreadyConverted(table, wanted): "{table} is in {wanted} already: nothing is done";

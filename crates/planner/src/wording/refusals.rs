@@ -238,6 +238,12 @@ messages! {
         "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {trigger_sql} ON {table_sql} RENAME TO ...`";
     TriggerMissesNewName(name, column):
         "trigger {name} uses {column}, and would miss what clients write under the new name", "{RECREATE}";
+    FunctionNeedsName(function, name):
+        "{function} uses {name}, and would fail once that name is gone",
+        "add CREATE OR REPLACE FUNCTION to this file, directly after this statement: it runs while the old name still works";
+    FunctionReplacedTooLate(function, line):
+        "{function} must be replaced before line {line} takes a name away, but statements between the two run later",
+        "move it directly after line {line}, and what it needs before that line";
     TriggerNeedsColumn(table, name, column):
         "a trigger of {table} calls {name}, which uses {column}: every write would fail without it",
         "replace the function by one that does without it, in a change before";
@@ -248,10 +254,6 @@ messages! {
     TriggerNeedsTable(other, function, name):
         "a trigger of {other} calls {function}, which uses {name}: every write there would fail",
         "replace the function by one that does without it, in a change before";
-    TriggerNeedsTableName(other, function, from, to_text, to):
-        "a trigger of {other} calls {function}, which uses {from}: every write there would fail in the end",
-        "let the function do with either name, in a change before: `IF to_regclass({to_text}) IS NULL THEN ... {from} \
-         ... ELSE ... {to} ... END IF`";
     TriggerWritesWholeRows(table, name):
         "a trigger of {table} calls {name}, which writes whole rows: one more column does not fit",
         "name the columns in the function, in a change before";

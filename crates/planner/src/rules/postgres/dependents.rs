@@ -8,7 +8,9 @@ use crate::rules::postgres::column::conversion::{Kind, kind};
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::words::{Words, significant};
 use crate::rules::postgres::{references, sync};
+use crate::script::Directive;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion};
@@ -176,13 +178,55 @@ pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Re
     }
 }
 
-/// Refuses another name for a column, or none (`to`), when a trigger's function uses it; names other functions that may use it.
+/// Functions that may use a name that goes. The server does not look into their bodies: they would fail when they are called.
+#[derive(Default)]
+pub(crate) struct Outdated {
+    functions: Vec<String>,
+    /// For those that may still use it after the change.
+    warnings: Vec<Hazard>,
+}
+
+impl Outdated {
+    /// Adds a function that `may_use` the name. Returns false if the file neither replaces nor drops it.
+    fn add(&mut self, rule: &Rule<'_>, function: &str, may_use: impl Fn(&str) -> bool, warning: Hazard) -> bool {
+        let head = function.split_inclusive('(').next().unwrap_or(function);
+        let name = Name::from_key(head.trim_end_matches('('));
+        let later = |verb: &[&str]| {
+            rule.later.iter().find(|statement| {
+                let tokens = significant(&statement.sql);
+                let mut words = Words::new(&tokens);
+                let is_meant = words.words(verb) && (words.word("FUNCTION") || words.word("PROCEDURE"));
+                words.words(&["IF", "EXISTS"]);
+                is_meant && words.name().ok() == name
+            })
+        };
+        let replacement = later(&["CREATE", "OR", "REPLACE"]);
+        let is_overloaded = rule.catalog.objects("function").filter(|(key, _)| key.starts_with(head)).count() > 1;
+        if is_overloaded || replacement.is_none_or(|new| new.says(&Directive::Opaque) || may_use(&new.sql)) {
+            self.warnings.push(warning);
+        }
+        self.functions.push(function.to_owned());
+        replacement.is_some() || later(&["DROP"]).is_some()
+    }
+
+    /// Adds the warnings to the plan, and the first one to the approval that takes the name away.
+    pub(crate) fn note_in(self, mut drafts: Drafts) -> Drafts {
+        let mut steps = drafts.steps.iter_mut().map(|draft| &mut draft.step);
+        let hiding = steps.rfind(|step| step.needs_approval && !step.is_housekeeping);
+        if let Some((step, first)) = hiding.zip(self.warnings.first()) {
+            step.approval_reason = first.to_string().chars().take(200).collect();
+        }
+        Drafts { outdates: self.functions, ..drafts }.with_hazards(self.warnings)
+    }
+}
+
+/// Refuses another name for a column, or none (`to`), when a trigger's function uses it, or another function that the file leaves as it is.
 pub(crate) fn functions_that_say(
     rule: &Rule<'_>,
     found: &Found,
     column: &str,
     to: Option<&str>,
-) -> Result<Vec<Hazard>, Refused> {
+) -> Result<Outdated, Refused> {
     let says =
         |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
     // Of a column that goes, others may have the name.
@@ -197,24 +241,52 @@ pub(crate) fn functions_that_say(
             None => refusal!(TriggerNeedsColumn(found, name, column)),
         });
     }
-    let functions = rule.catalog.objects("function");
-    let users = functions.filter(|(_, text)| says(text, column) && says(text, &found.name.name));
-    Ok(users.map(|(name, _)| hazard!(FunctionMayUseColumn(name, found.shown(column)))).collect())
+    let may_use = |text: &str| says(text, column) && says(text, &found.name.name);
+    // The word may also be an argument, or a column of another table. A function that has both names may work with either.
+    let is_certain = |text: &str| {
+        let head = text.split('$').next().unwrap_or(text);
+        let is_source = |(key, table): &(&String, &Table)| {
+            table.columns.iter().any(|known| known.name == column)
+                && Name::from_key(key).is_some_and(|name| says(text, &name.name))
+        };
+        has_table(text, &found.name)
+            && references::mentions(body(text), column)
+            && !references::mentions(head, column)
+            && !to.is_some_and(|to| says(text, to))
+            && rule.catalog.schema.tables.iter().filter(is_source).count() == 1
+    };
+    let (mut outdated, shown) = (Outdated::default(), found.shown(column));
+    for (name, text) in rule.catalog.objects("function").filter(|(_, text)| may_use(text)) {
+        if !outdated.add(rule, name, may_use, hazard!(FunctionMayUseColumn(name, shown))) && is_certain(text) {
+            return Err(refusal!(FunctionNeedsName(name, shown)));
+        }
+    }
+    Ok(outdated)
+}
+
+/// Refuses another name for a table when a function uses the old one only, and the file leaves it as it is.
+pub(crate) fn functions_of_renamed(rule: &Rule<'_>, from: &Name, to: &Name) -> Result<Outdated, Refused> {
+    let fails = |text: &str| has_table(text, from) && !has_table(text, to);
+    let mut outdated = Outdated::default();
+    for (name, _) in rule.catalog.objects("function").filter(|(_, text)| fails(text)) {
+        if !outdated.add(rule, name, fails, hazard!(FunctionUsesOldName(name, from))) {
+            return Err(refusal!(FunctionNeedsName(name, from)));
+        }
+    }
+    Ok(outdated)
 }
 
 /// Words behind which a statement names a table.
 pub(crate) const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "table", "only", "truncate"];
 
-/// The functions that use the table by its name, and not by its `new` name as well. The server lets the name go, and they fail.
+/// The functions that use a table that is dropped. The server lets the name go, and they fail.
 /// Refused if a trigger of a table that stays calls one; `refusal` gets that table and the function.
 pub(crate) fn functions_on<'a>(
     rule: &'a Rule<'_>,
     table: &Name,
-    new: Option<&Name>,
     going: &[Name],
     refusal: impl Fn(&str, &str) -> Refused,
 ) -> Result<Vec<&'a String>, Refused> {
-    let fails = |text: &str| has_table(text, table) && !new.is_some_and(|new| has_table(text, new));
     let staying =
         rule.catalog.schema.tables.iter().filter(|(key, _)| going.iter().all(|name| name.key() != **key));
     let checked =
@@ -222,7 +294,7 @@ pub(crate) fn functions_on<'a>(
             Some((caller, _)) => Err(refusal(caller, function)),
             None => Ok(function),
         };
-    rule.catalog.objects("function").filter(|(_, text)| fails(text)).map(checked).collect()
+    rule.catalog.objects("function").filter(|(_, text)| has_table(text, table)).map(checked).collect()
 }
 
 /// True when a statement of the function's body names the table.

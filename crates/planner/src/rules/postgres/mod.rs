@@ -8,6 +8,7 @@ mod dialect;
 mod dml;
 mod do_block;
 mod index;
+mod kept;
 
 mod object;
 mod references;
@@ -78,7 +79,7 @@ fn parsed_statement(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
 }
 
 fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
-    if let Some(planned) = unknown_columns::plan(rule, parsed) {
+    if let Some(planned) = unknown_columns::plan(rule, parsed).or_else(|| kept::index(rule, parsed).map(Ok)) {
         return planned;
     }
     match parsed {

@@ -6,6 +6,7 @@ use crate::rules::postgres::column::alter_type::{self, NewDefault};
 use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
+use crate::rules::postgres::table_name::as_printed;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{hazard, refusal};
@@ -94,7 +95,8 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
     };
-    Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)))
+    let unfilled = directive.is_none().then(|| hazard!(NullStopsChange(found.shown(column), as_printed(column))));
+    Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }
 
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {

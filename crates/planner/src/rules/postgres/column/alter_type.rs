@@ -1,5 +1,6 @@
 //! ALTER COLUMN TYPE: in place where the server only changes its catalog; otherwise by [`replace_column`].
 
+use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, quote as q};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
@@ -220,6 +221,7 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let mut fits = shadow::fits(found, &there.name, &q(&there.name), &there.data_type, again.as_deref());
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
     on(found, vec![step, fits])
+        .can_follow_release_if(true)
         .with_hazard(hazard!(RollbackRewritesNarrower(found, there.data_type)))
         .with_hazard(hazard!(PreparedResultType(shown)))
 }
@@ -254,6 +256,12 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
     };
     let again = Some(using.replace(&plain, &format!("(({back})::{})", there.data_type)));
     Ok((there.name.clone(), Ways { using, back, again }))
+}
+
+/// True when the column only gets more room, and its values stay.
+pub(crate) fn only_widens(catalog: &Catalog, there: &Column, to: &DataType, using: Option<&Expr>) -> bool {
+    using.is_none_or(|using| is_cast(there, using))
+        && conversion::widens_within_family(&there.data_type, &types::printed(catalog, to))
 }
 
 /// True for the column itself, and for casts of it.

@@ -131,6 +131,17 @@ pub(crate) fn is_widening(from: &str, to: &str) -> bool {
     }
 }
 
+/// True when `to` only has more room than `from`: clients read, write and compare its values in the same way.
+pub(crate) fn widens_within_family(from: &str, to: &str) -> bool {
+    let family = |data_type: &str| match parts(data_type).0.as_str() {
+        "smallint" | "bigint" => "integer".to_owned(),
+        "character varying" => "text".to_owned(),
+        "real" => "double precision".to_owned(),
+        other => other.to_owned(),
+    };
+    family(from) == family(to) && keeps_every_value(&Catalog::default(), from, to)
+}
+
 /// True when a length or precision does not shrink; without one there is no limit.
 fn grows(size: &[u32], room: &[u32]) -> bool {
     room.first().is_none_or(|room| size.first().is_some_and(|size| size <= room))

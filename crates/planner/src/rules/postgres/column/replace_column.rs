@@ -15,7 +15,7 @@ use crate::rules::strategy::removal;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
-use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_core::step::{Action, ClientRequirement, Phase};
 
 /// How values are converted, as SQL over the columns of the row.
 pub(crate) struct Ways {
@@ -37,10 +37,11 @@ pub(crate) struct Replacement<'a> {
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, .. } = change;
+    let deferred = shadow::deferred_by_name(rule, found, &there.name);
     let drafts =
         if wanted.name == there.name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
-    Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)))
+    Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)).with_hazards(deferred).with_hazards(shadow::unvalidated_checks(found)))
 }
 
 /// The new column has a name of its own, and keeps it.
@@ -78,11 +79,11 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
-    Ok(removal::of_name(found, found.shown(from), steps)
+    Ok(functions.note_in(removal::of_name(found, found.shown(from), steps))
         .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
-        .with_hazards(by_position.into_iter().chain(functions))
+        .with_hazards(by_position)
         .with_hazards((moving_default.is_some() && there.nullable).then(|| hazard!(NullBecomesDefault(shown))))
         .with_hazard(hazard!(KeepsNewName(shown)))
         .of_columns(&[from, to]))
@@ -178,16 +179,26 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
                 .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
         steps.extend([lenient.restored_at_once(), fits.clone()]);
     }
+    // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
+    let only_widens = ways.again.is_some() && conversion::widens_within_family(&there.data_type, to);
+    let duty = if only_widens {
+        hazard!(WidensLater(shown, there.data_type, to))
+    } else {
+        let ready = Draft::traceless(format!("{shown} is {to}"), Phase::Validate, Action::Nothing);
+        steps.push(ready.why("Nothing is done; a release that needs the new type may start from here on."));
+        hazard!(TypeChangesAtSwap(shown, there.data_type, to))
+    };
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).chain([fits]).map(Draft::housekeeping));
 
     rule.edit_column(found, name, |mine| mine.default.clone_from(&wanted.default));
     Ok(on(found, steps)
+        .can_follow_release_if(only_widens)
         .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap(shown, there.data_type))))
         .with_hazards((there.data_type == "json" && to == "jsonb").then(|| hazard!(JsonbNormalizes(shown))))
         .with_hazards(move_sequence::hazard(found, there, to))
         .with_hazards(shadow::racing_upserts(found, name))
         .with_hazards([two_forms(found, name, &shown), hazard!(PreparedSelectAll(found))])
-        .with_hazards([hazard!(PreparedResultType(shown)), hazard!(BothTypes(shown, there.data_type, to))])
+        .with_hazards([hazard!(PreparedResultType(shown)), duty])
         .with_hazard(dependents::subscribers(found, &[coming, going]))
         .with_hazards(by_position)
         .of_columns(&[name]))

@@ -95,6 +95,7 @@ fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Dr
         .with_precondition(holds)
         .makes("constraint", &new.name, Some(&found.name.key()))
         .why("From here on the server checks rows as they are written; it looks at no other row.");
+    let add = Draft { parent: parent.map(ToString::to_string), ..add.can_follow_release() };
     let drafts = on(found, vec![add, validation(found, &new.name, &new.definition)]).touching(parent);
     drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail(new.name)))
 }
@@ -123,6 +124,7 @@ fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
         .role(Role::Validation)
+        .can_follow_release()
         .why("Reads every row online.");
     // What going back locks.
     let target = ForeignKey::read(definition).map(|key| key.target);

@@ -55,6 +55,7 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
         .ddl(format!("drop {name} of {found}"), phase, forward, None)
         .drops_object("constraint", name, Some(&found.name.key()))
         .why("Less is checked from here on: no row is looked at.");
+    step.parent = target_of(known).map(|target| target.key());
     if known.kind == ConstraintKind::PrimaryKey && !found.is_new {
         step.require([dependents::key_is_unpublished(found)]);
     }

@@ -41,7 +41,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &Alte
     let why = "No statement of a client says an index's name.";
     let step =
         expand(format!("rename index {from}"), forward, revert, why).holds_all(&touches, SHARE_UPDATE_EXCLUSIVE);
-    Ok(on(touches.as_deref().unwrap_or(EVERYTHING), vec![step]))
+    Ok(on(touches.as_deref().unwrap_or(EVERYTHING), vec![step.can_follow_release()]))
 }
 
 /// SET and RESET of what an index is kept with, and indexes of partitions.
@@ -60,7 +60,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let why = "It counts for what is written from here on.";
     let step = expand(format!("settings of index {name}"), forward, revert, why);
     let table = build::find(rule, &name).map(|(table, _)| table);
-    Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)]))
+    Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE).can_follow_release()]))
 }
 
 /// REINDEX, always online.
@@ -79,6 +79,7 @@ pub(crate) fn reindex(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let step = Draft::traceless(format!("reindex {name}"), Phase::Validate, one_by_one(forward))
         .holds(&table, SHARE_UPDATE_EXCLUSIVE)
         .holds_all(&parts, SHARE_UPDATE_EXCLUSIVE)
+        .can_follow_release()
         .why("Rebuilt online; a build that stopped half-way leaves an invalid index named *_ccnew.");
     Ok(anywhere(vec![step]))
 }

@@ -93,7 +93,7 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
         step = step.only_if(&format!("no two rows are equal by {index}"), query);
     }
     let hazard = written.unique.then_some(Hazard::DuplicatesFail);
-    on(found, vec![step]).instead_of(as_written).with_hazards(hazard).touching(partitions).of_columns(&[])
+    on(found, vec![step]).can_follow_release_if(!written.unique).instead_of(as_written).with_hazards(hazard).touching(partitions).of_columns(&[])
 }
 
 /// DROP INDEX.
@@ -175,7 +175,7 @@ fn columns_in_name(create: &CreateIndex) -> String {
 }
 
 /// What follows USING as the server prints it, as far as that is plain.
-fn body(create: &CreateIndex) -> String {
+pub(crate) fn body(create: &CreateIndex) -> String {
     let method = create.using.as_ref().map_or("btree".to_owned(), |using| using.to_string().to_lowercase());
     let column = |column: &IndexColumn| {
         let key = match &column.column.expr {

@@ -33,7 +33,7 @@ pub(crate) fn remark(rule: &mut Rule<'_>, table: Option<Name>) -> Planned {
         let (forward, revert) = undo_log::comment(rule, &sql);
         step("comment", Phase::Expand, forward, revert)
     };
-    let step = step.why("A remark for people: it changes nothing else.");
+    let step = step.why("A remark for people: it changes nothing else.").can_follow_release();
     Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)])
         .with_hazards((is_kept && is_shared).then_some(Hazard::RollbackKeepsComment)))
 }

@@ -67,5 +67,6 @@ pub(crate) fn alter(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
     let step = step(format!("sequence {key}"), phase, forward, revert)
         .why("It counts for the numbers that are given from here on.");
-    Ok(anywhere(vec![step]).with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
+    let is_type_only = matches!(upper.split_whitespace().collect::<Vec<_>>()[..], ["AS", _]);
+    Ok(anywhere(vec![step]).can_follow_release_if(is_type_only).with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
 }

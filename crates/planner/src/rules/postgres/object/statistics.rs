@@ -93,7 +93,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let (forward, revert) = (rule.statement.sql.clone(), format!("DROP STATISTICS {}", name.sql()));
     object::put(rule, "statistics", &name.key(), rule.statement.sql.clone());
     let why = "The server notes it in its catalog; ANALYZE fills it.";
-    let step = object::expand(format!("statistics {name}"), forward, revert, why);
+    let step = object::expand(format!("statistics {name}"), forward, revert, why).can_follow_release();
     words.skip_past("FROM");
     Ok(anywhere(vec![step.holds_all(words.name(), SHARE_UPDATE_EXCLUSIVE)]))
 }
@@ -126,6 +126,7 @@ pub(crate) fn analyze(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
     let forward = rule.statement.sql.clone();
     let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
         .holds(&name, SHARE_UPDATE_EXCLUSIVE)
+        .can_follow_release()
         .why("The server looks at a sample of the rows, online.");
     Ok(on(&name, vec![step]))
 }

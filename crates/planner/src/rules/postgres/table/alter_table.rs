@@ -5,6 +5,7 @@ use crate::name;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::kept;
 use crate::rules::postgres::table::{rename_table, table_option};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
@@ -54,7 +55,7 @@ fn one(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, operation: &AlterTa
     if alter.only && found.table.is_partitioned() {
         return Err(refusal!(OnlyOnPartitioned(name)));
     }
-    of_kind(rule, alter, &found, operation)
+    kept::foreign_key(rule, &found, operation).map_or_else(|| of_kind(rule, alter, &found, operation), Ok)
 }
 
 /// True for what can be planned for a table of which nothing is known: it is taken to be large and in use.

@@ -28,7 +28,7 @@ fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cas
     };
     refuse_dependents(rule, name, together, cascade)?;
     let refusal = |table: &str, function: &str| refusal!(TriggerNeedsTable(table, function, name));
-    let functions = dependents::functions_on(rule, name, None, together, refusal)?;
+    let functions = dependents::functions_on(rule, name, together, refusal)?;
     let hazards = functions.into_iter().map(|function| hazard!(FunctionLosesTable(function, name))).collect();
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =

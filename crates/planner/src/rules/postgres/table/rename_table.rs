@@ -9,7 +9,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, refusal};
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
@@ -40,10 +40,7 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
 
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
     let from = &found.name;
-    let refusal = |table: &str, function: &str| {
-        refusal!(TriggerNeedsTableName(table, function, from, literal(&to.key()), to))
-    };
-    let functions = dependents::functions_on(rule, from, Some(to), &[], refusal)?;
+    let functions = dependents::functions_of_renamed(rule, from, to)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
     // With the rights of whoever asks, where the server can (from PostgreSQL 15 on), so that row security stays what it was.
     let invoker = if rule.target.version >= 15 { " WITH (security_invoker = true)" } else { "" };
@@ -68,8 +65,7 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .drops_object("view", &from.key(), None)
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
-    Ok(removal::of_name(found, from, steps)
-        .with_hazards(functions.iter().map(|name| hazard!(FunctionUsesOldName(name, from))))
+    Ok(functions.note_in(removal::of_name(found, from, steps))
         .with_hazard(Hazard::OldNameIsView))
 }
 
