@@ -95,7 +95,7 @@ messages! {
     NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
     NullStopsChange(column, name): "a row with NULL in {column} stops the change, also one that the old release writes \
-         later: `-- lockstep: backfill {name} = EXPRESSION` above the statement fills such rows";
+         later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     ObjectLost: "the last step cannot be taken back";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \

@@ -16,7 +16,8 @@ use crate::script::{Directive, Statement};
 use crate::wording::hazard;
 use lockstep_core::step::Phase;
 use sqlparser::ast::{
-    AlterColumnOperation, AlterTableOperation as Operation, CreateIndex, ObjectType, Statement as Ast, TableConstraint,
+    AlterColumnOperation, AlterTableOperation as Operation, CreateIndex, ObjectType, Statement as Ast,
+    TableConstraint,
 };
 use std::borrow::Cow;
 
@@ -49,9 +50,13 @@ pub(crate) fn index(rule: &mut Rule<'_>, parsed: &Ast) -> Option<Drafts> {
         Ast::Drop { object_type: ObjectType::Index, names, .. } if names.len() == 1 => {
             let old = Name::of(&names[0]).ok()?;
             let found = rule.assumed(build::find(rule, &old)?.0);
-            keep(rule, &found, &old.name, &found.name, |catalog, parsed| {
-                matches!(parsed, Ast::CreateIndex(new) if same_index(catalog, &found.name, &old.name, new).is_some())
-            })
+            keep(
+                rule,
+                &found,
+                &old.name,
+                &found.name,
+                |catalog, parsed| matches!(parsed, Ast::CreateIndex(new) if same_index(catalog, &found.name, &old.name, new).is_some()),
+            )
         }
         Ast::CreateIndex(create) => {
             let found = &rule.assumed(Name::of(&create.table_name).ok()?);
@@ -74,14 +79,16 @@ fn renaming(found: &Found, step: Draft) -> Drafts {
 
 /// The name of the foreign key that the operation adds, if that equals `old`.
 fn same_key(catalog: &Catalog, table: &Name, old: &str, operation: &Operation) -> Option<String> {
-    let Operation::AddConstraint { constraint: added @ TableConstraint::ForeignKey(_), not_valid: false } = operation
+    let Operation::AddConstraint { constraint: added @ TableConstraint::ForeignKey(_), not_valid: false } =
+        operation
     else {
         return None;
     };
     let mut without = catalog.schema.tables.get(&table.key())?.clone();
     let old = without.constraints.remove(old)?;
     let new = constraint::read(catalog, table, &without, added, None).ok()?;
-    (are_equal(&old.definition, &new.definition) && !without.constraints.contains_key(&new.name)).then_some(new.name)
+    (are_equal(&old.definition, &new.definition) && !without.constraints.contains_key(&new.name))
+        .then_some(new.name)
 }
 
 /// The name of the index that the statement creates, if that equals `old` and the name is free.
@@ -89,7 +96,8 @@ fn same_index(catalog: &Catalog, table: &Name, old: &str, create: &CreateIndex) 
     let indexes = &catalog.schema.tables.get(&table.key())?.indexes;
     let old = IndexDefinition::of(indexes.get(old).filter(|old| old.valid)?)?;
     let new = name::parts(create.name.as_ref()?).pop()?;
-    let is_same = old.unique == create.unique && create.with.is_empty() && are_equal(&old.body, &index::body(create));
+    let is_same =
+        old.unique == create.unique && create.with.is_empty() && are_equal(&old.body, &index::body(create));
     (is_same && Name::of(&create.table_name).ok()? == *table && !indexes.contains_key(&new)).then_some(new)
 }
 
@@ -113,9 +121,11 @@ fn keep(
     creates_it: impl Fn(&Catalog, &Ast) -> bool,
 ) -> Option<Drafts> {
     // Of two equal ones, only the first stays.
-    let unnamed = |name: &str| definition(rule.catalog, &found.name, name).map(|text| text.rsplit(" USING ").next());
-    let is_equal =
-        |(table, other): &(String, String)| *table == found.name.key() && other != old && unnamed(other) == unnamed(old);
+    let unnamed =
+        |name: &str| definition(rule.catalog, &found.name, name).map(|text| text.rsplit(" USING ").next());
+    let is_equal = |(table, other): &(String, String)| {
+        *table == found.name.key() && other != old && unnamed(other) == unnamed(old)
+    };
     if found.is_new || found.is_in_partition_tree() || rule.catalog.kept.iter().any(is_equal) {
         return None;
     }
@@ -145,11 +155,14 @@ fn needs_it_gone(
     let alter = match statement.parsed() {
         Some(Ast::AlterTable(alter)) => alter,
         Some(Ast::CreateIndex(create)) => {
-            return Some(create.name.as_ref().is_some_and(|new| name::parts(new).pop().is_some_and(|new| new == old)));
+            return Some(
+                create.name.as_ref().is_some_and(|new| name::parts(new).pop().is_some_and(|new| new == old)),
+            );
         }
         Some(Ast::Drop { object_type: ObjectType::Index, names, .. }) => {
             let indexes = &catalog.schema.tables.get(&target.key())?.indexes;
-            let mut others = names.iter().filter_map(|index| name::parts(index).pop()).filter(|index| index != old);
+            let mut others =
+                names.iter().filter_map(|index| name::parts(index).pop()).filter(|index| index != old);
             return Some(others.any(|other| indexes.get(&other).is_some_and(|index| index.unique)));
         }
         Some(Ast::CreateTable(_) | Ast::Comment { .. }) => return Some(false),
@@ -164,11 +177,13 @@ fn needs_it_gone(
                 rename_column::rename_in_catalog(catalog.to_mut(), &table, &name::meant(from), &name::meant(to));
                 false
             }
-            Operation::AlterColumn { column_name, op: AlterColumnOperation::SetDataType { data_type, using, .. } }
-                if is_used(column_name) =>
-            {
+            Operation::AlterColumn {
+                column_name,
+                op: AlterColumnOperation::SetDataType { data_type, using, .. },
+            } if is_used(column_name) => {
                 let there = known.columns.iter().find(|column| column.name == name::meant(column_name))?;
-                statement.conversion().is_some() || !alter_type::only_widens(catalog, there, data_type, using.as_ref())
+                statement.conversion().is_some()
+                    || !alter_type::only_widens(catalog, there, data_type, using.as_ref())
             }
             Operation::DropColumn { column_names, .. } => column_names.iter().any(is_used),
             Operation::DropConstraint { name, .. } => {
@@ -181,7 +196,9 @@ fn needs_it_gone(
                 same_key(catalog, &table, old, operation).is_none()
                     && constraint::read(catalog, &table, &without, added, None).ok()?.name == old
             }
-            Operation::AddColumn { .. } | Operation::AlterColumn { .. } | Operation::ValidateConstraint { .. } => false,
+            Operation::AddColumn { .. } | Operation::AlterColumn { .. } | Operation::ValidateConstraint { .. } => {
+                false
+            }
             _ => true,
         };
         if is_in_the_way {

@@ -10,7 +10,7 @@ use crate::rules::postgres::table_name::as_printed;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Expr, Ident};
 
 pub(crate) fn plan(
@@ -92,6 +92,10 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let directive = rule.statement.backfill_of(column);
     time_zone::check(rule.catalog, &found.table.columns, directive, &known.data_type)?;
     let steps = match directive {
+        // A rollback drops the column with its values.
+        Some(expression) if rule.catalog.is_column_created_here(&found.name.key(), column) => {
+            fill::steps(rule, found, column, expression, Some(Action::Nothing))?
+        }
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
     };

@@ -38,7 +38,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists
     attached.table.indexes.retain(|_, index| index_uses(index, &name));
     let detach = drop_constraint::before_hiding(rule, &mut attached, Some(&name));
     let locked: Vec<String> = detach.iter().flat_map(|draft| draft.step.targets.clone()).collect();
-    let mut drafts = functions.note_in(removal::of_name(found, &shown, steps(rule, found, &known, detach)?))
+    let mut drafts = functions
+        .note_in(removal::of_name(found, &shown, steps(rule, found, &known, detach)?))
         .touching(locked)
         .with_hazards((!order::is_last(found, &name)).then(|| hazard!(HiddenKeepsPosition(shown))))
         .with_hazard(hazard!(PreparedSelectAll(found)))

@@ -70,6 +70,7 @@ pub(crate) fn backfill(rule: &Rule<'_>, found: &Found, column: &str, expression:
 pub(crate) fn batches(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Action, Refused> {
     let set = format!("{} = ({expression})", q(column));
     // As with ADD COLUMN ... DEFAULT, the first values of a new column are no change that triggers must see.
-    let write = if found.column(column).is_err() { RowWrite::Copy(set) } else { RowWrite::Set(set) };
+    let is_new = found.column(column).is_err() || rule.catalog.is_column_created_here(&found.name.key(), column);
+    let write = if is_new { RowWrite::Copy(set) } else { RowWrite::Set(set) };
     Ok(found.batches(found.key_or_place(rule.target)?, write, Some(format!("{} IS NULL", q(column)))))
 }

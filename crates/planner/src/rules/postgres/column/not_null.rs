@@ -37,7 +37,8 @@ pub(crate) fn step_over(whole: &Found, partitions: &[Found], column: &str) -> Dr
     revert.extend(nullable.map(|part| part.name.alter_column(column, "DROP NOT NULL")));
     let name = format!("not null {}", whole.shown(column));
     let why = "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL looks at no row.";
-    let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert))).can_follow_release();
+    let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert)))
+        .can_follow_release();
     step.holds(whole, ACCESS_EXCLUSIVE).with_precondition(whole.no_null(column)).goes_through(whole.rows).why(why)
 }
 

@@ -70,7 +70,8 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let retired = shadow::build(rule, found, from, &found.shown(from), hidden)?.retire();
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
-    Ok(functions.note_in(removal::of_name(found, found.shown(from), steps))
+    Ok(functions
+        .note_in(removal::of_name(found, found.shown(from), steps))
         .with_hazards([hazard!(TwoForms(shown)), hazard!(InsertOfBothNames(from, to))])
         .with_hazards([hazard!(PreparedSelectAll(found)), dependents::subscribers(found, &[to, &spare])])
         .with_hazards(order::hazards(rule, found))

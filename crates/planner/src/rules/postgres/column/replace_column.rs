@@ -41,7 +41,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     let drafts =
         if wanted.name == there.name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
-    Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)).with_hazards(deferred).with_hazards(shadow::unvalidated_checks(found)))
+    Ok(drafts
+        .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
+        .with_hazards(deferred)
+        .with_hazards(shadow::unvalidated_checks(found)))
 }
 
 /// The new column has a name of its own, and keeps it.
@@ -79,7 +82,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
-    Ok(functions.note_in(removal::of_name(found, found.shown(from), steps))
+    Ok(functions
+        .note_in(removal::of_name(found, found.shown(from), steps))
         .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))

@@ -122,7 +122,8 @@ pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
 pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
-    let own = found.table.constraints.iter().filter(|(_, own)| references::mentions(foreign_key::own_part(own), column));
+    let own =
+        found.table.constraints.iter().filter(|(_, own)| references::mentions(foreign_key::own_part(own), column));
     let all = own.chain(pointing.iter().map(|key| (&key.name, &key.constraint)));
     all.filter(|(_, known)| Checking::of(&known.definition).validated.ends_with(" DEFERRABLE"))
         .map(|(name, _)| hazard!(TwinNotDeferred(name)))
@@ -132,7 +133,9 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
 /// The backfill writes every row, so the server applies these checks to rows that were exempt.
 pub(crate) fn unvalidated_checks(found: &Found) -> impl Iterator<Item = Hazard> {
     let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
-    checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid).map(|(name, _)| hazard!(FillMeetsCheck(name)))
+    checks
+        .filter(|(_, check)| !Checking::of(&check.definition).is_valid)
+        .map(|(name, _)| hazard!(FillMeetsCheck(name)))
 }
 
 /// Refuses what cannot have a shadow of the type `to`.

@@ -93,7 +93,12 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
         step = step.only_if(&format!("no two rows are equal by {index}"), query);
     }
     let hazard = written.unique.then_some(Hazard::DuplicatesFail);
-    on(found, vec![step]).can_follow_release_if(!written.unique).instead_of(as_written).with_hazards(hazard).touching(partitions).of_columns(&[])
+    on(found, vec![step])
+        .can_follow_release_if(!written.unique)
+        .instead_of(as_written)
+        .with_hazards(hazard)
+        .touching(partitions)
+        .of_columns(&[])
 }
 
 /// DROP INDEX.

@@ -123,5 +123,5 @@ fn trigger(rule: &mut Rule<'_>, mut words: Words) -> Planned {
         step(format!("rename trigger {from} of {found}"), Phase::Expand, rename(&from, &to), rename(&to, &from))
             .holds(&found, if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
             .why("No client says a trigger's name. Triggers fire in the order of their names.");
-    Ok(anywhere(vec![step]).touching([&found]))
+    Ok(anywhere(vec![step.can_follow_release()]).touching([&found]))
 }

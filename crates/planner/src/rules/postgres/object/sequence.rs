@@ -68,5 +68,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, name: &Name, change: &str) -> Planned {
     let step = step(format!("sequence {key}"), phase, forward, revert)
         .why("It counts for the numbers that are given from here on.");
     let is_type_only = matches!(upper.split_whitespace().collect::<Vec<_>>()[..], ["AS", _]);
-    Ok(anywhere(vec![step]).can_follow_release_if(is_type_only).with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
+    Ok(anywhere(vec![step])
+        .can_follow_release_if(is_type_only)
+        .with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
 }

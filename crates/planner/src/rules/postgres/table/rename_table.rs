@@ -65,8 +65,7 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
         .drops_object("view", &from.key(), None)
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
-    Ok(functions.note_in(removal::of_name(found, from, steps))
-        .with_hazard(Hazard::OldNameIsView))
+    Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))
 }
 
 /// Owner and rights of a table, for the view under its old name: they stand in the server's catalog only. What the agent's role gives others by

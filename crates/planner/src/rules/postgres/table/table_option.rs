@@ -25,7 +25,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOpe
             let (forward, revert) =
                 (found.name.rename_constraint(&from, &to), found.name.rename_constraint(&to, &from));
             let why = "Only ON CONFLICT ON CONSTRAINT says a constraint's name.";
-            one_step(&format!("name {to}"), forward, Some(vec![revert]), why).map(|drafts: Drafts| drafts.can_follow_release_if(true))
+            one_step(&format!("name {to}"), forward, Some(vec![revert]), why)
+                .map(|drafts: Drafts| drafts.can_follow_release_if(true))
         }
         AlterTableOperation::EnableTrigger { name } => Ok(trigger_state(rule, found, name, State::Enabled)),
         AlterTableOperation::DisableTrigger { name } => Ok(trigger_state(rule, found, name, State::Disabled)),
