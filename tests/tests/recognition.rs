@@ -202,7 +202,6 @@ async fn a_release_that_connects_while_a_step_waits_for_its_lock_is_not_broken(e
     std::fs::write(&file, "ALTER TABLE users DROP COLUMN mail;").unwrap();
     story.run(&format!("change apply {} --yes --no-rehearsal --detach", file.display())).await;
     story.cluster.wait_for(CHANGE, Status::AwaitingApproval).await;
-    // Preflight would see an older transaction, and the step would not be confirmed.
     let backup = story.connect(&backup).await;
     backup.batch("BEGIN; SELECT count(*) FROM users").await.unwrap();
     story.approve().await;
@@ -293,9 +292,7 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
     story.run("release add shop 1").await;
     story.run("release deployed shop 1").await;
     let folder = tempfile::tempdir().unwrap();
-    for (name, sql) in
-        [(CHANGE, "RENAME COLUMN mail TO email"), ("0002_key", "ALTER COLUMN email TYPE varchar(500)")]
-    {
+    for (name, sql) in [(CHANGE, "RENAME COLUMN mail TO email"), ("0002_key", "RENAME COLUMN email TO address")] {
         std::fs::write(folder.path().join(format!("{name}.sql")), format!("ALTER TABLE users {sql};")).unwrap();
     }
     let apply = format!("change apply {} --yes --no-rehearsal", folder.path().display());

@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct Census {
     /// Each once, however many connections it has.
     pub logins: BTreeSet<Login>,
+    /// Those with another default database on the same server. They may name this one in their statements.
+    pub logins_elsewhere: BTreeSet<Login>,
     /// `None` where the server keeps none, or the agent may not read them.
     pub counters: Option<Counters>,
 }

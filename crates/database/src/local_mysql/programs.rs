@@ -149,6 +149,8 @@ impl Programs {
             Self::Mariadb { .. } => &[
                 "--collation-server=utf8mb4_general_ci",
                 "--innodb-log-file-size=32M",
+                // Otherwise DATA DIRECTORY lets a rehearsed statement create files anywhere.
+                "--skip-symbolic-links",
                 // The default ends recursive queries silently after a thousand rounds.
                 "--max-recursive-iterations=100000000",
             ],

@@ -12,8 +12,9 @@ use mysql_async::prelude::{FromRow, Queryable as _};
 use std::collections::BTreeMap;
 
 /// A connection without a default database may use any. Threads of the server and of replication are no clients.
-const CONNECTIONS: &str = "SELECT ID, USER FROM information_schema.PROCESSLIST
-    WHERE COALESCE(DB, DATABASE()) = DATABASE() AND COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID')
+const CONNECTIONS: &str =
+    "SELECT ID, USER, COALESCE(DB, DATABASE()) = DATABASE() FROM information_schema.PROCESSLIST
+    WHERE COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID')
         AND USER NOT IN ('system user', 'event_scheduler', 'unauthenticated user')";
 
 const PROGRAMS: &str = "SELECT PROCESSLIST_ID, ATTR_VALUE FROM performance_schema.session_connect_attrs WHERE ATTR_NAME = 'program_name'";
@@ -40,7 +41,7 @@ pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
     let (place, own_user) = (&database.server.place, database.server.user());
     let mut kept = database.reader.lock().await;
     let mut connection = database.take_reader(&mut kept).await?;
-    let connections: Vec<(u64, String)> =
+    let connections: Vec<(u64, String, bool)> =
         connection.query(CONNECTIONS).await.map_err(|error| meaning(place, CONNECTIONS, &error))?;
     let programs: Vec<(u64, Option<String>)> = optional(place, &mut connection, PROGRAMS).await?;
     let mut counted: Vec<(String, u64)> = Vec::new();
@@ -52,15 +53,17 @@ pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
     *kept = Some(connection);
     let mut programs = BTreeMap::from_iter(programs);
     // Without the performance schema, nothing tells the agent's connections from others of its user.
-    let others = connections.into_iter().filter(|(_, user)| user != own_user);
-    let logins =
-        others.map(|(id, user)| Login { user, application: programs.remove(&id).flatten().unwrap_or_default() });
+    let mut census = Census::default();
+    for (id, user, is_here) in connections.into_iter().filter(|(_, user, _)| user != own_user) {
+        let logins = if is_here { &mut census.logins } else { &mut census.logins_elsewhere };
+        logins.insert(Login { user, application: programs.remove(&id).flatten().unwrap_or_default() });
+    }
     let counters = (!counted.is_empty()).then(|| Counters {
         by_user: counted.into_iter().collect(),
         own_user: own_user.to_owned(),
         are_of_server: true,
     });
-    Ok(Census { logins: logins.collect(), counters })
+    Ok(Census { counters, ..census })
 }
 
 pub(super) async fn statements(database: &Mysql, words: &[String]) -> Result<Vec<Statement>, Error> {

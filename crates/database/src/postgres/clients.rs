@@ -55,7 +55,7 @@ pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
     let login = |row: &Row| Login { user: row.get(0), application: row.get(1) };
     let logins = rows(database, LOGINS).await?.iter().map(login).collect();
     let Some(statistics) = rows(database, STATISTICS).await?.pop() else {
-        return Ok(Census { logins, counters: None });
+        return Ok(Census { logins, ..Census::default() });
     };
     let sql = format!(
         "SELECT pg_get_userbyid(userid) AS login, sum(calls) AS calls FROM {}(false) WHERE {OF_THIS_DATABASE} GROUP BY userid",
@@ -66,7 +66,7 @@ pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
         own_user: statistics.get(1),
         are_of_server: false,
     });
-    Ok(Census { logins, counters })
+    Ok(Census { logins, counters, ..Census::default() })
 }
 
 pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<Vec<Statement>, Error> {

@@ -150,7 +150,7 @@ pub(crate) fn plan_script(
     let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
     let mut steps = arrange::arrange(&drafted).map_err(|(line, refused)| {
         let [reason, remedy] = refused.sentences();
-        Error::Refused { file: file.to_owned(), line, refusal: Refusal::new(reason, remedy) }
+        Error::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding: None } }
     })?;
     let explained = explain(drafted, &steps);
     if steps.is_empty() {

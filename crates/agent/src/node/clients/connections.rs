@@ -68,13 +68,15 @@ impl Tracker {
     pub(super) fn observe(
         &mut self,
         known: &BTreeMap<Login, Presence>,
-        census: Census,
+        mut census: Census,
         rule: impl Fn(&Login) -> Rule,
         now: Instant,
     ) -> Vec<(Login, Presence)> {
         if self.looked_at.replace(now).is_some_and(|at| now - at > self.interval + GAP_MAX) {
             self.seen_at.clear();
         }
+        let elsewhere = std::mem::take(&mut census.logins_elsewhere);
+        census.logins.extend(elsewhere.into_iter().filter(|login| !rule(login).releases.is_empty()));
         let mut seen = bounded(&census.logins, known, &rule);
         seen.extend(self.unseen_visitors(known, &census, &rule));
         let counter = |census: &Census, user: &str| census.counters.as_ref()?.of(user);
@@ -204,6 +206,10 @@ mod tests {
                             .by_user
                             .insert(user.into(), count.parse().unwrap());
                     }
+                    _ if word.ends_with("@other") => {
+                        let user = word.trim_end_matches("@other").to_owned();
+                        census.logins_elsewhere.insert(Login { user, application: String::new() });
+                    }
                     _ => {
                         let (user, application) = word.split_once('/').unwrap_or((word, ""));
                         census.logins.insert(Login { user: user.into(), application: application.into() });
@@ -262,6 +268,11 @@ mod tests {
         ]);
         check(&[("job=5", ""), ("job=0", "")]);
         check(&[("of-server job=1 shop=1", ""), ("of-server job=2 shop=2", "shop")]);
+    }
+
+    #[test]
+    fn only_a_release_counts_with_another_default_database() {
+        check(&[("shop@other ann@other", "shop")]);
     }
 
     #[test]
