@@ -214,3 +214,8 @@ mod postgres_under_strain {
         crate::stories::load::one_shard_under_strain_stops_its_backfill_until_it_is_over().await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_watch_ends_when_its_agent_is_cut_off() {
+    stories::partition::a_watch_ends_when_its_agent_is_cut_off(lockstep_core::Engine::Sqlite).await;
+}

@@ -1,12 +1,13 @@
 //! Agents that cannot reach each other.
 
 use lockstep_client::view::ClusterStatus;
-use lockstep_core::Engine;
 use lockstep_core::change::Status;
+use lockstep_core::{Engine, LogIndex};
 use lockstep_tests::cluster::Cluster;
 use lockstep_tests::plan::add_column;
 use lockstep_tests::traffic::Release;
 use lockstep_tests::wait;
+use std::time::Duration;
 
 /// Everything waits for the node that was the leader, because all nodes must confirm; nothing is lost, and it says whom it waits for.
 pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine: Engine) {
@@ -40,6 +41,25 @@ pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine:
     cluster.network.heal();
     cluster.wait_for("0001_phone", Status::Settled).await;
     traffic.finish();
+    cluster.finish().await;
+}
+
+/// A watch does not show the same for ever when its agent is cut off.
+pub(crate) async fn a_watch_ends_when_its_agent_is_cut_off(engine: Engine) {
+    let cluster = Cluster::start(engine, 3).await;
+    let mut change = add_column("0001_phone", engine, "phone");
+    change.steps[0].needs_approval = true;
+    cluster.submit(change).await;
+    let follower = cluster.follower().await;
+    let mut watch = cluster.client_at(&follower).await.watch_change("0001_phone", LogIndex(0));
+    watch.next().await.expect("it has not ended").expect("the agent reaches a majority");
+    cluster.network.isolate(&follower);
+    let ended =
+        tokio::time::timeout(Duration::from_secs(300), async { while let Some(Ok(_)) = watch.next().await {} });
+    ended.await.expect("the watch ends");
+    cluster.network.heal();
+    cluster.client().await.approve("0001_phone").await.expect("an operator may");
+    cluster.wait_for("0001_phone", Status::Settled).await;
     cluster.finish().await;
 }
 

@@ -5,6 +5,7 @@ use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, pages, unexpected};
 use crate::config::Secret;
 use crate::view;
+use futures_util::StreamExt as _;
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal;
 use lockstep_core::{Command, LogIndex, Refusal, Reply, State, Version};
@@ -12,7 +13,11 @@ use lockstep_proto::v1::change_service_server::ChangeService;
 use lockstep_proto::view::Unchanged;
 use lockstep_proto::{convert, limits, status, v1};
 use std::sync::Arc;
+use std::time::Duration;
 use tonic::{Request, Response, Status};
+
+/// How often a watch of a change makes sure that its agent still reaches a majority.
+const CONTACT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Submits, steers and shows changes.
 pub(super) struct Changes {
@@ -138,7 +143,18 @@ impl ChangeService for Changes {
             change.revision = revision;
             v1::WatchChangeResponse { change: Some(change.into()) }
         };
-        Ok(Response::new(Watch::stream(&self.context, LogIndex(after_revision), take, show)?))
+        let watch = Watch::stream(&self.context, LogIndex(after_revision), take, show)?;
+        // An agent that is cut off would show the same for ever. The client goes on at another one.
+        let context = Arc::clone(&self.context);
+        let cut_off = async move {
+            loop {
+                tokio::time::sleep(CONTACT_INTERVAL).await;
+                if context.read().await.is_err() {
+                    break;
+                }
+            }
+        };
+        Ok(Response::new(Box::pin(watch.take_until(cut_off))))
     }
 
     async fn approve_change(

@@ -60,6 +60,20 @@ async fn a_backup_from_the_middle_of_a_change_skips_the_steps_that_it_never_saw(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_from_before_a_rollback_and_its_retry_keeps_the_column() {
+    let cluster = Cluster::running(1).await;
+    apply(&cluster, "users", "column", COLUMN).await;
+    roll_back(&cluster, "column").await;
+    settle(&cluster, Command::RetryChange { change: "column".into() }).await;
+    cluster
+        .sql(0, "UPDATE users SET extra = 'new' WHERE id = 1; DELETE FROM lockstep_ledger WHERE version > 1")
+        .await;
+    apply(&cluster, "effects", "other", ["CREATE INDEX steps ON effects (step)", "DROP INDEX steps"]).await;
+    assert_eq!(cluster.count(0, "SELECT count(*) FROM lockstep_ledger").await, 4);
+    assert_eq!(cluster.count(0, "SELECT count(extra) FROM users").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_constraint_that_was_rolled_back_keeps_no_database_out() {
     let mut cluster = Cluster::running(1).await;
     apply(&cluster, "users", "unique", UNIQUE).await;

@@ -8,7 +8,7 @@ mod replace_object;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Impact};
 use crate::script::{self, Directive, LeftOut, Script, Statement};
-use crate::wording::{Hazard, hazard};
+use crate::wording::{Hazard, Refused, hazard};
 use crate::{footprint, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
@@ -148,10 +148,7 @@ pub(crate) fn plan_script(
     let drafted =
         draft(target, file, statements, catalog, |now| created.extend(footprint::created(&before, now)))?;
     let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
-    let mut steps = arrange::arrange(&drafted).map_err(|(line, refused)| {
-        let [reason, remedy] = refused.sentences();
-        Error::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding: None } }
-    })?;
+    let mut steps = arrange::arrange(&drafted).map_err(|refused| refused_at(file, refused))?;
     let explained = explain(drafted, &steps);
     if steps.is_empty() {
         // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
@@ -180,6 +177,11 @@ pub(crate) fn plan_script(
         Some(problem) => Err(invalid(problem.to_string())),
         None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
     }
+}
+
+fn refused_at(file: &str, (line, refused): (usize, Refused)) -> Error {
+    let [reason, remedy] = refused.sentences();
+    Error::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding: None } }
 }
 
 /// True for a step that goes through all rows of a table, unless the table is known to be small.
@@ -224,7 +226,7 @@ fn draft<'a>(
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    replace_object::join(target.engine, &mut drafted);
+    replace_object::join(target.engine, &mut drafted).map_err(|refused| refused_at(file, refused))?;
     catalog.end_change();
     Ok(drafted)
 }

@@ -5,13 +5,15 @@ use crate::draft::{Draft, Drafts, Effect, Object, add_missing, one_by_one};
 use crate::name;
 use crate::plan::arrange::merge;
 use crate::script::Statement;
-use crate::wording::hazard;
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use std::mem::take;
 
 /// Makes one step of the steps that drop an object and those that make it again; names as a hazard what cannot be joined.
-pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
+///
+/// Refuses, with the line of the drop, to leave a table without a policy or trigger for as long as a Contract step waits.
+pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), (usize, Refused)> {
     let numbered = drafted.iter_mut().enumerate();
     let mut steps: Vec<(usize, Draft)> = numbered
         .flat_map(|(number, (_, drafts))| take(&mut drafts.steps).into_iter().map(move |draft| (number, draft)))
@@ -24,9 +26,16 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
             let exchanged = exchanged(engine, group.into_iter().map(|(_, draft)| draft).collect());
             steps.insert(at, (last, Draft { lines, ..exchanged }));
         } else if let Some(object) = dropped(&steps[at].1)
-            && let Some((maker, _)) = steps[at..].iter().find(|(_, draft)| succeeds(draft, &steps[at].1))
+            && let Some(gap) = steps[at..].iter().position(|(_, draft)| succeeds(draft, &steps[at].1))
         {
-            let hazard = hazard!(AbsentMeanwhile(object, drafted[*maker].0.line)).to_string();
+            let is_long = steps[at..at + gap]
+                .iter()
+                .skip(1)
+                .any(|(_, draft)| draft.step.phase == Phase::Contract && draft.effect.is_none());
+            if is_long && ["policy", "trigger"].contains(&object.kind) {
+                return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays(object))));
+            }
+            let hazard = hazard!(AbsentMeanwhile(object, drafted[steps[at + gap].0].0.line)).to_string();
             let step = &mut steps[at].1.step;
             if step.forward != Action::Nothing {
                 step.needs_approval = true;
@@ -39,6 +48,7 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) {
     for (number, draft) in steps {
         drafted[number].1.steps.push(draft);
     }
+    Ok(())
 }
 
 fn dropped(draft: &Draft) -> Option<&Object> {

@@ -240,6 +240,9 @@ messages! {
         "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {trigger_sql} ON {table_sql} RENAME TO ...`";
     TriggerMissesNewName(name, column):
         "trigger {name} uses {column}, and would miss what clients write under the new name", "{RECREATE}";
+    AbsentForDays(object):
+        "{object} would be missing while the statements after this one wait for old releases and the retention, which can take days",
+        "give the column a new name with `-- lockstep: as`, and move what uses it over in a later change; or do it {IN_A_WINDOW}";
     FunctionNeedsName(function, name):
         "{function} uses {name}, and would fail once that name is gone",
         "add CREATE OR REPLACE FUNCTION to this file, directly after this statement: it runs while the old name still works";

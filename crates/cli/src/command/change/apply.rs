@@ -204,7 +204,7 @@ fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
         change.name, step.name
     );
     Err(Failure::new(Exit::Blocked, problem)
-        .hint("move the statement of that step to the top of the file, or to a file of its own")
+        .hint("reorder or split the file; fill a new column with `-- lockstep: backfill`; give a new type a new name with `-- lockstep: as`")
         .hint(format!(
             "or, if the new release also works without that step: lockstep release add --understands {}",
             change.name

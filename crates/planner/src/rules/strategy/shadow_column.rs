@@ -92,6 +92,6 @@ fn on_rollback(name: &str, check: Assertion) -> Draft {
 
 /// Follows the Contract step after which `what` has a definition that the new release needs, so that the release waits for that step.
 pub(crate) fn in_effect(what: &str) -> Draft {
-    Draft::traceless(format!("{what} has its new definition"), Phase::Validate, Action::Nothing)
+    Draft::traceless(format!("new definition of {what}"), Phase::Validate, Action::Nothing)
         .why("Nothing is done; a release that needs the new definition may start from here on.")
 }
