@@ -339,8 +339,8 @@ impl Cluster {
         self.client_of(running.map(|agent| agent.client_address.to_string()).collect()).await
     }
 
-    /// Runs the program as an operator does; its exit code, and what it wrote: to its standard output, or, where that is nothing, to
-    /// its standard error.
+    /// Runs the program as an operator does; its exit code, and what it wrote: to its standard output, and, if that is nothing or it
+    /// fails, to its standard error.
     ///
     /// # Panics
     ///
@@ -357,7 +357,8 @@ impl Cluster {
             .stdin(std::process::Stdio::null())
             .kill_on_drop(true);
         let output = command.output().await.expect("the program starts");
-        let said = if output.stdout.is_empty() { output.stderr } else { output.stdout };
+        let is_answer = output.status.success() && !output.stdout.is_empty();
+        let said = if is_answer { output.stdout } else { [output.stdout, output.stderr].concat() };
         (output.status.code(), String::from_utf8_lossy(&said).into_owned())
     }
 

@@ -1,4 +1,5 @@
 CREATE TABLE users (id bigint PRIMARY KEY, name text NOT NULL);
+ALTER TABLE users OWNER TO shop_owner;
 INSERT INTO users VALUES (1, 'Ann');
 -- change
 CREATE TABLE notes (id bigserial PRIMARY KEY);

@@ -137,6 +137,7 @@ pub(crate) fn plan(
     let to = types::printed(rule.catalog, data_type);
     let shown = found.shown(column);
     let change = Retyping { found, there: &there, to: &to, using, default };
+    move_sequence::retype(rule, found, &there, &to);
     if found.is_new {
         return Ok((at_once(rule, change), false));
     }

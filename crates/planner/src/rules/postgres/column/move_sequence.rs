@@ -6,7 +6,7 @@ use crate::catalog::postgres::bounds;
 use crate::draft::Draft;
 use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, sync};
+use crate::rules::postgres::{column, object, sync};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Action;
@@ -30,6 +30,15 @@ pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> 
         ),
     };
     is_numbered(column).then(|| sync::do_block(&body))
+}
+
+/// Notes in the catalog that the sequence of an identity gets its column's new type.
+pub(crate) fn retype(rule: &mut Rule<'_>, found: &Found, column: &Column, to: &str) {
+    let key = column::sequence_of(&found.name, &column.name).key();
+    let sequence = rule.catalog.sequence(&key).filter(|_| Attributes::of(column).identity.is_some());
+    if let Some(after) = sequence.and_then(|sequence| sequence.altered(&format!("as {to}"))) {
+        object::put(rule, "sequence", &key, after);
+    }
 }
 
 /// What a person should know when such a column gets another type.

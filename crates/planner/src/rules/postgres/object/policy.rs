@@ -29,7 +29,8 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &DropPolicy) -> Planned {
     }
     let what = format!("policy {policy} of {found}");
     let forward = format!("DROP POLICY {} ON {}", q(&policy), found.sql());
-    Ok(object::dropping(rule, &what, forward, None).drop_object("policy", &policy, Some(&found.name.key())))
+    let dropping = object::locking(object::dropping(rule, &what, forward, None), &found.name);
+    Ok(dropping.drop_object("policy", &policy, Some(&found.name.key())))
 }
 
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Words) -> Planned {

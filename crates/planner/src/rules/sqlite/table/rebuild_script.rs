@@ -10,7 +10,7 @@ use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::create_table;
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::table::redefine::{Affinity, Redefinition, copy_name};
-use crate::rules::sqlite::text::{Reader, Token, names_of, render, table_renamed, tokens};
+use crate::rules::sqlite::text::{Reader, Token, names_of, render, tokens};
 use crate::script::{Directive, Statement};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Index, Table};
@@ -175,8 +175,15 @@ fn planned(rule: &mut Rule<'_>, sequence: &Sequence, found: Found) -> Planned {
     if let Some(missing) = sequence.dropped.iter().find(|name| named(&found.table.indexes, name).is_none()) {
         return Err(refusal!(NoIndexOnOldTable(missing, found)));
     }
-    // What points at the copy means the table.
-    let body = table_renamed(&sequence.body, &sequence.interim, &found.name);
+    // What points at the copy means the table. A column may have the same name.
+    let mut body = sequence.body.clone();
+    for (at, pair) in sequence.body.windows(2).enumerate() {
+        if pair[0].is_word("references") && pair[1].names(&sequence.interim) {
+            body[at + 1] = Token::Quoted(found.name.clone());
+        } else if pair[0].names(&sequence.interim) && pair[1].is_symbol(".") {
+            body[at] = Token::Quoted(found.name.clone());
+        }
+    }
     let read = read_table(&body, &sequence.options).ok_or_else(|| refusal!(UnreadableTable(found)))?;
     let Table { indexes, triggers, .. } = sequence.belongings.clone();
     let becomes = Table { indexes, triggers, ..read };
