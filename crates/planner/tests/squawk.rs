@@ -50,7 +50,7 @@ const EXCHANGED: &str = "another one of the same name takes its place in the sam
 const MORE: &str = "more is accepted from there on; readers that rely on it are the author's to know";
 
 /// A rule, why what it finds is safe, and the goldens in which it finds it.
-const ALLOWED: [(&str, &str, &[&str]); 38] = [
+const ALLOWED: [(&str, &str, &[&str]); 39] = [
     (
         "ban-drop-constraint",
         OWN,
@@ -124,12 +124,18 @@ const ALLOWED: [(&str, &str, &[&str]); 38] = [
     (
         "renaming-table",
         STILL_THERE,
-        &["hostile_names", "rename_table", "rename_table_in_function", "rename_table_under_view"],
+        &[
+            "alter_table_of_other_relations",
+            "hostile_names",
+            "rename_table",
+            "rename_table_in_function",
+            "rename_table_under_view",
+        ],
     ),
     ("renaming-table", NEW, &["several_statements"]),
     ("renaming-column", NEW, &["several_statements"]),
     ("renaming-object", NEW, &["change_what_the_change_made"]),
-    ("renaming-object", STILL_THERE, &["enum_remove_value", "type_rename"]),
+    ("renaming-object", STILL_THERE, &["domain_rename", "enum_remove_value", "type_rename"]),
     (
         "ban-alter-domain-with-add-constraint",
         "no column is of the domain, or the check is NOT VALID: no row is looked at",
@@ -140,6 +146,7 @@ const ALLOWED: [(&str, &str, &[&str]); 38] = [
         NO_CLIENT,
         &[
             "alter_domain",
+            "alter_table_of_other_relations",
             "foreign_key_kept_while_renamed",
             "foreign_key_kept_while_widened",
             "function_with_cost",
@@ -151,6 +158,11 @@ const ALLOWED: [(&str, &str, &[&str]); 38] = [
         ],
     ),
     ("adding-field-with-default", EMPTY, &["add_column_stored_empty", "add_column_without_key_empty"]),
+    (
+        "changing-column-type",
+        "only the collation of a column without an index: no row is looked at",
+        &["alter_type_collation"],
+    ),
     ("changing-column-type", EMPTY, &["alter_type_of_key_empty"]),
     (
         "changing-column-type",

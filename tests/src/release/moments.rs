@@ -6,7 +6,7 @@ use crate::golden::Stand;
 use anyhow::{Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion, Backfill};
-use lockstep_database::plain::Value;
+use lockstep_database::plain::{self, Value};
 
 /// The parts of an action, each an action of its own. What it says of rows is taken from those that are there now; the last part is
 /// for all that come meanwhile.
@@ -74,11 +74,11 @@ pub(super) async fn run(stand: &mut Stand, name: &str, action: &Action) -> Resul
     Ok(())
 }
 
-/// Fails unless all hold.
+/// Fails unless all hold for the agent's role.
 pub(super) async fn prove(stand: &Stand, assertions: &[Assertion]) -> Result<()> {
     for assertion in assertions {
-        let violations = stand
-            .connection
+        let violations = plain::connect_confined(stand.engine, &stand.dsn)
+            .await?
             .query(&format!("SELECT count(*) FROM ({}) AS x", assertion.violations_query), &[])
             .await?;
         let count = violations.first().and_then(|row| row.first()).and_then(Value::as_integer);
