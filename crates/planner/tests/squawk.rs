@@ -134,8 +134,8 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
     ),
     ("renaming-table", NEW, &["several_statements"]),
     ("renaming-column", NEW, &["several_statements"]),
-    ("renaming-object", NEW, &["change_what_the_change_made"]),
-    ("renaming-object", STILL_THERE, &["domain_rename", "enum_remove_value", "type_rename"]),
+    ("renaming-object", NEW, &["change_what_the_change_made", "domain_rename"]),
+    ("renaming-object", STILL_THERE, &["enum_remove_value", "type_rename"]),
     (
         "ban-alter-domain-with-add-constraint",
         "no column is of the domain, or the check is NOT VALID: no row is looked at",
