@@ -206,7 +206,7 @@ fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
     Err(Failure::new(Exit::Blocked, problem)
         .hint("reorder or split the file; fill a new column with `-- lockstep: backfill`; give a new type a new name with `-- lockstep: as`")
         .hint(format!(
-            "or, if the new release also works without that step: lockstep release add --understands {}",
+            "or, if the new release also works without that step: declare it with --understands {}, and apply with --detach",
             change.name
         ))
         .hint("or stop the old release before you start the new one, and leave out --until-usable"))
