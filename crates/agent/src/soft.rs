@@ -3,6 +3,7 @@
 use crate::Config;
 use lockstep_consensus::Consensus;
 use lockstep_core::AgentId;
+use lockstep_core::limits::Kind;
 use lockstep_core::progress::Progress;
 use lockstep_database::Health;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use tokio::sync::watch;
 
 /// Between two reports, for every 50 nodes: those of all nodes are serialised together.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
-/// Nothing signals a new clock warning.
+/// Nothing signals a new clock warning or new readings.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(2);
 
 /// What one agent tells. Every field may be missing: the sender may run another release.
@@ -40,7 +41,13 @@ pub(crate) struct NodeReport {
     pub(crate) replication_lag_ms: Option<u64>,
     /// Why there is no lag, where it should follow another database.
     pub(crate) replication_problem: Option<String>,
+    /// Those of [`CHARTED`] that its engine has.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) readings: BTreeMap<Kind, u64>,
 }
+
+/// The readings that the dashboard shows.
+pub(crate) const CHARTED: [Kind; 3] = [Kind::LockWaiters, Kind::ReplicationLag, Kind::ProbeP99];
 
 /// What was told, and how long ago it arrived here.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -151,6 +158,17 @@ impl lockstep_executor::ProgressSink for NodeTeller {
             told.database_problem = (!health.reachable).then(problem);
             told.replication_lag_ms = health.replication_lag_ms;
             told.replication_problem.clone_from(&health.replication_problem);
+        });
+    }
+
+    /// They change all the time, so they wait for the next report.
+    fn readings(&self, mut readings: BTreeMap<Kind, u64>) {
+        readings.retain(|kind, _| CHARTED.contains(kind));
+        self.teller.0.send_if_modified(|report| {
+            if let Some(told) = report.nodes.get_mut(&self.node) {
+                told.readings = readings;
+            }
+            false
         });
     }
 }

@@ -1,6 +1,7 @@
 //! What the reconciler needs from the agent around it. The agent wires the consensus in, tests an in-process state.
 
 use lockstep_core::in_flight::Obstacle;
+use lockstep_core::limits::Kind;
 use lockstep_core::node::Fingerprint;
 use lockstep_core::progress::Progress;
 use lockstep_core::schema::Definition;
@@ -120,6 +121,9 @@ pub trait ProgressSink: Send + Sync + 'static {
 
     /// How the database does. Called every second or so while there is work, less often otherwise.
     fn health(&self, health: &Health);
+
+    /// The worst present value of each reading of the database, in the unit of its kind. Called after every reading.
+    fn readings(&self, _readings: BTreeMap<Kind, u64>) {}
 }
 
 /// The value that `look` takes from the state.

@@ -1,4 +1,4 @@
-//! Plans a change as it was found among files, however it is written.
+//! Plans a change that was found among files, however it is written.
 
 use crate::catalog::Catalog;
 use crate::plan::{self, Error, Plan, Target};

@@ -1,4 +1,4 @@
-//! What a rule makes of one statement: steps, what each costs, and what the statement would have done as it stands.
+//! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
 use crate::wording::Hazard;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
@@ -208,7 +208,7 @@ pub enum Effect {
 pub struct Drafts {
     /// In order.
     pub steps: Vec<Draft>,
-    /// What the statement would have cost as it stands; `None` when it is run just so.
+    /// What the statement would have cost as written; `None` when it is run just so.
     pub as_written: Option<Impact>,
     /// What a person should know, e.g. that prepared statements see another type.
     pub hazards: Vec<String>,
@@ -470,7 +470,7 @@ impl FromIterator<Self> for Drafts {
 }
 
 impl Drafts {
-    /// Says what the statement would have cost as it stands.
+    /// Says what the statement would have cost as written.
     pub(crate) fn instead_of(self, as_written: impl Into<Option<Impact>>) -> Self {
         Self { as_written: as_written.into(), ..self }
     }

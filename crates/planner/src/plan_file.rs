@@ -44,7 +44,7 @@ pub enum Error {
         /// What is wrong, and where.
         source: Box<toml::de::Error>,
     },
-    /// A step that cannot be meant as it stands.
+    /// A step that cannot be meant as written.
     #[error("{file}: step {number} (`{name}`): {problem}")]
     Step {
         /// The file's name.

@@ -24,6 +24,7 @@ mod watch;
 
 use caller::Caller;
 pub(crate) use hub::Hub;
+pub(crate) use rights::may_call;
 
 use crate::config::{Config, Secret};
 use crate::leases::Leases;
@@ -129,7 +130,7 @@ impl Context {
     }
 
     /// Leave to work on a call; held until it is answered.
-    fn admit_call(&self) -> Result<OwnedSemaphorePermit, Status> {
+    pub(crate) fn admit_call(&self) -> Result<OwnedSemaphorePermit, Status> {
         self.admit(&self.calls, "calls")
     }
 
@@ -177,7 +178,7 @@ impl Context {
     }
 
     /// Proposes a command; when this returns, this agent's own state shows it.
-    async fn propose(&self, request_id: String, caller: Caller, command: Command) -> Result<Committed, Status> {
+    pub(crate) async fn propose(&self, request_id: String, caller: Caller, command: Command) -> Result<Committed, Status> {
         let committed = self.commit(request_id, caller, command).await?;
         if let Err(error) = self.consensus.wait_applied(committed.index).await {
             // It is decided; only this agent's picture of it is late.

@@ -75,6 +75,11 @@ pub(super) fn right(path: &str) -> Option<Right> {
     TABLE.iter().find(|(method, _)| *method == path).map(|(_, right)| *right)
 }
 
+/// True when this role may call the method at this path.
+pub(crate) fn may_call(role: Role, path: &str) -> bool {
+    right(path).is_some_and(|right| right.admits(Some(role)))
+}
+
 impl Right {
     /// True when somebody with this role may call the method; `None` is a stranger.
     pub(super) fn admits(self, role: Option<Role>) -> bool {

@@ -1,49 +1,71 @@
 //! Who may see what is not open to everybody.
 
-use crate::service::{Context, caller};
+use crate::service::Context;
+use crate::service::caller::{self, Caller};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use base64::Engine;
-use base64::prelude::BASE64_STANDARD;
 use lockstep_core::command::{Actor, Role};
 use lockstep_tls::ConnectInfo;
 use std::sync::Arc;
+use tonic::Code;
 
 /// Why a request is not answered.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(super) enum Refused {
-    /// It came unencrypted from another machine.
+    #[error("from another machine, this page is available over https only")]
     Unencrypted,
-    /// Without a token, or with one that is not accepted.
+    #[error("this takes a token: `lockstep token create` makes one")]
+    NoToken,
+    /// The token is not accepted.
+    #[error("{0}")]
     Unauthenticated(String),
-    /// The token's role does not allow it.
+    /// The token's role does not allow it, or the request is forged.
+    #[error("{0}")]
     Denied(String),
-    /// There is no such thing.
+    #[error("not found")]
     Unknown,
     /// The request makes no sense.
+    #[error("{0}")]
     Invalid(String),
     /// This agent cannot know the answer now.
+    #[error("{0}")]
     Unavailable(String),
+}
+
+impl Refused {
+    pub(super) fn status(&self) -> StatusCode {
+        match self {
+            Self::NoToken | Self::Unauthenticated(_) => StatusCode::UNAUTHORIZED,
+            Self::Unencrypted | Self::Denied(_) => StatusCode::FORBIDDEN,
+            Self::Unknown => StatusCode::NOT_FOUND,
+            Self::Invalid(_) => StatusCode::BAD_REQUEST,
+            Self::Unavailable(_) => StatusCode::SERVICE_UNAVAILABLE,
+        }
+    }
+
+    /// A response with this body.
+    pub(super) fn respond(&self, body: impl IntoResponse) -> Response {
+        let challenge = (self.status() == StatusCode::UNAUTHORIZED).then_some([(header::WWW_AUTHENTICATE, "Bearer")]);
+        (self.status(), challenge, body).into_response()
+    }
 }
 
 impl IntoResponse for Refused {
     fn into_response(self) -> Response {
-        const CHALLENGE: &str = "Basic realm=\"Lockstep: a token is the password, any user name will do\"";
-        match self {
-            Self::Unencrypted => {
-                (StatusCode::FORBIDDEN, "from another machine, this page is shown over https only\n")
-                    .into_response()
+        self.respond(format!("{self}\n"))
+    }
+}
+
+impl From<tonic::Status> for Refused {
+    fn from(status: tonic::Status) -> Self {
+        let message = status.message().to_owned();
+        match status.code() {
+            Code::Unauthenticated => Self::Unauthenticated(message),
+            Code::PermissionDenied => Self::Denied(message),
+            Code::InvalidArgument | Code::FailedPrecondition | Code::NotFound | Code::AlreadyExists => {
+                Self::Invalid(message)
             }
-            Self::Unauthenticated(problem) => {
-                (StatusCode::UNAUTHORIZED, [(header::WWW_AUTHENTICATE, CHALLENGE)], format!("{problem}\n"))
-                    .into_response()
-            }
-            Self::Denied(problem) => (StatusCode::FORBIDDEN, format!("{problem}\n")).into_response(),
-            Self::Unavailable(problem) => {
-                (StatusCode::SERVICE_UNAVAILABLE, format!("{problem}\n")).into_response()
-            }
-            Self::Unknown => (StatusCode::NOT_FOUND, "not found\n").into_response(),
-            Self::Invalid(problem) => (StatusCode::BAD_REQUEST, format!("{problem}\n")).into_response(),
+            _ => Self::Unavailable(message),
         }
     }
 }
@@ -55,45 +77,29 @@ pub(super) async fn admit(
     headers: &HeaderMap,
     roles: &[Role],
 ) -> Result<Actor, Refused> {
+    Ok(admit_with(context, connection, authorization(headers), roles).await?.actor)
+}
+
+pub(super) fn authorization(headers: &HeaderMap) -> Option<&str> {
+    headers.get(header::AUTHORIZATION)?.to_str().ok()
+}
+
+/// As [`admit`], by the value of an `Authorization` header.
+pub(super) async fn admit_with(
+    context: &Arc<Context>,
+    connection: &ConnectInfo,
+    authorization: Option<&str>,
+    roles: &[Role],
+) -> Result<Caller, Refused> {
     if !connection.is_tls && !connection.remote_address.ip().to_canonical().is_loopback() {
         return Err(Refused::Unencrypted);
     }
-    let bearer = headers.get(header::AUTHORIZATION).and_then(|value| bearer(value.to_str().ok()?));
-    let caller = caller::authenticate(context, bearer.as_deref(), Some(&connection.certificate)).await;
-    let caller = caller.map_err(|status| Refused::Unauthenticated(status.message().to_owned()))?;
-    let Some(caller) = caller else {
-        return Err(Refused::Unauthenticated("this takes a token: `lockstep token create` makes one".to_owned()));
-    };
+    let caller = caller::authenticate(context, authorization, Some(&connection.certificate)).await?;
+    let caller = caller.ok_or(Refused::NoToken)?;
     connection.recognise();
-    let actor = caller.actor;
-    if !roles.iter().any(|role| actor.role.includes(*role)) {
-        let role = roles[0];
-        return Err(Refused::Denied(format!("{} has the role {}; this takes {role}", actor.name, actor.role)));
+    let Actor { name, role } = &caller.actor;
+    if !roles.iter().any(|needed| role.includes(*needed)) {
+        return Err(Refused::Denied(format!("{name} has the role {role}; this takes {}", roles[0])));
     }
-    Ok(actor)
-}
-
-/// The header as gRPC callers send it; browsers send the token as a password.
-fn bearer(header: &str) -> Option<String> {
-    let Some(encoded) = header.strip_prefix("Basic ") else { return Some(header.to_owned()) };
-    let decoded = String::from_utf8(BASE64_STANDARD.decode(encoded.trim()).ok()?).ok()?;
-    let (_user, token) = decoded.split_once(':')?;
-    Some(format!("Bearer {token}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::bearer;
-
-    #[test]
-    fn a_password_is_a_token() {
-        for (header, expected) in [
-            ("Bearer lockstep_a", Some("Bearer lockstep_a")),
-            ("Basic em9lOmxvY2tzdGVwX2E=", Some("Bearer lockstep_a")),
-            ("Basic ???", None),
-            ("Basic em9l", None),
-        ] {
-            assert_eq!(bearer(header).as_deref(), expected, "{header}");
-        }
-    }
+    Ok(caller)
 }

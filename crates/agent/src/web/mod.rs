@@ -1,19 +1,19 @@
-//! The management port: metrics, health for supervisors, feature flags for applications, and a page for people.
+//! The management port: metrics, health for supervisors, feature flags for applications, and the dashboard.
 //!
-//! Metrics and health name nothing that is secret and are open to whoever reaches the port. Everything else takes a token, as a bearer
-//! token or as the password that a browser asks for, and is answered over TLS or to callers on the same machine only.
+//! Metrics and health name nothing that is secret and are open to whoever reaches the port. Everything else takes a token,
+//! and is answered over TLS or to callers on the same machine only.
 
 mod accept;
 mod admission;
+mod dashboard;
 mod flags;
 mod metrics;
-mod page;
 
 use crate::logging;
 use crate::service::{Context, health};
 use admission::Refused;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Path, State};
+use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
@@ -34,19 +34,21 @@ struct Site {
 /// Serves until the context's stop token is cancelled.
 pub(crate) async fn serve(context: Arc<Context>, data_dir: PathBuf, listener: TcpListener) {
     let (stop, current) = (context.stop.clone(), context.consensus.credentials());
+    let port = listener.local_addr().map(|address| address.port()).unwrap_or_default();
+    let dashboard = dashboard::Dashboard::new(Arc::clone(&context), port);
     let routes = Router::new()
         .route("/metrics", get(metrics))
         .route("/livez", get(|| async { "ok\n" }))
         .route("/readyz", get(ready))
         .route("/log-level", get(log_level).put(set_log_level))
-        .route("/", get(overview))
-        .route("/changes/{name}", get(change))
         .route("/ofrep/v1/evaluate/flags", post(flags::all))
         .route("/ofrep/v1/evaluate/flags/{key}", post(flags::one))
-        .route("/style.css", get(|| async { ([(header::CONTENT_TYPE, "text/css")], page::STYLE) }))
-        .route("/live.js", get(|| async { ([(header::CONTENT_TYPE, "text/javascript")], page::SCRIPT) }))
-        .with_state(Site { context, data_dir });
-    accept::serve(listener, current, routes, stop).await;
+        .with_state(Site { context, data_dir })
+        .merge(dashboard.routes());
+    tokio::select! {
+        () = accept::serve(listener, current, routes, stop) => {}
+        never = dashboard.record() => match never {},
+    }
 }
 
 async fn metrics(State(site): State<Site>) -> Response {
@@ -63,26 +65,6 @@ async fn ready(State(site): State<Site>) -> Response {
         true => "ok\n".into_response(),
         false => (StatusCode::SERVICE_UNAVAILABLE, "this agent knows no leader\n").into_response(),
     }
-}
-
-async fn overview(
-    State(site): State<Site>,
-    Extension(info): Extension<ConnectInfo>,
-    headers: HeaderMap,
-) -> Result<Response, Refused> {
-    admission::admit(&site.context, &info, &headers, &[Role::Viewer]).await?;
-    Ok(page::respond(&site.context.look(page::overview)))
-}
-
-async fn change(
-    State(site): State<Site>,
-    Extension(info): Extension<ConnectInfo>,
-    headers: HeaderMap,
-    Path(name): Path<String>,
-) -> Result<Response, Refused> {
-    admission::admit(&site.context, &info, &headers, &[Role::Viewer]).await?;
-    let found = site.context.look(|state, around| page::change(state, &name, around));
-    found.as_ref().map(page::respond).ok_or(Refused::Unknown)
 }
 
 async fn log_level(

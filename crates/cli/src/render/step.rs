@@ -5,7 +5,8 @@ use super::text::one_line;
 use super::time;
 use lockstep_core::Step;
 use lockstep_core::change::{StepRecord, StepStatus};
-use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase};
+use lockstep_core::step::{Action, Backfill, ClientRequirement, Phase};
+use lockstep_proto::view::StepSql;
 
 /// What the step does to each database, one line for each thing.
 pub(crate) fn forward(step: &Step) -> String {
@@ -26,24 +27,9 @@ pub(crate) fn revert(step: &Step) -> (Tone, String) {
 
 /// All that the step runs, what it proves before, and what undoes it, as written: what somebody who approves it must have seen.
 pub(crate) fn in_full(step: &Step) -> String {
-    let proofs = |assertions: &[Assertion]| -> Vec<String> {
-        assertions
-            .iter()
-            .map(|one| format!("{} (no row may come of it):\n{}", one.name, one.violations_query))
-            .collect()
-    };
-    let texts = |action: &Action| match action {
-        Action::Nothing => Vec::new(),
-        Action::Statements { statements, .. } => statements.clone(),
-        // On one line, what follows a comment would look like a part of it.
-        Action::Backfill(backfill) => vec![format!("{}\n(in batches)", backfill.statement(None))],
-        Action::Assert { assertions } => proofs(assertions),
-    };
-    let parts = [
-        ("first proves", proofs(&step.preconditions)),
-        ("runs", texts(&step.forward)),
-        ("is undone by", step.revert.as_ref().map_or_else(|| vec![revert(step).1], texts)),
-    ];
+    let sql = StepSql::from(step);
+    let undone_by = sql.revert.unwrap_or_else(|| vec![revert(step).1]);
+    let parts = [("first proves", sql.checks), ("runs", sql.forward), ("is undone by", undone_by)];
     let shown = parts.into_iter().flat_map(|(what, texts)| {
         texts.into_iter().map(move |text| format!("   {what}:\n      {}", text.trim().replace('\n', "\n      ")))
     });

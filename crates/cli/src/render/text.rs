@@ -1,5 +1,7 @@
 //! Lines of text: numbers as people write them, and paragraphs with a hanging indent.
 
+pub(super) use lockstep_proto::view::{bytes, count};
+
 /// The text with all white space as single spaces.
 pub(super) fn one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
@@ -12,31 +14,6 @@ pub(super) fn cut_lines(text: &str, chars_max: usize) -> String {
         Some((end, _)) => format!("{}…", &line[..end]),
     };
     text.lines().map(cut).collect::<Vec<_>>().join("\n")
-}
-
-/// So many of something: `1 step`, `1,200,000 rows`.
-pub(super) fn count(number: u64, what: &str) -> String {
-    let digits = number.to_string();
-    let grouped: Vec<&str> = digits
-        .as_bytes()
-        .rchunks(3)
-        .rev()
-        .map(|chunk| std::str::from_utf8(chunk).expect("digits are ASCII"))
-        .collect();
-    format!("{} {what}{}", grouped.join(","), if number == 1 { "" } else { "s" })
-}
-
-/// So many bytes: `0 B`, `40 kB`, `1.4 GB`.
-pub(super) fn bytes(number: u64) -> String {
-    let (mut value, mut units) = (number as f64, ["B", "kB", "MB", "GB", "TB"].into_iter());
-    let mut unit = units.next().unwrap_or_default();
-    for larger in units {
-        if value < 1_000.0 {
-            break;
-        }
-        (value, unit) = (value / 1_000.0, larger);
-    }
-    if value < 10.0 && unit != "B" { format!("{value:.1} {unit}") } else { format!("{value:.0} {unit}") }
 }
 
 /// `before` and the text; on a terminal broken between words, and then indented as far as `before` reaches.

@@ -37,6 +37,15 @@ pub(super) fn microseconds(duration: Duration) -> u64 {
     u64::try_from(duration.as_micros()).unwrap_or(u64::MAX)
 }
 
+/// The worst value of each kind.
+pub(super) fn worst<'a>(readings: impl IntoIterator<Item = &'a Reading>) -> BTreeMap<Kind, u64> {
+    let mut worst = BTreeMap::new();
+    for (kind, value) in readings.into_iter().filter_map(|reading| Some((reading.kind, reading.value?))) {
+        worst.entry(kind).and_modify(|known| *known = kind.worse(*known, value)).or_insert(value);
+    }
+    worst
+}
+
 /// What one source told last.
 #[derive(Debug)]
 pub(super) struct Source {
@@ -60,6 +69,11 @@ impl Source {
 
     pub(super) fn failed(&mut self, problem: String) {
         self.problem = Some(problem);
+    }
+
+    /// Nothing while it fails.
+    pub(super) fn present(&self) -> &[Reading] {
+        if self.problem.is_none() { &self.readings } else { &[] }
     }
 
     /// Why work must wait. A source that has been silent for too long is a reason by itself: one, not one a reading.

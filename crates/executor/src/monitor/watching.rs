@@ -1,7 +1,7 @@
 //! What is kept between two readings, and what follows from a new one.
 
 use super::debounce::Debounce;
-use super::readings::{Reading, Source};
+use super::readings::{Reading, Source, worst};
 use super::room::Room;
 use super::window::Window;
 use super::{Monitor, Stops};
@@ -115,7 +115,9 @@ impl Monitor {
             let now = Instant::now();
             let readings = store(&mut kept, now);
             self.tell_stops(&kept, &asked, now);
-            self.tell_readings(&readings);
+            // For the comparison with a canary.
+            self.shared.observed.send_modify(|observed| observed.means.extend(worst(&readings)));
+            self.parts.sink.readings(worst(kept.health.present().iter().chain(kept.probe.present())));
             for Asked { version, is_breakable, limits } in &asked {
                 let own = self.shared.doing.borrow().get(&Lane::Step(*version)).map(|doing| doing.readings(now));
                 let readings = [readings.clone(), own.unwrap_or_default()].concat();
@@ -131,15 +133,6 @@ impl Monitor {
         for (version, breach) in breaches {
             self.report(version, breach).await;
         }
-    }
-
-    /// The worst value of each kind, for the comparison with a canary.
-    fn tell_readings(&self, readings: &[Reading]) {
-        let mut worst = BTreeMap::new();
-        for (kind, value) in readings.iter().filter_map(|reading| Some((reading.kind, reading.value?))) {
-            worst.entry(kind).and_modify(|known| *known = kind.worse(*known, value)).or_insert(value);
-        }
-        self.shared.observed.send_modify(|observed| observed.means.extend(worst));
     }
 
     async fn report(&self, version: Version, breach: Breach) {

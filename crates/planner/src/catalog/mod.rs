@@ -50,7 +50,7 @@ pub struct Catalog {
 /// What is known of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Known<'a> {
-    /// The table as it stands.
+    /// The present table.
     Table(&'a Table),
     /// It is not there.
     Absent,

@@ -53,7 +53,7 @@ pub struct Note {
     pub impact: Impact,
 }
 
-/// What would have happened to a statement, had it been run as it stands.
+/// What would have happened to a statement, had it been run as written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explained {
     /// Of its first word, counted from 1.
@@ -77,7 +77,7 @@ pub enum Error {
         /// What is wrong, and where.
         source: script::Error,
     },
-    /// A statement that cannot be made safe as it stands.
+    /// A statement that cannot be made safe as written.
     #[error("{file}: line {line}: {refusal}")]
     Refused {
         /// The file's name.

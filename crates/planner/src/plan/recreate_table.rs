@@ -4,7 +4,7 @@ use crate::draft::{Draft, Drafts, EVERYTHING};
 use crate::script::Statement;
 use lockstep_core::step::Action;
 
-/// Gives a revert to the steps that drop a table of the same change, if earlier steps can rebuild it as it was.
+/// Gives a revert to the steps that drop a table of the same change, if earlier steps can rebuild it exactly.
 pub(super) fn bring_back(before: &[(&Statement, Drafts)], drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(|draft| draft.step.revert.is_none()) {
         let Some(history) = draft.drops.as_ref().and_then(|table| history(before, table)) else { continue };

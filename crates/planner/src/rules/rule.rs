@@ -77,7 +77,7 @@ impl<D: Dialect> Rule<'_, D> {
     }
 }
 
-/// A table as it was when the rule looked it up. It displays as its name.
+/// A table at the time when the rule looked it up. It displays as its name.
 #[derive(Clone)]
 pub(crate) struct Found<D: Dialect> {
     pub(crate) name: D::Name,

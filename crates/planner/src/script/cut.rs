@@ -217,7 +217,7 @@ mod tests {
     use lockstep_core::Engine;
     use proptest::prelude::*;
 
-    /// Text as it stands in migrations, and text as nobody would write it.
+    /// Text as found in migrations, and text as nobody would write it.
     fn text() -> impl Strategy<Value = String> {
         let separators = [";", ";\n", "\n", "\r\n", "\n\n", " ", "(", ")"];
         let quotes = ["'", "''", "\"", "`", "[", "]", "$$", "$a$", "$1", "E'", "\\"];

@@ -11,7 +11,7 @@ use layout::{Number, Part};
 use lockstep_core::Source;
 use std::collections::BTreeMap;
 
-/// A file as it was read.
+/// A file that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
     /// Its path within the folder that was named, with `/` between the parts; of a single file, its name.

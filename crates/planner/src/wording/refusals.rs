@@ -41,7 +41,8 @@ messages! {
     Statement(head, reason, remedy): "{head}: {reason}", "{remedy}";
 
     // Several engines.
-    ChangeUsed(user, name): "{user} uses {name}", "{RECREATE}";
+    ChangeUsed(user, name): "{user} uses {name}",
+        "if applications can do without it for a while, drop it in an earlier change and create it again in a later one";
     ComputedColumn(column): "{column} is computed", "drop it, and add it again in its new form";
     DropReferenced(key, child, column): "foreign key {key} of {child} points at {column}",
         "drop it before, by its name";

@@ -4,18 +4,20 @@
 mod catalog;
 mod change;
 mod cluster;
-mod duration;
+mod numbers;
 mod progress;
 mod release;
 mod session;
+mod step;
 
 pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
 pub use cluster::{AuditRecord, ClusterStatus, Health, Member, RaftRole, Warning};
-pub use duration::duration;
+pub use numbers::{bytes, count, duration};
 pub use progress::NodeProgress;
 pub use release::{ConnectionList, ConnectionRule, Connections, Release, Start};
 pub use session::{Announcement, Session};
+pub use step::StepSql;
 
 use crate::convert;
 use serde::de::DeserializeOwned;

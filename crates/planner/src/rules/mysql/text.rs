@@ -1,4 +1,4 @@
-//! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over as it was written.
+//! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over verbatim.
 
 use crate::name::{self, backquote as q, joined};
 use crate::rules::reader::{self, Lexeme};
@@ -189,12 +189,12 @@ impl<'a> Reader<'a> {
         Some(token.value.clone())
     }
 
-    /// Takes all that is left, as it was written.
+    /// Takes all that is left, verbatim.
     pub(crate) fn take_text(&mut self) -> String {
         self.take(self.rest.len()).text().to_owned()
     }
 
-    /// What is left, as it was written.
+    /// What is left, verbatim.
     pub(crate) fn text(&self) -> &'a str {
         match (self.rest.first(), self.rest.last()) {
             (Some(first), Some(last)) => &self.sql[first.start..last.end],

@@ -56,7 +56,7 @@ fn has_parent_in_use(rule: &Rule<'_>, table: &Table) -> bool {
 /// Rows that are written in one transaction, at most.
 const ROWS_AT_ONCE_MAX: u64 = 1_000;
 
-/// The statement as it stands, where the table is known to be small.
+/// The statement as written, where the table is known to be small.
 fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: Option<Action>) -> Option<Drafts> {
     let rows = found.rows.filter(|rows| *rows <= ROWS_AT_ONCE_MAX)?;
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.statement.sql.clone()));

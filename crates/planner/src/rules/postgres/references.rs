@@ -79,7 +79,7 @@ pub(crate) fn with_column(sql: &str, column: &str, other: &str) -> Option<String
     Some((0..tokens.len()).map(text).collect())
 }
 
-/// A text or name that the printer of the syntax tree would not print as it was read: it takes two quotation marks side by side,
+/// A text or name that the printer of the syntax tree would not print verbatim: it takes two quotation marks side by side,
 /// or one behind a backslash, for one that is escaped already.
 pub(crate) fn printed_otherwise(sql: &str) -> Option<String> {
     // Read as they are meant: a mark that is written twice stands once here.

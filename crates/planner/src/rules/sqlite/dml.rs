@@ -58,7 +58,7 @@ fn is_row_by_row(rule: &Rule<'_>, found: &Found, assigned: &[String]) -> bool {
     !found.is_new && found.batch_key().is_ok() && batchable::whole_because(rule, found, assigned).is_none()
 }
 
-/// The statement as it stands, in one transaction.
+/// The statement as written, in one transaction.
 fn whole(rule: &Rule<'_>, found: &Found, verb: &str, tokens: &[Token]) -> Drafts {
     let (name, sql) = (format!("{verb} {found}"), rule.statement.sql.clone());
     let step = if found.is_new {

@@ -111,7 +111,7 @@ pub(crate) fn executable(definition: &str) -> String {
 }
 
 /// As [`executable`], for an index, a trigger or a view. Normalised texts have names in lower case only; the name of the object itself
-/// is kept as it was.
+/// is kept unchanged.
 pub(crate) fn definition_of(name: &str, definition: &str) -> String {
     let mut tokens = tokens(definition);
     // CREATE and what it creates stand before the name.

@@ -107,7 +107,7 @@ fn of_type(target: Target, found: &Found, there: &Column, made: &Column) -> Algo
     if is_widening(old, new, bytes) { algorithm::catalog_only(target) } else { Algorithm::Copy }
 }
 
-/// True when every value is kept as it stands.
+/// True when every value is kept unchanged.
 pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
     let ((old, old_arguments, old_behind), (new, new_arguments, new_behind)) =
         (types::parts(old), types::parts(new));

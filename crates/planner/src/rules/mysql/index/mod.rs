@@ -206,7 +206,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
         [&key.written(name), &known.definition].map(|added| format!("DROP INDEX {}, ADD {added}", q(name)));
     let algorithms = [Algorithm::NoCopy, building(rule, known)];
     let mut step = rule
-        .altering(found, format!("index {name} of {found} anew"), Phase::Validate, clauses, algorithms)
+        .altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms)
         .why("The new one is built online, and takes the place of the old one in the same moment.");
     step.step.can_follow_release = key.kind == KeyKind::Plain;
     step.require(no_duplicates(found, key));

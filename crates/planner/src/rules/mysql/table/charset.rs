@@ -1,4 +1,4 @@
-//! CONVERT TO CHARACTER SET: at once where every value stays as it stands.
+//! CONVERT TO CHARACTER SET: at once where every value stays unchanged.
 
 use crate::catalog::column::set_collation;
 use crate::catalog::table::Options;
@@ -39,7 +39,7 @@ pub(crate) fn convert(
         [format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted)), back(&found.table)];
     let step = rule
         .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
-        .why("Every value stays as it stands: the server notes it, and rebuilds indexes on text online.");
+        .why("Every value stays unchanged: the server notes it, and rebuilds indexes on text online.");
     apply_clause::convert(rule.target.engine, rule.table_mut(found), charset, collation);
     Ok(on(found, vec![step]).instead_of(lock::ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
 }

@@ -110,7 +110,7 @@ impl Retyping<'_> {
         self.alter(format!("TYPE {}{}", self.to, clause("USING", self.using)))
     }
 
-    /// Restores the default as it was said: the server casts it to and fro.
+    /// Restores the default as written: the server casts it to and fro.
     fn old_default(&self) -> Option<String> {
         self.there.default.as_ref().map(|default| self.alter(format!("SET DEFAULT {default}")))
     }

@@ -117,7 +117,7 @@ fn has_room(to: &str, length: usize) -> bool {
     parts(to).1.first().is_none_or(|room| length <= *room as usize)
 }
 
-/// True when every value of `from` is one of `to` as it stands, bit by bit (PostgreSQL 13 to 18).
+/// True when every value of `from` is one of `to`, bit by bit (PostgreSQL 13 to 18).
 pub(crate) fn is_widening(from: &str, to: &str) -> bool {
     let ((from_base, from_size), (to_base, to_size)) = (parts(from), parts(to));
     let grows = grows(&from_size, &to_size);

@@ -58,7 +58,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
     Ok(steps)
 }
 
-/// True when nothing goes with the column, and SQLite adds it as it was.
+/// True when nothing goes with the column, and SQLite can add it again exactly.
 fn stands_alone(found: &Found, known: &Column) -> bool {
     let has_value = known.nullable || known.default.is_some();
     let is_plain = known.generated.is_none() && known.default.as_deref().is_none_or(is_constant);

@@ -2,7 +2,7 @@
 //!
 //! A table with both columns, each optional, stands under the table's name while releases of both kinds are at work; triggers keep
 //! the two columns equal. Renames that follow each other share it, so that applications learn of all of them at once. The table itself waits aside, kept equal too. When all know the new name it comes back, and is renamed
-//! as it stands: what SQLite then has is what the plain statement gives.
+//! as written: what SQLite then has is what the plain statement gives.
 
 use crate::catalog::Catalog;
 use crate::draft::{Draft, step};
@@ -228,7 +228,7 @@ impl<'a> Rename<'a> {
             .why("The copy has both columns, which triggers keep equal: releases of both kinds find theirs.")
     }
 
-    /// The table comes back, and is renamed as it stands.
+    /// The table comes back, and is renamed by the plain statement.
     fn come_back(&self, key: &[String]) -> Result<Draft, Refused> {
         let name = &self.found.name;
         let mut forward = vec![format!("DROP TABLE {}", quote(name))];

@@ -106,7 +106,7 @@ impl Redefinition<'_> {
         let values = if keeps_rowids { values_with_rowid(old) } else { plain_values(old) };
         let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
         let table_again = [vec![create, again.insert("")], replace(&again, old)].concat();
-        // The copy is there again too, as it was before the step.
+        // The copy is restored too.
         Some([table_again, vec![create_copy, copy.insert("")], copy.start()].concat())
     }
 

@@ -1,4 +1,31 @@
-//! How long something takes, as people read it.
+//! Counts, sizes and durations, as people read them.
+
+/// So many of something: `1 step`, `1,200,000 rows`.
+#[must_use]
+pub fn count(number: u64, what: &str) -> String {
+    let digits = number.to_string();
+    let grouped: Vec<&str> = digits
+        .as_bytes()
+        .rchunks(3)
+        .rev()
+        .map(|chunk| std::str::from_utf8(chunk).expect("digits are ASCII"))
+        .collect();
+    format!("{} {what}{}", grouped.join(","), if number == 1 { "" } else { "s" })
+}
+
+/// So many bytes: `0 B`, `40 kB`, `1.4 GB`.
+#[must_use]
+pub fn bytes(number: u64) -> String {
+    let (mut value, mut units) = (number as f64, ["B", "kB", "MB", "GB", "TB"].into_iter());
+    let mut unit = units.next().unwrap_or_default();
+    for larger in units {
+        if value < 1_000.0 {
+            break;
+        }
+        (value, unit) = (value / 1_000.0, larger);
+    }
+    if value < 10.0 && unit != "B" { format!("{value:.1} {unit}") } else { format!("{value:.0} {unit}") }
+}
 
 /// A duration in milliseconds, in at most two units, e.g. `4m 12s`.
 #[must_use]

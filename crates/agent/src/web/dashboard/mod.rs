@@ -1,0 +1,168 @@
+//! The dashboard: pages that are rendered here, and that a small script keeps up to date.
+//!
+//! `pages` has one file for each page, and `parts` what several of them show. `action` proposes the commands that the services propose,
+//! for whom `login` has recognised.
+
+mod action;
+mod login;
+mod pages;
+mod parts;
+mod samples;
+#[cfg(test)]
+mod tests;
+
+use super::admission::Refused;
+use crate::service::Context;
+use crate::view::Surroundings;
+use axum::body::{Body, to_bytes};
+use axum::extract::{FromRequestParts, Path, State as Shared};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{MethodRouter, get, post};
+use axum::Router;
+use lockstep_core::State;
+use login::{Logins, Visitor};
+use parts::layout::{self, Page};
+use samples::Samples;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+
+/// How long a page waits to learn whether its agent is up to date.
+const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
+
+const FORM_BYTES_MAX: usize = 16 * 1024;
+
+const ASSETS: [(&str, &str, &str); 3] = [
+    ("/style.css", "text/css", include_str!("assets/style.css")),
+    ("/live.js", "text/javascript", include_str!("assets/live.js")),
+    ("/icon.svg", "image/svg+xml", include_str!("assets/icon.svg")),
+];
+
+pub(super) struct Dashboard {
+    context: Arc<Context>,
+    logins: Logins,
+    samples: Mutex<Samples>,
+    /// A page holds up apply while it is rendered, so pages take turns.
+    turn: Arc<Semaphore>,
+}
+
+/// What a page is made from.
+struct Scene<'a> {
+    state: &'a State,
+    around: &'a Surroundings,
+    samples: &'a Samples,
+    visitor: &'a Visitor,
+    query: &'a Fields,
+    /// False when this agent could not reach a majority just now.
+    is_current: bool,
+}
+
+impl Dashboard {
+    pub(super) fn new(context: Arc<Context>, port: u16) -> Arc<Self> {
+        let turn = Arc::new(Semaphore::new(1));
+        Arc::new(Self { context, logins: Logins::new(port), samples: Mutex::default(), turn })
+    }
+
+    pub(super) fn routes(self: &Arc<Self>) -> Router {
+        let mut routes = Router::new()
+            .route("/", page(pages::overview::page))
+            .route("/changes", page(pages::changes::page))
+            .route("/changes/{name}", page_of(pages::change::page))
+            .route("/nodes", page(pages::nodes::page))
+            .route("/nodes/{name}", page_of(pages::nodes::one))
+            .route("/clients", page(pages::clients::page))
+            .route("/drift", page(pages::drift::page))
+            .route("/history", page(pages::history::page))
+            .route("/audit", page(pages::audit::page))
+            .route("/actions/{action}/{subject}", get(action::ask).post(action::take))
+            .route("/sign-in", post(login::sign_in))
+            .route("/sign-out", post(login::sign_out));
+        for (path, kind, text) in ASSETS {
+            routes = routes.route(path, get(move || async move { ([(header::CONTENT_TYPE, kind)], text) }));
+        }
+        routes.with_state(Arc::clone(self))
+    }
+
+    /// Takes the samples that the charts show.
+    pub(super) async fn record(&self) -> Infallible {
+        loop {
+            tokio::time::sleep(Duration::from_millis(samples::INTERVAL_MS)).await;
+            let consensus = &self.context.consensus;
+            let sample = samples::Sample::of(consensus.now(), &crate::soft::heard(consensus));
+            self.samples.lock().unwrap_or_else(PoisonError::into_inner).add(sample);
+        }
+    }
+
+    /// Responds with what `render` makes of the present state, or with 404.
+    async fn show(
+        self: Arc<Self>,
+        visitor: Visitor,
+        query: Fields,
+        render: impl FnOnce(&Scene<'_>) -> Option<Page> + Send + 'static,
+    ) -> Response {
+        let _call = match self.context.admit_call() {
+            Ok(permit) => permit,
+            Err(status) => return layout::refusal(&status.into(), "/"),
+        };
+        let is_current = matches!(tokio::time::timeout(CONTACT_TIMEOUT, self.context.read()).await, Ok(Ok(())));
+        let turn = Arc::clone(&self.turn).acquire_owned().await;
+        let rendered = tokio::task::spawn_blocking(move || {
+            let _turn = turn;
+            let samples = self.samples.lock().unwrap_or_else(PoisonError::into_inner);
+            self.context.look(|state, around| {
+                let scene = Scene { state, around, samples: &samples, visitor: &visitor, query: &query, is_current };
+                render(&scene).map(|page| layout::document(&scene, &page))
+            })
+        });
+        match rendered.await {
+            Ok(Some(document)) => layout::respond(&document),
+            Ok(None) => layout::refusal(&Refused::Unknown, "/"),
+            Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        }
+    }
+}
+
+fn page(render: fn(&Scene<'_>) -> Page) -> MethodRouter<Arc<Dashboard>> {
+    get(move |Shared(dashboard): Shared<Arc<Dashboard>>, visitor, query| {
+        dashboard.show(visitor, query, move |scene| Some(render(scene)))
+    })
+}
+
+/// The page of something that its path names.
+fn page_of(render: fn(&Scene<'_>, &str) -> Option<Page>) -> MethodRouter<Arc<Dashboard>> {
+    get(move |Shared(dashboard): Shared<Arc<Dashboard>>, visitor, query, Path(name): Path<String>| {
+        dashboard.show(visitor, query, move |scene| render(scene, &name))
+    })
+}
+
+/// The fields of a query or a form.
+#[derive(Default)]
+struct Fields(BTreeMap<String, String>);
+
+impl Fields {
+    fn parse(encoded: &[u8]) -> Self {
+        Self(form_urlencoded::parse(encoded).into_owned().collect())
+    }
+
+    async fn read(body: Body) -> Result<Self, Refused> {
+        let bytes = to_bytes(body, FORM_BYTES_MAX).await.map_err(|error| Refused::Invalid(error.to_string()))?;
+        Ok(Self::parse(&bytes))
+    }
+
+    /// Empty when it is missing.
+    fn get(&self, name: &str) -> &str {
+        self.0.get(name).map_or("", String::as_str)
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Fields {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Infallible> {
+        Ok(Self::parse(parts.uri.query().unwrap_or_default().as_bytes()))
+    }
+}

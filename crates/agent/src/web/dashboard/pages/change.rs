@@ -1,0 +1,67 @@
+//! One change: what it waits for, its steps, and what they cost.
+
+use crate::view;
+use crate::web::dashboard::parts::layout::{Page, Tab};
+use crate::web::dashboard::parts::table::{Listing, table};
+use crate::web::dashboard::parts::{chart, gate, lane, step, text};
+use crate::web::dashboard::{Scene, action, samples};
+use lockstep_core::Timestamp;
+use lockstep_core::change::{Change, StepRecord};
+use maud::{Markup, html};
+
+const BLOCKERS_MAX: usize = 20;
+const NODES_MAX: usize = 50;
+
+pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
+    let change = scene.state.change_named(name)?;
+    let (status, now) = (view::change::status(scene.state, change), scene.around.now);
+    let waiting = view::gate::gate_of(scene.state, change.id, scene.around);
+    // The table of nodes shows those that are simply at work.
+    let waiting = waiting.filter(|view| {
+        gate::tone(scene, view) != text::Tone::Busy || view.gate.blockers.iter().any(|blocker| !blocker.is_at_work)
+    });
+    let Listing { items: steps, pager } = Listing::of(scene, change.steps.iter().enumerate(), |(_, record)| record.step.name.clone());
+    let predictions: Vec<Markup> = steps.iter().filter_map(|(_, record)| step::prediction(record)).collect();
+    let contents = html! {
+        header #title { h1 { (change.name) } (text::status(status, change.is_held())) (action::buttons(scene, change)) }
+        div #about {
+            @if !change.description.is_empty() { p { (change.description) } }
+            p.faint {
+                "Submitted " (text::ago(change.submitted_at, now)) " by " (change.submitted_by)
+                @if let Some(source) = &change.source { ", from " code { (source.file) } } "."
+            }
+        }
+        div #way .card.lane { (lane::phases(change)) (lane::progress(scene, change, NODES_MAX)) }
+        @if let Some(view) = &waiting { section #blocked { h2 { "Waits for" } (gate::panel(scene, view, BLOCKERS_MAX)) } }
+        section #steps { h2 { "Steps" } div.card { (step_table(&steps)) } (pager) }
+        @if !predictions.is_empty() {
+            section #predictions { h2 { "Predicted and observed" } div.card { @for prediction in predictions { (prediction) } } }
+        }
+        section #readings {
+            h2 { "The cluster meanwhile" }
+            div.card { (chart::charts(scene, change.submitted_at, if status.is_final() { end_of(scene, change) } else { now })) }
+        }
+    };
+    Some(Page::new(Tab::Changes, format!("{name}: {}", status.name().replace('_', " ")), contents))
+}
+
+/// With the sample that follows its last step.
+fn end_of(scene: &Scene<'_>, change: &Change) -> Timestamp {
+    let last = scene.state.version_log().iter().rev().find(|entry| entry.change == change.id);
+    Timestamp(last.and_then(|entry| entry.outcome.decided_at()).unwrap_or(change.submitted_at).0 + samples::INTERVAL_MS)
+}
+
+fn step_table(steps: &[(usize, &StepRecord)]) -> Markup {
+    let durations = steps.iter().filter_map(|(_, record)| step::most(record, |measured| measured.duration_ms));
+    let longest_ms = durations.max().unwrap_or_default();
+    let row = |(index, record): &(usize, &StepRecord)| {
+        [
+            html! { details { summary { (index + 1) ". " (record.step.name) } (step::sql(&record.step)) } },
+            html! { (record.step.phase.name().replace('_', " ")) },
+            step::status(record),
+            step::time_taken(record, longest_ms),
+            step::rows(record),
+        ]
+    };
+    table(["Step", "Phase", "State", "Slowest node", "Rows"], steps.iter().map(row), "No step matches.")
+}

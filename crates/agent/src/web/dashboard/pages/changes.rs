@@ -1,0 +1,44 @@
+//! All changes: the unfinished ones, then the others, newest first.
+
+use crate::view;
+use crate::web::dashboard::Scene;
+use crate::web::dashboard::parts::layout::{Page, Tab};
+use crate::web::dashboard::parts::table::{self, Listing};
+use crate::web::dashboard::parts::text::{self, Tone};
+use lockstep_core::change::Change;
+use maud::{Markup, html};
+
+/// Of a description.
+const CHARS_MAX: usize = 120;
+
+pub(crate) fn page(scene: &Scene<'_>) -> Page {
+    let status = |change| view::change::status(scene.state, change);
+    let mut changes: Vec<&Change> = scene.state.changes().values().rev().collect();
+    changes.sort_by_cached_key(|change| status(change).is_final());
+    let searched = |change: &&Change| {
+        let status = view::change::status(scene.state, change).name().replace('_', " ");
+        format!("{} {} {status}", change.name, change.submitted_by)
+    };
+    let Listing { items, pager } = Listing::of(scene, changes, searched);
+    let contents = html! {
+        header #title { h1 { "Changes" } (table::search(scene, "Name, author or status")) }
+        div #list .card { (table(scene, items)) }
+        (pager)
+    };
+    Page::new(Tab::Changes, "Changes", contents)
+}
+
+pub(super) fn table<'a>(scene: &Scene<'_>, changes: impl IntoIterator<Item = &'a Change>) -> Markup {
+    let row = |change: &Change| {
+        let summary = view::change::summary(scene.state, change);
+        let is_blocked = scene.state.gate_of(change.id).is_some_and(|gate| scene.around.now >= gate.blocked_at);
+        let description: String = change.description.chars().take(CHARS_MAX).collect();
+        [
+            html! { (text::change_link(&change.name)) @if !description.is_empty() { div.faint { (description) } } },
+            html! { (text::status(summary.status, summary.is_held)) @if is_blocked { " " (text::badge(Tone::Bad, "blocked")) } },
+            html! { (summary.steps_settled) " of " (summary.steps_total) },
+            html! { (text::ago(change.submitted_at, scene.around.now)) " by " (change.submitted_by) },
+        ]
+    };
+    table::table(["Change", "Status", "Steps in effect", "Submitted"], changes.into_iter().map(row), "No change matches.")
+}

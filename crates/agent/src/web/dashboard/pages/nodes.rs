@@ -1,0 +1,47 @@
+//! All nodes, and one of them.
+
+use crate::view;
+use crate::web::dashboard::Scene;
+use crate::web::dashboard::parts::layout::{Page, Tab};
+use crate::web::dashboard::parts::table::{self, Listing, PAGE_ROWS};
+use crate::web::dashboard::parts::{chart, node, text};
+use lockstep_proto::view::{Member, RaftRole};
+use maud::html;
+
+pub(crate) fn page(scene: &Scene<'_>) -> Page {
+    let members = view::cluster::members(scene.state, scene.around);
+    let members = node::by_urgency(&members);
+    let searched = |member: &&Member| format!("{} {} {}", member.node.name, member.agent.name, node::condition(member).1);
+    let Listing { items, pager } = Listing::of(scene, members.iter().copied(), searched);
+    let contents = html! {
+        header #title { h1 { "Nodes" } (table::search(scene, "Name, agent or state")) }
+        div #list .card { (node::map(&members)) (node::table(&items)) }
+        (pager)
+    };
+    Page::new(Tab::Nodes, "Nodes", contents)
+}
+
+pub(crate) fn one(scene: &Scene<'_>, name: &str) -> Option<Page> {
+    let members = view::cluster::members(scene.state, scene.around);
+    let member = members.iter().find(|member| member.node.name == name)?;
+    let (tone, condition) = node::condition(member);
+    let readings = scene.around.told_of(&member.node).filter(|_| !node::is_silent(scene, &member.node));
+    let raft_role = if member.is_leader { "leader" } else { member.raft_role.map_or("role unknown", RaftRole::name) };
+    let facts = [
+        ("Holds version", member.node.position.to_string()),
+        ("Settled version", scene.state.settled().to_string()),
+        ("Database", if member.node.is_primary() { "primary" } else { "replica" }.to_owned()),
+        ("Schema fingerprint", member.node.fingerprint.to_string()),
+        ("Agent", format!("{} ({raft_role})", member.agent.name)),
+        ("Address", member.agent.addresses.client.clone()),
+        ("Joined", format!("{} UTC", text::point(member.node.joined_at))),
+    ];
+    let readings = readings.into_iter().flat_map(|told| &told.readings).map(|(kind, value)| (chart::title(*kind), kind.show(*value)));
+    let contents = html! {
+        header #title { h1 { (name) } (text::badge(tone, condition)) }
+        div #about .card { dl.facts { @for (name, value) in facts.into_iter().chain(readings) { div { dt { (name) } dd { (value) } } } } }
+        section #doing { h2 { "Now" } div.card { (node::doing(member, PAGE_ROWS)) } }
+        @if member.node.drift.is_some() { section #drift { h2 { "Drift" } (super::drift::card(scene, &[&member.node])) } }
+    };
+    Some(Page::new(Tab::Nodes, format!("{name}: {condition}"), contents))
+}

@@ -1,0 +1,97 @@
+//! What a change waits for: who, since when, and the remedy.
+
+use super::text::{self, Tone};
+use crate::web::dashboard::Scene;
+use crate::web::dashboard::action::Action;
+use lockstep_core::blocker::{Blocker, Subject};
+use lockstep_proto::view::{Gate, count, who};
+use maud::{Markup, html};
+
+/// Every step waits a moment for its clients. That is no news.
+const MOMENT_MS: u64 = 2_000;
+
+/// True for a wait that does not end by itself as things are.
+fn is_trouble(scene: &Scene<'_>, blocker: &Blocker) -> bool {
+    let has_lasted = scene.around.now.since_ms(blocker.since) >= MOMENT_MS;
+    match blocker.subject {
+        Subject::Time(_) | Subject::Change(_) => false,
+        Subject::Operator(_) => true,
+        Subject::Node(id) if blocker.is_at_work => {
+            has_lasted && scene.state.nodes().get(&id).is_some_and(|node| super::node::is_stuck(scene, node))
+        }
+        _ => has_lasted,
+    }
+}
+
+/// `Bad` when it is overdue, `Care` when somebody should look, and `Busy` otherwise.
+pub(crate) fn tone(scene: &Scene<'_>, gate: &Gate) -> Tone {
+    match gate.is_blocked {
+        true => Tone::Bad,
+        false if gate.gate.blockers.iter().any(|blocker| is_trouble(scene, blocker)) => Tone::Care,
+        false => Tone::Busy,
+    }
+}
+
+/// True when it only waits for other changes: those are the cause.
+pub(crate) fn is_queued(gate: &Gate) -> bool {
+    gate.gate.blockers.iter().all(|blocker| matches!(blocker.subject, Subject::Change(_)))
+}
+
+/// With at most so many blockers, the troubled ones first.
+pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Markup {
+    let (gate, tone) = (&view.gate, tone(scene, view));
+    let mut blockers: Vec<&Blocker> = gate.blockers.iter().collect();
+    blockers.sort_by_cached_key(|blocker| !is_trouble(scene, blocker));
+    html! {
+        article id={ "gate-" (gate.change) } class={ "card gate " (tone) } {
+            header {
+                h3 { (text::change_link(&gate.change_name)) }
+                (text::badge(tone, if view.is_blocked { "blocked" } else { "waiting" }))
+                span.faint {
+                    "step " (gate.step + 1) ", " (gate.step_name) ": " (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now))
+                }
+            }
+            ul {
+                @for blocker in blockers.iter().take(blockers_max) {
+                    li {
+                        div {
+                            strong { (subject(blocker)) }
+                            span.faint { " for " (text::age(blocker.since, view.now)) }
+                            p { (text::sentence(&blocker.reason)) }
+                            @if !blocker.remedy.is_empty() { p.remedy { (text::remedy(&blocker.remedy)) } }
+                        }
+                        (button(scene, blocker))
+                    }
+                }
+            }
+            @if blockers.len() > blockers_max {
+                p.faint {
+                    "And " (count((blockers.len() - blockers_max) as u64, "more blocker")) ": " (text::remedy("lockstep cluster why -o json"))
+                }
+            }
+        }
+    }
+}
+
+fn subject(blocker: &Blocker) -> Markup {
+    html! {
+        @match blocker.subject {
+            Subject::Node(_) => { "Node " (text::node_link(&blocker.name)) }
+            Subject::Change(_) => { "Change " (text::change_link(&blocker.name)) }
+            _ => (text::sentence(&who(blocker))),
+        }
+    }
+}
+
+fn button(scene: &Scene<'_>, blocker: &Blocker) -> Markup {
+    html! {
+        @match blocker.subject {
+            Subject::Session(id) => (Action::Evict.button(scene, &id.to_string())),
+            Subject::Operator(id) => @if let Some(change) = scene.state.changes().get(&id) {
+                @let action = if change.is_held() { Action::Resume } else { Action::Approve };
+                (action.button(scene, &change.name))
+            },
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! A change on its way: its phases, and how far each node is with the step in flight.
+
+use super::table::table;
+use super::text::{self, Tone};
+use crate::soft::CHARTED;
+use crate::view;
+use crate::web::dashboard::{Scene, action};
+use lockstep_core::canary::Trial;
+use lockstep_core::change::{Change, StepRecord, StepStatus};
+use lockstep_core::in_flight::{InFlight, Stage};
+use lockstep_core::node::Node;
+use lockstep_core::progress::Progress;
+use lockstep_core::step::Phase;
+use lockstep_proto::view::{Gate, count, duration, who};
+use maud::{Markup, html};
+use std::cmp::Reverse;
+
+/// With the progress of at most so many nodes.
+pub(crate) fn lane(scene: &Scene<'_>, change: &Change, gate: &Gate, nodes_max: usize) -> Markup {
+    html! {
+        article.card.lane id={ "lane-" (change.id) } {
+            header {
+                h3 { (text::change_link(&change.name)) }
+                (text::status(view::change::status(scene.state, change), change.is_held()))
+                (action::buttons(scene, change))
+            }
+            (phases(change))
+            (standing(change, gate))
+            (progress(scene, change, nodes_max))
+        }
+    }
+}
+
+fn standing(change: &Change, view: &Gate) -> Markup {
+    let gate = &view.gate;
+    html! {
+        p.faint {
+            "Step " (gate.step + 1) " of " (change.steps.len()) ", " strong { (gate.step_name) } ": "
+            (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now)) "."
+            @if let Some(blocker) = gate.blockers.iter().find(|blocker| !blocker.is_at_work) {
+                " Waits for " (who(blocker)) ": " (blocker.reason) "."
+            }
+        }
+    }
+}
+
+/// One segment for each phase that the change has.
+pub(crate) fn phases(change: &Change) -> Markup {
+    let planned: Vec<&StepRecord> = change.planned().map(|index| &change.steps[index]).collect();
+    html! {
+        ol.phases {
+            @for phase in Phase::ALL {
+                @let statuses: Vec<_> = planned.iter().filter(|record| record.step.phase == phase).map(|record| &record.status).collect();
+                @if !statuses.is_empty() {
+                    @let (tone, state) = phase_state(&statuses);
+                    li class=(tone) { strong { (text::sentence(&phase.name().replace('_', " "))) } " " span { (state) } }
+                }
+            }
+        }
+    }
+}
+
+fn phase_state(statuses: &[&StepStatus]) -> (Tone, String) {
+    let settled = statuses.iter().filter(|status| matches!(status, StepStatus::Settled { .. })).count();
+    let notable = statuses.iter().filter_map(|status| match status {
+        StepStatus::Reverted { .. } => Some((Tone::Bad, "reverted")),
+        StepStatus::Accepted { .. } => Some((Tone::Care, "accepted")),
+        StepStatus::AwaitingApproval { .. } => Some((Tone::Care, "needs approval")),
+        StepStatus::InFlight { .. } => Some((Tone::Busy, "in flight")),
+        StepStatus::RolledBack { .. } => Some((Tone::Faint, "rolled back")),
+        StepStatus::Cancelled => Some((Tone::Faint, "cancelled")),
+        StepStatus::Queued | StepStatus::Settled { .. } => None,
+    });
+    match notable.min() {
+        Some((tone, state)) => (tone, state.to_owned()),
+        None if settled == statuses.len() => (Tone::Good, "done".to_owned()),
+        None if settled == 0 => (Tone::Faint, "to come".to_owned()),
+        None => (Tone::Faint, format!("{settled} of {} done", statuses.len())),
+    }
+}
+
+/// The nodes that have yet to execute or revert the step in flight: the canary, those that wait, then the slowest.
+pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> Markup {
+    let Some(flight) = scene.state.flight_of(change.id) else { return html! {} };
+    let is_done = |node: &Node| match &flight.stage {
+        Stage::Executing { executed, .. } => executed.contains_key(&node.id),
+        Stage::Reverting { reverted, .. } => reverted.contains(&node.id),
+        Stage::Preparing { .. } | Stage::Settling { .. } => true,
+    };
+    let active = || scene.state.nodes().values().filter(|node| node.is_active());
+    let trial = scene.state.trial(flight.version);
+    let is_canary = |node: &Node| trial.is_some_and(|trial| trial.node == node.id);
+    let mut left: Vec<_> = active().filter(|node| !is_done(node)).map(|node| (node, work_of(scene, node, flight))).collect();
+    let (left_count, all_count) = (left.len(), active().count());
+    left.retain(|(node, _)| trial.is_none() || is_canary(node));
+    left.sort_by_key(|(_, work)| Reverse(work.map(|work| (!waits(work).is_empty(), work.remaining_ms()))));
+    let rows = left.iter().take(nodes_max).map(|(node, work)| row(node, *work, is_canary(node)));
+    html! {
+        @if left_count > 0 {
+            (table(["Node", "Progress", "Rate", "Time left", "Waits for"], rows, ""))
+            p.faint {
+                (all_count - left_count) " of " (count(all_count as u64, "node")) " done."
+                @if left.len() > nodes_max { " The " (nodes_max) " slowest are shown." }
+            }
+            @if let Some(trial) = trial { (canary(scene, trial)) }
+        }
+    }
+}
+
+fn work_of<'a>(scene: &Scene<'a>, node: &Node, flight: &InFlight) -> Option<&'a Progress> {
+    let told = scene.around.told_of(node).filter(|_| !super::node::is_silent(scene, node))?;
+    told.work.iter().find(|work| work.version == Some(flight.version))
+}
+
+fn waits(work: &Progress) -> Vec<String> {
+    let stops = work.stop_reasons.iter().map(ToString::to_string);
+    stops.chain(work.blockers.first().map(ToString::to_string)).chain(work.last_error.clone()).collect()
+}
+
+fn row(node: &Node, work: Option<&Progress>, is_canary: bool) -> [Markup; 5] {
+    let name = html! { (text::node_link(&node.name)) @if is_canary { " " (text::badge(Tone::Busy, "canary")) } };
+    let Some(work) = work else { return [name, html! { span.faint { "no report" } }, html! {}, html! {}, html! {}] };
+    let done = html! {
+        @match work.rows_total.filter(|total| *total > 0) {
+            // The total is an estimate.
+            Some(total) => span.meter {
+                progress value=(work.rows_done) max=(total) aria-label={ "Rows on " (node.name) } {}
+                span { (u128::from(work.rows_done.min(total)) * 100 / u128::from(total)) "% · " (count(work.rows_done, "row")) }
+            },
+            None => { (work.activity.name()) @if work.rows_done > 0 { " · " (count(work.rows_done, "row")) } }
+        }
+    };
+    [
+        name,
+        done,
+        html! { @if work.rows_per_second > 0 { (count(work.rows_per_second, "row")) "/s" } },
+        html! { @if let Some(left_ms) = work.remaining_ms() { (duration(left_ms)) } },
+        html! { @for reason in waits(work) { div.care { (reason) } } },
+    ]
+}
+
+/// The canary's present readings beside those of the untouched nodes.
+fn canary(scene: &Scene<'_>, trial: &Trial) -> Markup {
+    let Some(canary) = scene.state.nodes().get(&trial.node) else { return html! {} };
+    let rows = CHARTED.into_iter().filter_map(|kind| {
+        let read = |node: &Node| scene.around.told_of(node)?.readings.get(&kind).copied();
+        let mut others: Vec<u64> = scene.state.nodes().values().filter(|node| node.id != canary.id).filter_map(read).collect();
+        others.sort_unstable();
+        let (own, median) = (read(canary)?, others.get(others.len() / 2)?);
+        Some([html! { (super::chart::title(kind)) }, html! { (kind.show(own)) }, html! { (kind.show(*median)) }])
+    });
+    html! {
+        p { "The step runs on the canary " (text::node_link(&canary.name)) " first. The other nodes follow if it does no worse than they do." }
+        (table(["Reading", "Canary", "Median of the others"], rows, ""))
+    }
+}

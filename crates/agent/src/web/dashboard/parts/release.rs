@@ -1,0 +1,49 @@
+//! The releases that steps wait for.
+
+use super::table;
+use super::text::{self, Tone};
+use crate::view::release::Releases;
+use crate::web::dashboard::Scene;
+use lockstep_core::objects::listed;
+use lockstep_core::release::Liveness;
+use lockstep_proto::view::{Release, count};
+use maud::{Markup, html};
+
+/// Changes that a row names.
+const CHANGES_MAX: usize = 3;
+
+/// Those that hold a change up first.
+pub(crate) fn live(scene: &Scene<'_>) -> Vec<Release> {
+    let releases = Releases::of(scene.state);
+    let shown = scene.state.releases().iter().map(|release| releases.show(release));
+    let mut live: Vec<Release> = shown.filter(|release| release.liveness.is_some()).collect();
+    live.sort_by_key(|release| release.blocks.is_empty());
+    live
+}
+
+pub(crate) fn table<'a>(scene: &Scene<'_>, releases: impl IntoIterator<Item = &'a Release>) -> Markup {
+    let row = |release: &Release| {
+        let state = release.liveness.map(|liveness| match liveness {
+            Liveness::Kept => text::badge(Tone::Faint, "kept for a rollback"),
+            Liveness::Unconfirmed => text::badge(Tone::Care, "no longer seen"),
+            other => text::badge(Tone::Good, &other.to_string()),
+        });
+        let sessions = (release.sessions > 0).then(|| count(release.sessions, "session"));
+        [
+            html! { strong { (release.name) } },
+            state.unwrap_or_default(),
+            html! { (listed(sessions.iter().chain(&release.nodes))) },
+            text::ago(release.since, scene.around.now),
+            changes(&release.blocks),
+        ]
+    };
+    table::table(["Release", "State", "Seen", "Since", "Holds up"], releases.into_iter().map(row), "No release is live.")
+}
+
+/// The first few, as links.
+pub(crate) fn changes(names: &[String]) -> Markup {
+    html! {
+        @for name in names.iter().take(CHANGES_MAX) { div { (text::change_link(name)) } }
+        @if names.len() > CHANGES_MAX { span.faint { "and " (names.len() - CHANGES_MAX) " more" } }
+    }
+}

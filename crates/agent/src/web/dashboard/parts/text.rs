@@ -1,0 +1,170 @@
+//! Small things in words.
+
+use lockstep_core::Timestamp;
+use lockstep_core::change::Status;
+use lockstep_proto::view::duration;
+use maud::{Markup, Render, html};
+use std::time::{Duration, UNIX_EPOCH};
+
+/// How something is going; the most alarming first. Each is a class of the style sheet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Tone {
+    Bad,
+    Care,
+    Busy,
+    Faint,
+    Good,
+}
+
+impl Render for Tone {
+    fn render_to(&self, buffer: &mut String) {
+        buffer.push_str(match self {
+            Self::Bad => "bad",
+            Self::Care => "care",
+            Self::Busy => "busy",
+            Self::Faint => "faint",
+            Self::Good => "good",
+        });
+    }
+}
+
+pub(crate) fn badge(tone: Tone, text: &str) -> Markup {
+    html! { span class={ "badge " (tone) } { (text) } }
+}
+
+pub(crate) fn status(status: Status, is_held: bool) -> Markup {
+    let tone = match status {
+        Status::Queued | Status::AwaitingApproval | Status::Running | Status::Housekeeping if is_held => {
+            return badge(Tone::Care, "paused");
+        }
+        Status::Settled | Status::Housekeeping => Tone::Good,
+        Status::Queued | Status::RolledBack | Status::Cancelled => Tone::Faint,
+        Status::Running => Tone::Busy,
+        Status::AwaitingApproval | Status::Accepted | Status::Reverting => Tone::Care,
+        Status::Reverted => Tone::Bad,
+    };
+    badge(tone, &status.name().replace('_', " "))
+}
+
+/// Names of changes and nodes need no escaping in a path.
+pub(crate) fn change_link(name: &str) -> Markup {
+    html! { a href={ "/changes/" (name) } { (name) } }
+}
+
+pub(crate) fn node_link(name: &str) -> Markup {
+    html! { a href={ "/nodes/" (name) } { (name) } }
+}
+
+pub(crate) fn age(since: Timestamp, now: Timestamp) -> String {
+    match now.since_ms(since) {
+        0..1_000 => "0s".to_owned(),
+        ms => duration(ms),
+    }
+}
+
+/// In UTC, as in `2026-01-31 23:59:59`.
+pub(crate) fn point(at: Timestamp) -> String {
+    // The last moment that the format has.
+    let at = UNIX_EPOCH + Duration::from_millis(at.0.min(253_402_300_799_000));
+    humantime::format_rfc3339_seconds(at).to_string().replace('T', " ").replace('Z', "")
+}
+
+pub(crate) fn ago(at: Timestamp, now: Timestamp) -> Markup {
+    html! { span.when title={ (point(at)) " UTC" } { (age(at, now)) " ago" } }
+}
+
+/// A message of the command line, as a sentence of its own.
+pub(crate) fn sentence(message: &str) -> String {
+    let mut characters = message.chars();
+    characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
+}
+
+/// A remedy, with a button to copy each command in it.
+pub(crate) fn remedy(text: &str) -> Markup {
+    html! {
+        @for (prose, command) in split_commands(text) {
+            (prose)
+            @if !command.is_empty() {
+                span.command { code { (command) } button.copy type="button" aria-label={ "Copy " (command) } { "Copy" } }
+            }
+        }
+    }
+}
+
+/// Each command with the prose before it, then the prose at the end. Only the typesetting depends on this.
+fn split_commands(mut text: &str) -> Vec<(&str, &str)> {
+    const STARTS: [&str; 3] = ["lockstep ", "SELECT pg_terminate_backend(", "KILL "];
+    let mut parts = Vec::new();
+    while let Some(start) = STARTS.iter().filter_map(|start| text.find(start)).min() {
+        let (prose, rest) = text.split_at(start);
+        let (command, rest) = rest.split_at(command_length(rest));
+        parts.push((prose.strip_suffix('`').unwrap_or(prose), command));
+        text = rest.strip_prefix('`').unwrap_or(rest);
+    }
+    parts.push((text, ""));
+    parts
+}
+
+/// A command has a known number of plain words; options and their values may follow.
+fn command_length(text: &str) -> usize {
+    let plain_words = match text.split(' ').take(3).collect::<Vec<_>>()[..] {
+        ["SELECT", ..] => return text.find(')').map_or(text.len(), |end| end + 1),
+        ["KILL", "QUERY" | "CONNECTION", _] | [_, "cluster", _] | [_, _, "list" | "ignore"] => 3,
+        ["KILL", ..] => 2,
+        [_, "release", _] | [_, "connection", "map"] => 5,
+        _ => 4,
+    };
+    let (mut end, mut after_option) = (0, false);
+    for number in 0.. {
+        let start = if number == 0 { 0 } else { end + 1 };
+        let word = &text[start..start + word_length(&text[start..])];
+        let is_option = word.starts_with("--");
+        if word.is_empty() || number >= plain_words && !is_option && !after_option {
+            break;
+        }
+        (end, after_option) = (start + word.len(), is_option && !word.contains('='));
+        if !text[end..].starts_with(' ') {
+            break;
+        }
+    }
+    end
+}
+
+/// Up to the first space or punctuation mark outside of a shell's quotes.
+fn word_length(text: &str) -> usize {
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    let end = text.find(|character: char| {
+        match character {
+            _ if is_escaped => is_escaped = false,
+            '\'' => is_quoted = !is_quoted,
+            '\\' if !is_quoted => is_escaped = true,
+            _ => return !is_quoted && " ,;()`".contains(character),
+        }
+        false
+    });
+    end.unwrap_or(text.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::split_commands;
+
+    #[test]
+    fn commands_are_told_from_the_prose_around_them() {
+        for marked in [
+            "wait, or: [lockstep change approve a --step 'x; it'\\''s' --now --reason ...]",
+            "[lockstep change rollback a --reason ...] removes them; [lockstep change retry a] goes on",
+            "undo it ([lockstep node repair a] shows it), then: [lockstep node accept a --reason ...]",
+            "[lockstep connection map APP VERSION --user='a; lockstep b'] or [lockstep connection ignore --user='a' --reason ...]",
+            "[lockstep release retire shop 1.4 --reason ...] if it is gone",
+            "see [lockstep node list] for more, or [lockstep cluster why] then",
+            "end it: [SELECT pg_terminate_backend(4711)] or [KILL 12] now",
+            "[lockstep] ",
+            "no command",
+        ] {
+            let text = marked.replace(['[', ']'], "");
+            let parts = split_commands(&text).into_iter().map(|(prose, command)| format!("{prose}[{command}]"));
+            assert_eq!(parts.collect::<String>().replace("[]", ""), marked);
+        }
+    }
+}
