@@ -10,7 +10,7 @@ pub(crate) enum Exit {
     Ok = 0,
     /// It failed, or the change was reverted or cancelled.
     Failed = 1,
-    /// The command line or a file cannot be meant as it stands.
+    /// The command line or a file is wrong.
     Usage = 2,
     /// What was waited for has not happened in time.
     NotYet = 3,
@@ -20,7 +20,7 @@ pub(crate) enum Exit {
     NoQuorum = 5,
     /// The caller may not.
     Denied = 6,
-    /// What should be made is there already.
+    /// The name is already taken.
     Conflict = 7,
 }
 

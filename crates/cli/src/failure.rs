@@ -20,7 +20,7 @@ impl Failure {
         Self { exit, message: message.into(), hints: Vec::new() }
     }
 
-    /// The command line or a file cannot be meant as it stands.
+    /// The command line or a file is wrong.
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self::new(Exit::Usage, message)
     }

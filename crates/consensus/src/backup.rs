@@ -46,9 +46,9 @@ pub struct Backup {
 pub struct Recovery<'a> {
     /// Name of the node that goes on.
     pub node: &'a str,
-    /// For the audit trail.
+    /// For the audit log.
     pub actor: &'a str,
-    /// For the audit trail.
+    /// For the audit log.
     pub reason: &'a str,
     /// Hash of the token with which the cluster can be administered from there.
     pub admin_token_hash: String,

@@ -21,7 +21,7 @@ pub struct Config {
     pub election_timeout_max: Duration,
     /// How many voters there are to be, as far as there are nodes; all others are learners. Odd. Default 5.
     pub voters_target: usize,
-    /// A voter that the leader has not heard of for so long is swapped for a live learner that has caught up. Default 60 s.
+    /// A voter that the leader has not heard from for so long is swapped for a live learner that has caught up. Default 60 s.
     pub dead_voter_after: Duration,
     /// A snapshot is made each time that so many entries have been applied, or more when the one before was large. Default 50,000.
     pub snapshot_every_entries: u64,

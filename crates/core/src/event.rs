@@ -89,7 +89,7 @@ pub enum Event {
         /// Which.
         session: SessionId,
     },
-    /// An operator evicts a session; it is gone when its lease has run out.
+    /// An operator evicts a session; it is gone when its lease has expired.
     SessionEvicting {
         /// Which.
         session: SessionId,

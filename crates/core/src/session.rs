@@ -79,7 +79,7 @@ pub struct Session {
     pub opened_at: Timestamp,
     /// Moves with every command of the client itself; an Expire that saw another value is void.
     pub renew_counter: u64,
-    /// Set when an operator evicts it: it is not renewed any more, and gone when its lease has run out.
+    /// Set when an operator evicts it: it is not renewed any more, and gone when its lease has expired.
     #[serde(default)]
     pub eviction: Option<Eviction>,
 }

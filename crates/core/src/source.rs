@@ -51,7 +51,7 @@ mod tests {
         let text = r#"{"name":"a","engine":"sqlite","steps":[{"name":"a","phase":"switch_reads","forward":{"kind":"nothing"},
             "revert":null}],"source":{"file":"a.sql","sha256":"none"}}"#;
         let mut spec: crate::change::Spec = serde_json::from_str(text).unwrap();
-        assert!(spec.problem().is_some_and(|problem| problem.to_string().contains("no SHA-256")));
+        assert!(spec.problem().is_some_and(|problem| problem.to_string().contains("not a SHA-256")));
         spec.source = None;
         assert_eq!(spec.problem(), None);
     }
@@ -62,8 +62,8 @@ mod tests {
         for (broken, expected) in [
             (Source { file: String::new(), ..source() }, "the name of its file"),
             (Source { file: "x".repeat(FILE_BYTES_MAX + 1), ..source() }, "the name of its file"),
-            (Source { sha256: "ABC".to_owned(), ..source() }, "no SHA-256"),
-            (Source { sha256: "A".repeat(64), ..source() }, "no SHA-256"),
+            (Source { sha256: "ABC".to_owned(), ..source() }, "not a SHA-256"),
+            (Source { sha256: "A".repeat(64), ..source() }, "not a SHA-256"),
         ] {
             assert!(broken.problem().is_some_and(|problem| problem.to_string().contains(expected)), "{broken:?}");
         }

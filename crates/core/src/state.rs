@@ -367,7 +367,7 @@ impl State {
         self.recovered_at
     }
 
-    /// The audit trail, oldest first.
+    /// The audit log, oldest first.
     #[must_use]
     pub fn audit(&self) -> &VecDeque<audit::Record> {
         &self.audit
@@ -565,7 +565,7 @@ impl Context<'_> {
         Err(Refusal::Denied { actor, action: action.clone(), role: self.actor.role, needed: role })
     }
 
-    /// Writes into the audit trail.
+    /// Writes into the audit log.
     pub(crate) fn record(
         &self,
         state: &mut State,

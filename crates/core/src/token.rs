@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 /// A token or a registered certificate, as the state knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {
-    /// Unique; the name of whoever shows it, in the audit trail.
+    /// Unique; the name of whoever shows it, in the audit log.
     pub name: String,
     /// What its holder may do.
     pub role: Role,

@@ -39,7 +39,7 @@ async fn node_partitioned(cluster: &Cluster) {
     assert!(leader == node(1), "the first agent leads as long as nobody makes it stop");
     cluster.network.isolate(&node(3));
     apply(cluster, "0002_city", "ALTER TABLE users ADD COLUMN city text;").await;
-    wait_and_look(cluster, "node_partitioned", "0002_city", &[("shard-3", "agent not heard of")]).await;
+    wait_and_look(cluster, "node_partitioned", "0002_city", &[("shard-3", "agent not heard from")]).await;
     cluster.network.heal();
     cluster.wait_for("0002_city", Status::Settled).await;
 }

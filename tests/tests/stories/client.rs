@@ -79,7 +79,7 @@ pub(crate) async fn client_that_never_acknowledges_blocks_until_evicted(engine: 
     let over = session.closed().await;
     assert!(matches!(&over, LeaseOver::Evicted { .. }), "the client is told: {over:?}");
     cluster.wait_for("0001_phone", Status::Settled).await;
-    let audit = client.list_audit(&Default::default()).await.expect("the audit trail").items;
+    let audit = client.list_audit(&Default::default()).await.expect("the audit log").items;
     assert!(audit.iter().any(|record| record.reason == "it hangs since noon"), "{audit:#?}");
     traffic.finish();
     cluster.finish().await;

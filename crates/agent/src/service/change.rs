@@ -256,9 +256,7 @@ impl ChangeService for Changes {
         self.context.read().await?;
         let of = |state: &State| state.entry(version).map(|entry| view::version::version(state, entry));
         let found = self.context.consensus.with_state(of).ok_or_else(|| {
-            status::not_found(&format!(
-                "there is no version {version}; `lockstep version list` shows those there are"
-            ))
+            status::not_found(&format!("there is no version {version}; `lockstep version list` shows all"))
         })?;
         Ok(Response::new(v1::GetVersionResponse { version: Some(found.into()) }))
     }

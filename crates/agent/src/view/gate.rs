@@ -40,7 +40,7 @@ fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gat
 
 fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, around: &Surroundings) {
     if let Some(age) = silence(node.agent_id, around).filter(|age| *age > SILENT_AFTER) {
-        add(&mut blocker.reason, &format!("agent not heard of for {}", super::spoken(age)));
+        add(&mut blocker.reason, &format!("agent not heard from for {}", super::spoken(age)));
         blocker.remedy = format!(
             "start its agent or fix its network; if it is gone for good, an administrator can: lockstep node remove {} --reason ... --force",
             blocker.name

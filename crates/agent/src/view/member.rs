@@ -8,7 +8,7 @@ use lockstep_core::{AgentId, LogIndex, State};
 use lockstep_proto::view::{Health, Member, RaftRole};
 use std::time::Duration;
 
-/// An agent that has not been heard of for so long is called unreachable. Agents tell something every 5 s at least; the leader
+/// An agent that has not been heard from for so long is called unreachable. Agents tell something every 5 s at least; the leader
 /// hears from every one with each heartbeat.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(12);
 
@@ -71,9 +71,9 @@ fn health(node: &Node, around: &Surroundings, silence: Option<Duration>) -> (Hea
     let is_leader_here = around.status.as_ref().is_some_and(|status| status.leader == Some(status.me));
     match silence {
         None if is_leader_here => (Health::Unreachable, "its agent has not answered this leader yet".to_owned()),
-        None => (Health::Unknown, "the agent that answers has not heard of it; ask the leader's".to_owned()),
+        None => (Health::Unknown, "the agent that answers has not heard from it; ask the leader's".to_owned()),
         Some(age) if age > SILENT_AFTER => {
-            (Health::Unreachable, format!("its agent has not been heard of for {}", super::spoken(age)))
+            (Health::Unreachable, format!("its agent has not been heard from for {}", super::spoken(age)))
         }
         Some(_) => match complaint(node, around) {
             Some(complaint) => (Health::Degraded, complaint),

@@ -16,7 +16,7 @@ use std::time::Duration;
 const NODE: NodeId = NodeId(1);
 
 /// A cluster of one node whose first step is confirmed and not executed.
-fn executing() -> State {
+pub(crate) fn executing() -> State {
     let mut state = State::default();
     let candidate = Candidate {
         agent: "shard-1".to_owned(),
@@ -71,7 +71,7 @@ fn what_a_cancelled_change_left_behind_is_a_warning() {
     assert!(left.remedy.contains("lockstep change rollback 0001"), "{}", left.remedy);
 }
 
-fn around(age_s: u64, told: NodeReport) -> Surroundings {
+pub(crate) fn around(age_s: u64, told: NodeReport) -> Surroundings {
     around_agent(age_s, AgentReport { nodes: [("shard-1".to_owned(), told)].into(), ..AgentReport::default() })
 }
 
@@ -106,8 +106,8 @@ fn check_reason(age_s: u64, told: NodeReport, wanted: &str) {
 #[test]
 fn the_gate_says_what_each_node_is_doing_about_it() {
     check_reason(1, NodeReport::default(), "has not executed yet");
-    check_reason(42, NodeReport::default(), "has not executed yet: agent not heard of for 42 s");
-    check_reason(400, working(Progress::default()), "has not executed yet: agent not heard of for 6 min");
+    check_reason(42, NodeReport::default(), "has not executed yet: agent not heard from for 42 s");
+    check_reason(400, working(Progress::default()), "has not executed yet: agent not heard from for 6 min");
     let down = NodeReport { database_problem: Some("connection refused".to_owned()), ..NodeReport::default() };
     check_reason(1, down, "has not executed yet: its database does not answer: connection refused");
     let work = Progress {
@@ -205,7 +205,7 @@ fn check_health(age_s: u64, told: NodeReport, wanted: (Health, &str)) {
 #[test]
 fn a_member_is_as_healthy_as_it_is_heard() {
     check_health(1, NodeReport::default(), (Health::Healthy, ""));
-    check_health(13, NodeReport::default(), (Health::Unreachable, "its agent has not been heard of for 13 s"));
+    check_health(13, NodeReport::default(), (Health::Unreachable, "its agent has not been heard from for 13 s"));
     let mut ahead = around(1, NodeReport::default());
     ahead.heard.values_mut().for_each(|heard| heard.told.clock_warning = Some("an hour ahead".to_owned()));
     let member = super::member::member(&executing(), &executing().nodes()[&NODE], &ahead);

@@ -281,7 +281,9 @@ async fn the_old_form_is_kept_as_long_as_the_agent_is_told_and_no_longer() {
         status.gates.iter().any(|gate| {
             gate.blockers.iter().any(|blocker| {
                 matches!(blocker.subject, Some(v1::blocker::Subject::TimeChangeId(_)))
-                    && blocker.reason.starts_with("the old form is kept for 2 s after clients left it: ")
+                    && blocker
+                        .reason
+                        .starts_with("the old column or table is kept for 2 s after clients left it: ")
             })
         })
     })

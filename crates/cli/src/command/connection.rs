@@ -13,14 +13,14 @@ use lockstep_core::connection::{Assignment, Login};
 pub(crate) enum Command {
     /// List who has been connected to the databases lately, and to which release that belongs
     List,
-    /// Say which release some connections belong to
+    /// Map connections to a release
     Map {
         #[command(flatten)]
         name: Name,
         #[command(flatten)]
         pattern: Pattern,
     },
-    /// Let no step wait for some connections, such as those of backups and monitoring
+    /// Let steps ignore connections, such as those of backups and monitoring
     Ignore {
         #[command(flatten)]
         pattern: Pattern,
@@ -30,7 +30,7 @@ pub(crate) enum Command {
     },
     /// Undo `map` or `ignore`
     Unmap(Pattern),
-    /// Let one change pass the unknown connections that there are now
+    /// Let one change pass the current unknown connections
     Override {
         /// Name of the change
         #[arg(value_name = "CHANGE")]

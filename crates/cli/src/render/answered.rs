@@ -27,7 +27,7 @@ pub(crate) fn line(status: &Status, look: Look) -> String {
             )
         }
         Freshness::Follower => look.paint(Tone::Care, &format!("not the leader ({leader}), so a moment behind")),
-        Freshness::Stale => look.paint(Tone::Bad, "STALE, what it knew last"),
+        Freshness::Stale => look.paint(Tone::Bad, "STALE, its last known state"),
     };
     format!(
         "answered by {} at {}: {trust}; as of log index {}, term {}, asked {}",

@@ -7,7 +7,7 @@ use lockstep_proto::view::AuditRecord;
 /// Who did what, one act a line.
 pub(crate) fn audit(records: &[AuditRecord], look: Look) -> String {
     if records.is_empty() {
-        return "nothing in the audit trail".to_owned();
+        return "nothing in the audit log".to_owned();
     }
     let mut table = look.table(&["WHEN", "WHO", "WHAT", "WHY", "OVERRODE", "LOG INDEX"]);
     for record in records {

@@ -90,7 +90,7 @@ fn what_now(view: &Change) -> Option<String> {
             let retry = view.retry_problem.clone();
             let retry = retry.unwrap_or_else(|| format!("lockstep change retry {name} runs what is left"));
             let rollback = view.rollback_problem.clone().unwrap_or_else(|| {
-                format!("lockstep change rollback {name} --reason ... undoes what has settled")
+                format!("lockstep change rollback {name} --reason ... reverts the settled steps")
             });
             Some(format!("{retry}; {rollback}"))
         }
@@ -107,7 +107,7 @@ fn steps(view: &Change, look: Look) -> String {
     for (index, record) in view.change.steps.iter().enumerate() {
         let (tone, state) = step::status(record, stage);
         let title = match (record.rollback_of, record.retry_of) {
-            (Some(undone), _) => format!("{} (undoes step {})", record.step.name, undone + 1),
+            (Some(undone), _) => format!("{} (reverts step {})", record.step.name, undone + 1),
             (None, Some(failed)) => format!("{} (step {} again)", record.step.name, failed + 1),
             (None, None) => record.step.name.clone(),
         };

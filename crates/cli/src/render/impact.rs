@@ -6,7 +6,7 @@ use lockstep_core::Step;
 use lockstep_core::step::Action;
 use lockstep_planner::draft::{Impact, Lock};
 
-/// What a statement would have done, had it been run as it stands.
+/// What a statement would have done, had it been run without Lockstep.
 pub(super) fn as_written(impact: Option<&Impact>) -> (Tone, String) {
     let Some(impact) = impact else {
         return (Tone::Faint, "it would run unchanged".to_owned());
@@ -15,7 +15,7 @@ pub(super) fn as_written(impact: Option<&Impact>) -> (Tone, String) {
     let tone = if work.is_some() { Tone::Bad } else { Tone::Care };
     let text = match (locks(&impact.locks), work) {
         (Some(locks), Some(work)) => format!("would hold {locks} while it {work}"),
-        (Some(locks), None) => format!("would hold {locks}, for a moment once it got it"),
+        (Some(locks), None) => format!("would hold {locks} for a moment"),
         (None, Some(work)) => format!("{work} in one go, without a lock that others wait for"),
         (None, None) => "takes no lock that others wait for".to_owned(),
     };
@@ -45,12 +45,11 @@ fn locks(locks: &[Lock]) -> Option<String> {
 
 /// What takes the longer the more rows there are; `None` when nothing does.
 fn work(impact: &Impact) -> Option<String> {
-    let rows = impact
-        .rows_estimate
-        .map_or("all rows, however many there are".to_owned(), |rows| format!("about {}", count(rows, "row")));
+    let rows =
+        impact.rows_estimate.map_or("all its rows".to_owned(), |rows| format!("about {}", count(rows, "row")));
     match (impact.rewrites, impact.scans) {
-        (true, _) => Some(format!("writes the table anew ({rows})")),
-        (false, true) => Some(format!("reads through the table ({rows})")),
+        (true, _) => Some(format!("rewrites the table ({rows})")),
+        (false, true) => Some(format!("scans the table ({rows})")),
         (false, false) => None,
     }
 }

@@ -17,7 +17,7 @@ use lockstep_planner::plan::{Explained, Note};
 pub(crate) enum Detail {
     /// What decides whether to submit it.
     Short,
-    /// Also what each step runs, what undoes it, and why.
+    /// Also what each step runs, its revert, and why.
     Statements,
 }
 
@@ -161,7 +161,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
     }
     if plan.planned.change.keeps_old_form() {
         let kept = plan.planned.change.retention_ms.map_or_else(
-            || "as long as the cluster is configured (change.retention)".to_owned(),
+            || "for the time in the setting change.retention".to_owned(),
             |retention_ms| format!("for {}", time::duration(retention_ms)),
         );
         remarks.push(format!(
@@ -174,9 +174,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
         ));
     }
     if !plan.irreversible.is_empty() {
-        remarks.push(
-            look.paint(Tone::Bad, &format!("nothing can undo, once begun: {}", plan.irreversible.join(", "))),
-        );
+        remarks.push(look.paint(Tone::Bad, &format!("irreversible once begun: {}", plan.irreversible.join(", "))));
     }
     remarks
 }
@@ -207,8 +205,8 @@ fn limits(limits: &Limits) -> Vec<String> {
             table.iter().map(|(kind, value)| format!("{kind} {}", kind.write(*value))).collect();
         (!shown.is_empty()).then(|| format!("{what}: {}", shown.join(", ")))
     };
-    let throttle = of("waits, other than usual, over", &limits.throttle);
-    let thresholds = of("is reverted on every node over", &limits.thresholds);
+    let throttle = of("pauses at its own limits", &limits.throttle);
+    let thresholds = of("is reverted on every node at its own thresholds", &limits.thresholds);
     throttle.into_iter().chain(thresholds).collect()
 }
 
@@ -231,10 +229,9 @@ fn footprint(footprint: Option<&Footprint>) -> String {
 fn basis(basis: &Basis) -> Option<String> {
     match basis {
         Basis::ByHand => None,
-        Basis::Nothing => Some(
-            "planned without a look at any database: tables may have any size, and any client may use them"
-                .to_owned(),
-        ),
+        Basis::Nothing => {
+            Some("planned without a database: tables may have any size, and any client may use them".to_owned())
+        }
         Basis::SchemaFile { file } => {
             Some(format!("planned against the schema in {file}, whatever the sizes of its tables"))
         }
@@ -242,7 +239,7 @@ fn basis(basis: &Basis) -> Option<String> {
             "planned against the database of {node} at version {version}; sizes are that engine's estimates"
         )),
         Basis::Database { node, version, is_complete: false } => Some(format!(
-            "planned against the database of {node} at version {version}, without what the changes on their way will make"
+            "planned against the database of {node} at version {version}, without the effects of unfinished changes"
         )),
     }
 }

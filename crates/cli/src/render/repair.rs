@@ -31,7 +31,7 @@ fn undo(difference: &Difference) -> String {
     let Difference { object, found, expected, .. } = difference;
     let holds_data = object.starts_with("table ") || object.starts_with("column ");
     match (found, expected) {
-        (Some(_), None) if holds_data => format!("drop {object} (what it holds is lost: look first)"),
+        (Some(_), None) if holds_data => format!("drop {object} (its data will be lost: check it first)"),
         (Some(_), None) => format!("drop {object}"),
         (found, Some(expected)) => {
             let verb = if found.is_some() { "change" } else { "make" };

@@ -35,7 +35,7 @@ pub(crate) fn session(view: &Session, look: Look, now: Timestamp) -> String {
     let (tone, owed) = owed(view);
     let understands = &session.compatibility.understands;
     let remaining = match (view.silent_since, view.remaining_ms) {
-        (Some(since), _) => look.paint(Tone::Bad, &format!("ran out {} ago", time::age(since, now))),
+        (Some(since), _) => look.paint(Tone::Bad, &format!("expired {} ago", time::age(since, now))),
         (None, Some(ms)) => format!("{} left", time::duration(ms)),
         (None, None) => "known to the leader only".to_owned(),
     };
@@ -65,7 +65,7 @@ pub(crate) fn session(view: &Session, look: Look, now: Timestamp) -> String {
 
 fn lease(view: &Session, now: Timestamp) -> (Tone, String) {
     match (view.silent_since, view.remaining_ms) {
-        (Some(since), _) => (Tone::Bad, format!("ran out {} ago", time::age(since, now))),
+        (Some(since), _) => (Tone::Bad, format!("expired {} ago", time::age(since, now))),
         (None, Some(ms)) => (Tone::Plain, time::duration(ms)),
         (None, None) => (Tone::Plain, "-".to_owned()),
     }

@@ -58,7 +58,7 @@ fn headline(cluster: &ClusterStatus, look: Look) -> String {
     let told = if cluster.settled.holds(cluster.announced_version) {
         String::new()
     } else {
-        format!(", clients are told to use version {}", cluster.announced_version)
+        format!(", version announced to clients: {}", cluster.announced_version)
     };
     format!(
         "cluster {} ({}): version {} settled{told}",
@@ -150,9 +150,7 @@ pub(crate) fn health(member: &Member) -> (Tone, String) {
 pub(crate) fn lag(member: &Member) -> Option<String> {
     match member.replication_lag_ms {
         Some(lag_ms) => Some(format!("{} behind its primary", time::duration(lag_ms))),
-        None if member.node.role == node::Role::Replica => {
-            Some("does not tell how far it is behind its primary".to_owned())
-        }
+        None if member.node.role == node::Role::Replica => Some("does not report its replication lag".to_owned()),
         None => None,
     }
 }

@@ -18,8 +18,8 @@ pub(crate) fn forward(step: &Step) -> String {
 /// What undoes the step.
 pub(crate) fn revert(step: &Step) -> (Tone, String) {
     match &step.revert {
-        None => (Tone::Bad, "IRREVERSIBLE: nothing undoes it".to_owned()),
-        Some(Action::Nothing) => (Tone::Faint, "nothing to undo".to_owned()),
+        None => (Tone::Bad, "IRREVERSIBLE: it has no revert".to_owned()),
+        Some(Action::Nothing) => (Tone::Faint, "nothing to revert".to_owned()),
         Some(revert) => (Tone::Plain, action(revert).join("\n")),
     }
 }
@@ -29,7 +29,7 @@ pub(crate) fn in_full(step: &Step) -> String {
     let proofs = |assertions: &[Assertion]| -> Vec<String> {
         assertions
             .iter()
-            .map(|one| format!("{} (no row may come of it):\n{}", one.name, one.violations_query))
+            .map(|one| format!("{} (must return no rows):\n{}", one.name, one.violations_query))
             .collect()
     };
     let texts = |action: &Action| match action {
@@ -42,7 +42,7 @@ pub(crate) fn in_full(step: &Step) -> String {
     let parts = [
         ("first proves", proofs(&step.preconditions)),
         ("runs", texts(&step.forward)),
-        ("is undone by", step.revert.as_ref().map_or_else(|| vec![revert(step).1], texts)),
+        ("is reverted by", step.revert.as_ref().map_or_else(|| vec![revert(step).1], texts)),
     ];
     let shown = parts.into_iter().flat_map(|(what, texts)| {
         texts.into_iter().map(move |text| format!("   {what}:\n      {}", text.trim().replace('\n', "\n      ")))
@@ -53,7 +53,7 @@ pub(crate) fn in_full(step: &Step) -> String {
 /// What clients have to do, or be able to do, for the step to settle.
 pub(crate) fn clients(step: &Step) -> String {
     let task = match step.phase {
-        Phase::SwitchWrites => "write both forms, then acknowledge",
+        Phase::SwitchWrites => "write the old and the new column or table, then acknowledge",
         Phase::SwitchReads => "read the new column or table, then acknowledge",
         Phase::Contract => "have stopped using the old column or table",
         Phase::Expand | Phase::Backfill | Phase::Validate => "acknowledge",

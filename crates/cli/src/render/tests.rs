@@ -168,7 +168,8 @@ fn status_without_a_quorum() {
 fn how_far_a_replica_is_behind_is_shown() {
     let mut members = sample::members(7);
     members[1].node.role = core_node::Role::Replica;
-    for (lag_ms, shown) in [(Some(12_300), "12s behind its primary"), (None, "does not tell how far it is behind")]
+    for (lag_ms, shown) in
+        [(Some(12_300), "12s behind its primary"), (None, "does not report its replication lag")]
     {
         members[1].replication_lag_ms = lag_ms;
         let lines = members_lines(&members);
@@ -269,7 +270,7 @@ fn a_list_of_sessions() {
     old.session.carries_on = true;
     old.silent_since = Some(ago(90));
     for text in [sessions(&[old.clone()], Look::PLAIN, NOW), session(&old, Look::PLAIN, NOW)] {
-        assert!(text.contains("ran out 90s ago") || text.contains("ran out 1m"), "{text}");
+        assert!(text.contains("expired 90s ago") || text.contains("expired 1m"), "{text}");
     }
     assert_eq!(sessions(&[], Look::PLAIN, NOW), "no live sessions");
 }

@@ -149,7 +149,7 @@ impl Client {
         read_exactly(OPERATION, "catalog", answer.catalog)
     }
 
-    /// A page of the audit trail, newest first.
+    /// A page of the audit log, newest first.
     ///
     /// # Errors
     ///

@@ -103,7 +103,7 @@ impl Client {
         Ok(LogIndex(self.call(call, message, send!(releases, assign_connections)).await?.message.revision))
     }
 
-    /// Lets one change pass the unknown connections that there are now; with `statements`, also the statement statistics.
+    /// Lets one change pass the current unknown connections; with `statements`, also the statement statistics.
     ///
     /// # Errors
     ///

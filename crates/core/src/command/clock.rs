@@ -34,7 +34,7 @@ pub(super) fn repair(state: &mut State, context: &mut Context<'_>, reason: &str)
 
 impl State {
     /// What was stamped while the time was ahead has just happened: what is kept for a while is kept for all of it from now on. The
-    /// audit trail keeps its times.
+    /// audit log keeps its times.
     fn set_stamps_back(&mut self, now: Timestamp) {
         let set_back = &mut |stamp: &mut Timestamp| *stamp = now.min(*stamp);
         self.cluster.iter_mut().for_each(|cluster| set_back(&mut cluster.created_at));

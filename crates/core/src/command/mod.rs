@@ -64,7 +64,7 @@ pub struct Stamped {
 /// Who asks for a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
-    /// For the audit trail, e.g. `deploy-bot` or `agent shard-1`.
+    /// For the audit log, e.g. `deploy-bot` or `agent shard-1`.
     pub name: String,
     /// What it may do.
     pub role: Role,
@@ -87,7 +87,7 @@ pub enum Command {
     },
     /// Makes a token with which somebody proves who they are.
     CreateToken {
-        /// Unique; the name of whoever shows it, in the audit trail.
+        /// Unique; the name of whoever shows it, in the audit log.
         name: String,
         /// What its holder may do.
         role: Role,
@@ -425,7 +425,7 @@ pub enum Command {
         /// Why; needed to ignore them.
         reason: String,
     },
-    /// An operator lets one change pass the unknown connections that there are now.
+    /// An operator lets one change pass the current unknown connections.
     OverrideConnections {
         /// Name of the change.
         change: String,

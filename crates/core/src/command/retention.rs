@@ -1,4 +1,4 @@
-//! Retention: the old form is kept for a while after clients have left it. The state knows the time by stamps only, so somebody has
+//! Retention: the old column or table is kept for a while after clients have left it. The state knows the time by stamps only, so somebody has
 //! to say when the time has come: the leader does, and is wrong when its stamp is too early.
 
 use super::Reply;

@@ -21,7 +21,7 @@ pub enum Action {
     RepairClock,
     #[display("repair the cluster's clock, which was {seconds} s ahead")]
     SetClockBack { seconds: u64 },
-    #[display("say that a time has come")]
+    #[display("report that a timer is due")]
     Wake,
 
     #[display("issue a join token")]

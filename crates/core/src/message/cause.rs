@@ -22,7 +22,7 @@ pub enum Cause {
         )
     )]
     Approval { step: String, need: ApprovalNeed, is_unseen: bool },
-    #[display("the old form is kept for {} after clients left it", duration(retention_ms))]
+    #[display("the old column or table is kept for {} after clients left it", duration(retention_ms))]
     Retention { retention_ms: u64 },
     #[display("the hidden column or table is kept for {}, so that a rollback is quick", duration(retention_ms))]
     Housekeeping { retention_ms: u64 },
@@ -37,9 +37,9 @@ pub enum Cause {
     Drifted { drift: Drift },
     #[display("quarantined: {reason}")]
     Quarantined { reason: String },
-    #[display("took the place of a node, and catches up")]
+    #[display("replaces a node, and is catching up")]
     Replacing,
-    #[display("has not said whether it is ready")]
+    #[display("has not reported whether it is ready")]
     NotReported,
     #[display("{}", obstacles.join("; "))]
     NotReady { obstacles: Vec<String> },
@@ -57,7 +57,7 @@ pub enum Cause {
     NotReplicated,
     #[display("has not reverted yet")]
     NotReverted,
-    #[display("took the place of a node, and has not reverted yet")]
+    #[display("replaces a node, and has not reverted yet")]
     ReplacementNotReverted,
     #[display("cannot revert, keeps trying: {failure}")]
     CannotRevert { failure: Reason },
@@ -70,15 +70,15 @@ pub enum Cause {
 
     #[display("cannot go on: {problem}")]
     Incompatible { problem: Incompatibility },
-    #[display("cannot go on: it cannot be told of another version")]
+    #[display("cannot go on: it cannot be notified of another version")]
     CannotBeNotified,
     #[display("has not acknowledged version {version}")]
     NotAcknowledged { version: Version },
     #[display("has not stepped back from version {version}")]
     NotSteppedBack { version: Version },
-    #[display("being evicted by {by}{}", only_if(expires, "; gone when its lease has run out"))]
+    #[display("being evicted by {by}{}", only_if(expires, "; gone when its lease has expired"))]
     Evicting { by: String, expires: bool },
-    #[display("{cause}; has not been heard of, and carries on without a lease")]
+    #[display("{cause}; has not been heard from, and carries on without a lease")]
     Silent { cause: Box<Cause> },
 
     #[display("{}, and {problem}", alive(*liveness))]
@@ -123,7 +123,7 @@ pub enum ApprovalNeed {
     Stated { reason: String },
     #[display("it cannot be reverted")]
     Irreversible,
-    #[display("it takes the old form away")]
+    #[display("it removes the old column or table")]
     Contract,
     #[display("a second person must agree")]
     SecondPerson,
@@ -143,7 +143,7 @@ pub enum Objection {
     Release { release: ReleaseName, liveness: Liveness },
     #[display("{node} (its replica)")]
     Replica { node: String },
-    #[display("the old form is kept for {} after clients left it", duration(retention_ms))]
+    #[display("the old column or table is kept for {} after clients left it", duration(retention_ms))]
     Retention { retention_ms: u64 },
     #[display("later changes are built on top of it: {}", listed(changes))]
     Dependents { changes: Vec<String> },

@@ -26,7 +26,7 @@ pub enum Flaw {
     StepCount { steps: usize },
     #[display("the name of its file has 1 to {FILE_BYTES_MAX} bytes")]
     FileName,
-    #[display("the hash of its file is no SHA-256 in lower-case hex")]
+    #[display("the hash of its file is not a SHA-256 in lower-case hex")]
     FileHash,
     #[display("`{reading}` cannot throttle: work does not wait for it; make it a threshold")]
     CannotThrottle { reading: Kind },
@@ -70,7 +70,7 @@ pub enum Flaw {
     #[display("{owner} has {SESSIONS_PER_OWNER_MAX} sessions already; close some, or use another token")]
     TooManySessions { owner: String },
     #[display(
-        "the {sessions} sessions of {owner} take {} MiB, which is all that they may; close some, use another token, or set \
+        "the {sessions} sessions of {owner} take {} MiB, which is their limit; close some, use another token, or set \
          `knows_up_to` and leave out the changes up to there",
         BYTES_PER_OWNER_MAX / (1024 * 1024)
     )]
@@ -113,7 +113,7 @@ pub enum TextFlaw {
         only_if(is_sql, "; in SQL, write it as an expression, e.g. chr(27)")
     )]
     ControlCharacter { code: u32, is_sql: bool },
-    #[display("has more than {depth_max} comments within each other")]
+    #[display("has more than {depth_max} levels of nested comments")]
     NestedComments { depth_max: usize },
     #[display("begins with `-`, as the options of commands do")]
     LeadingDash,

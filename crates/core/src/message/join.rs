@@ -53,7 +53,9 @@ pub enum JoinProblem {
     AgentNameTaken { agent: String },
     #[display("its agent already has {NODES_PER_AGENT_MAX} nodes; start another agent")]
     AgentFull,
-    #[display("the primary that it follows is no node of this cluster; let the agent of its primary join first")]
+    #[display(
+        "the primary that it follows is not a node of this cluster; let the agent of its primary join first"
+    )]
     PrimaryUnknown,
     #[display(
         "its database is already served by node {node}; remove that node first, or if this is a copy, give it an id of its own \

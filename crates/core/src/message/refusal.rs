@@ -18,19 +18,18 @@ pub enum Refusal {
     NotBootstrapped,
     #[error("this is already cluster {cluster_id}; start the agent with a join token instead of `bootstrap`")]
     AlreadyBootstrapped { cluster_id: String },
-    #[error("there is no change named `{name}`; `lockstep change list` shows those there are")]
+    #[error("there is no change named `{name}`; `lockstep change list` shows all")]
     UnknownChange { name: String },
-    #[error("there is no node named `{name}`; `lockstep node list` shows those there are")]
+    #[error("there is no node named `{name}`; `lockstep node list` shows all")]
     UnknownNode { name: String },
-    #[error("there is no agent named `{name}`; `lockstep node list` shows those there are")]
+    #[error("there is no agent named `{name}`; `lockstep node list` shows all")]
     UnknownAgent { name: String },
-    #[error("session {session} is not (any more) a live session; open a new one")]
+    #[error("session {session} is not a live session; open a new one")]
     UnknownSession { session: SessionId },
     #[error("the name `{name}` is taken by another {what}; choose another one")]
     NameTaken { what: Named, name: String },
     #[error(
-        "{file} (SHA-256 {sha256}) is not what change `{name}` was made of: that was {known_file} (SHA-256 {known_sha256}), and no \
-         database would be told of the edit; put its old text back, and write what is still to be done into a new file"
+        "{file} (SHA-256 {sha256}) is not what change `{name}` was made of: that was {known_file} (SHA-256 {known_sha256}), and the edit would reach no database; restore its old text, and put the remaining statements into a new file"
     )]
     SourceDiffers { name: String, file: String, sha256: String, known_file: String, known_sha256: String },
     #[error("`{subject}` is for {found}, but this is a cluster of {expected} databases")]
@@ -49,7 +48,7 @@ pub enum Refusal {
     InvalidSession { client: String, problem: Flaw },
     #[error("node `{node}` may not join: {problem}")]
     JoinRefused { node: String, problem: JoinProblem },
-    #[error("{actor} may not {action}: that takes the role {needed}, and it has the role {role}")]
+    #[error("{actor} may not {action}: that needs the role {needed}, and it has the role {role}")]
     Denied { actor: String, action: Action, role: Role, needed: Role },
     #[error("{actor} submitted change `{change}` and cannot approve it: somebody else must")]
     SecondPersonNeeded { actor: String, change: String },
@@ -61,7 +60,7 @@ pub enum Refusal {
     InvalidText { field: String, problem: TextFlaw },
     #[error("the reason to {action} is too long; write at most {bytes_max} bytes")]
     ReasonTooLong { action: Action, bytes_max: usize },
-    #[error("to {action}, give a reason: it goes into the audit trail")]
+    #[error("to {action}, give a reason: it goes into the audit log")]
     ReasonMissing { action: Action },
     #[error("to {action} would pass a gate that waits for {}; repeat with force to override", listed(blockers))]
     NeedsForce { action: Action, blockers: Vec<Objection> },
@@ -75,7 +74,7 @@ pub enum Refusal {
     UnknownAnnouncement { session: SessionId, revision: LogIndex, newest: LogIndex },
     #[error("session {session} moved since the lease keeper looked; it does not expire")]
     ExpiryVoid { session: SessionId },
-    #[error("no time has come that the cluster waits for")]
+    #[error("no timer is due")]
     NotDue { due_at: Option<Timestamp> },
     #[error("session {session} is being evicted by {by}: {reason}; stop using it")]
     SessionEvicting { session: SessionId, by: String, reason: String },

@@ -27,11 +27,11 @@ pub enum Remedy<'a> {
     )]
     FixOrAccept { change: &'a str },
 
-    #[display("start an agent, or see `lockstep node list` for what keeps those there are from being active")]
+    #[display("start an agent, or see in `lockstep node list` why no node is active")]
     StartAgent,
     #[display("lockstep node show {node}")]
     ShowNode { node: &'a str },
-    #[display("see that the replication of its server runs; lockstep node show {node}")]
+    #[display("check that its server is replicating; lockstep node show {node}")]
     CheckReplication { node: &'a str },
     #[display("{}", remedies.join("; "))]
     Reported { remedies: Vec<String> },

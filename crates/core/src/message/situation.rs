@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Situation {
-    #[display("it was set before")]
+    #[display("already set")]
     AlreadySet,
     #[display("it is not ahead of the clocks of most agents")]
     ClockNotAhead,
@@ -22,7 +22,7 @@ pub enum Situation {
     #[display("{doubt}; lockstep cluster why says what to do")]
     Unproved { doubt: Doubt },
 
-    #[display("nobody would be left to go on; let another node join and become active first")]
+    #[display("no active node would be left; let another node join and become active first")]
     LastNode,
     #[display("{node} must catch up first; lockstep node show {node} says why it has not")]
     MustCatchUp { node: String },
@@ -47,15 +47,15 @@ pub enum Situation {
     Ended { ending: Ending },
     #[display("{ending}; {}lockstep change retry {change} runs it again", only_if(later, "once that is done, "))]
     NeedsRetry { ending: Ending, change: String, later: bool },
-    #[display("{ending}, nothing of it is left to pause")]
+    #[display("{ending}, so there is nothing to pause")]
     NothingToPause { ending: Ending },
     #[display("{ending}; nothing of it is in effect")]
     NothingInEffect { ending: Ending },
-    #[display("{ending}; submit what is left of it as a change of its own")]
+    #[display("{ending}; submit the rest as a new change")]
     RestNeedsOwnChange { ending: Ending },
-    #[display("{ending}; submit what is to be undone as a change of its own")]
+    #[display("{ending}; to reverse it, submit a new change")]
     UndoNeedsOwnChange { ending: Ending },
-    #[display("it has settled; lockstep change rollback {change} --reason ... undoes it")]
+    #[display("it has settled; lockstep change rollback {change} --reason ... reverts it")]
     NeedsRollback { change: String },
 
     #[display("it has no step of that name")]
@@ -69,7 +69,7 @@ pub enum Situation {
     #[display("step {step} waits for approval; lockstep change approve {change} gives it")]
     AwaitsApproval { change: String, step: String },
 
-    #[display("it was paused by {by} ({hold}): {reason}")]
+    #[display("already paused by {by} ({hold}): {reason}")]
     AlreadyPaused { hold: String, by: String, reason: Reason },
     #[display("it is not paused")]
     NotPaused,
@@ -80,9 +80,9 @@ pub enum Situation {
 
     #[display("none of its steps is in flight")]
     NothingInFlight,
-    #[display("it goes on by itself; lockstep cluster why says what it waits for")]
+    #[display("it continues by itself; lockstep cluster why shows what it waits for")]
     GoesOn,
-    #[display("every node holds its version, only clients are waited for")]
+    #[display("every node has its version, and it waits only for clients")]
     AwaitsClients,
     #[display("its step in flight can be reverted: lockstep change cancel {change} --reason ...")]
     Reversible { change: String },
@@ -92,14 +92,14 @@ pub enum Situation {
     )]
     Irreversible { change: String },
     #[display(
-        "{doubt}, so undoing its step could drop what is in use; to leave the databases as they are: lockstep change accept \
+        "{doubt}, so reverting its step could drop what is in use; to leave the databases as they are: lockstep change accept \
          {change} --reason ..."
     )]
     RevertUnsafe { doubt: Doubt, change: String },
 
     #[display("none of its steps has settled; lockstep change cancel {change} --reason ... stops it")]
     NothingSettled { change: String },
-    #[display("{doubt}, so undoing it could drop what is in use; lockstep cluster why says what to do")]
+    #[display("{doubt}, so rolling it back could drop what is in use; lockstep cluster why says what to do")]
     RollbackUnsafe { doubt: Doubt },
     #[display(
         "later changes are built on top of it: {}; to roll them back, too: lockstep change rollback {change} --cascade --reason \
@@ -108,15 +108,13 @@ pub enum Situation {
     )]
     HasDependents { change: String, dependents: Vec<String> },
     #[display(
-        "step {step} has no revert; an administrator can undo the other steps: lockstep change rollback {change} --force \
+        "step {step} has no revert; an administrator can revert the other steps: lockstep change rollback {change} --force \
          --reason ..."
     )]
     StepLacksRevert { change: String, step: String },
-    #[display("none of its steps has a revert; submit what is to be undone as a change of its own")]
+    #[display("none of its steps has a revert; to reverse it, submit a new change")]
     NoReverts,
-    #[display(
-        "change {by} has been built on top of its settled steps; submit what is left of it as a change of its own"
-    )]
+    #[display("change {by} has been built on top of its settled steps; submit the rest as a new change")]
     BuiltUpon { by: String },
 }
 

@@ -15,8 +15,8 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         why                          | users/expand reverting: shard-1: cannot revert, keeps trying: disk full; shard-2: cannot revert, keeps trying: disk full // orders/expand queued: users: is before it: step expand is reverting
         remedies                     | users/expand reverting: shard-1: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is); shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is) // orders/expand queued: users: lockstep change show users
         cancel users                 | ok
-        as client: accept users      | no: client may not accept change users as it is: that takes the role operator, and it has the role client
-        accept users no-reason       | no: to accept change users as it is, give a reason: it goes into the audit trail
+        as client: accept users      | no: client may not accept change users as it is: that needs the role operator, and it has the role client
+        accept users no-reason       | no: to accept change users as it is, give a reason: it goes into the audit log
         accept users                 | ok; v1 -> accepting
         audit                        | operator: accept change users as it is [because] overrode [shard-1 (cannot revert, keeps trying: disk full), shard-2 (cannot revert, keeps trying: disk full)]
         accept users                 | no change: it is being accepted as it is by operator: because
@@ -28,8 +28,8 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         status users                 | accepted: expand accepted v1, backfill cancelled
         all ready v2                 | ok; v2 -> executing
         all executed v2              | ok; v2 -> settling; clients are told v2; v2 -> settled
-        rollback users               | no: change `users` cannot be rolled back: step expand was accepted as it is by operator: because; submit what is to be undone as a change of its own
-        retry users                  | no: cannot retry change users: step expand was accepted as it is by operator: because; submit what is left of it as a change of its own
+        rollback users               | no: change `users` cannot be rolled back: step expand was accepted as it is by operator: because; to reverse it, submit a new change
+        retry users                  | no: cannot retry change users: step expand was accepted as it is by operator: because; submit the rest as a new change
         status orders                | settled: expand settled v2
         "#,
     );
@@ -113,7 +113,7 @@ fn clients_step_back_before_a_step_is_accepted_that_they_were_told_of() {
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         all executed v1     | ok; v1 -> settling; clients are told v1
-        accept users        | no: cannot accept change users as it is: every node holds its version, only clients are waited for
+        accept users        | no: cannot accept change users as it is: every node has its version, and it waits only for clients
         cancel users        | ok; v1 -> reverting; clients are told v0
         accept users        | ok; v1 -> accepting
         reverted shard-1 v1 | no: the report of node `shard-1` on version 1 is out of date: clients may still be using the version

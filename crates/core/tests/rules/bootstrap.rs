@@ -21,8 +21,8 @@ fn nothing_works_before_the_cluster_is_there() {
 fn a_cluster_is_made_once_by_an_agent_with_an_untouched_database() {
     check(
         r#"
-        as client: bootstrap shard-1   | no: client may not bootstrap cluster c1: that takes the role agent, and it has the role client
-        as operator: bootstrap shard-1 | no: operator may not bootstrap cluster c1: that takes the role agent, and it has the role operator
+        as client: bootstrap shard-1   | no: client may not bootstrap cluster c1: that needs the role agent, and it has the role client
+        as operator: bootstrap shard-1 | no: operator may not bootstrap cluster c1: that needs the role agent, and it has the role operator
         bootstrap shard-1 at v1        | no: node `shard-1` may not join: its database's ledger is at version 1, which is not in this cluster's version log; restore the database that belongs to this cluster, or point the agent at another one
         bootstrap shard-1 id 5         | no: node `shard-1` may not join: its id 5 would be given again at log index 5; bootstrap with an id that is not above the log's present index
         bootstrap shard-1              | ok

@@ -11,7 +11,7 @@ fn a_breach_while_executing_reverts_on_every_node_and_its_reason_stays() {
         breach shard-2 v1                                        | no: the report of node `shard-2` on version 1 is out of date: the step is not confirmed
         all ready v1                                             | ok; v1 -> executing
         executed shard-1 v1                                      | ok
-        as client: breach shard-2 v1                             | no: client may not report for a node: that takes the role agent, and it has the role client
+        as client: breach shard-2 v1                             | no: client may not report for a node: that needs the role agent, and it has the role client
         breach shard-2 v1                                        | ok; v1 -> reverting
         # Another node, and the same one that has had no answer.
         breach shard-3 v1                                        | no: the report of node `shard-3` on version 1 is out of date: the step is being reverted already
@@ -57,7 +57,7 @@ fn only_a_node_that_counts_is_believed_and_only_on_the_version_in_flight() {
         join shard-3        | ok
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
-        breach shard-9 v1   | no: there is no node named `#999`; `lockstep node list` shows those there are
+        breach shard-9 v1   | no: there is no node named `#999`; `lockstep node list` shows all
         breach shard-3 v1   | no: the report of node `shard-3` on version 1 is out of date: the node is not active
         breach shard-1 v2   | no: the report of node `shard-1` on version 2 is out of date: the version is not in flight
         lost shard-2        | ok; shard-2 quarantined

@@ -13,9 +13,9 @@ fn a_queued_change_is_cancelled_at_once() {
         audit                         | operator: cancel change orders [because] overrode []
         status orders                 | cancelled: expand cancelled, backfill cancelled
         cancel orders                 | no change: it was cancelled
-        as client: cancel users       | no: client may not cancel change users: that takes the role operator, and it has the role client
-        cancel users no-reason        | no: to cancel change users, give a reason: it goes into the audit trail
-        cancel nothing                | no: there is no change named `nothing`; `lockstep change list` shows those there are
+        as client: cancel users       | no: client may not cancel change users: that needs the role operator, and it has the role client
+        cancel users no-reason        | no: to cancel change users, give a reason: it goes into the audit log
+        cancel nothing                | no: there is no change named `nothing`; `lockstep change list` shows all
         "#,
     );
 }

@@ -20,19 +20,19 @@ fn a_repair_takes_an_operator_and_a_reason_and_what_is_kept_is_kept_from_then_on
         pass v2                                                 | ok; v2 -> settling; clients are told v2; v2 -> settled
         token t2                                                | ok
         back 90000                                              | 
-        repair-clock no-reason                                  | no: to repair the cluster's clock, give a reason: it goes into the audit trail
+        repair-clock no-reason                                  | no: to repair the cluster's clock, give a reason: it goes into the audit log
         repair-clock                                            | ok
         repair-clock                                            | no: cannot repair the cluster's clock: it is not ahead of the clocks of most agents
         join shard-2 token t2                                   | no: node `shard-2` may not join: the cluster has not issued its join token; get a new one with `lockstep cluster join-token`
         wait 590                                                | 
-        wake                                                    | no: no time has come that the cluster waits for
+        wake                                                    | no: no timer is due
         wait 10                                                 | 
         wake                                                    | ok; v3 -> preparing
         "#,
     );
 }
 
-/// Every stamp of the state but those of the audit trail, whatever it is called.
+/// Every stamp of the state but those of the audit log, whatever it is called.
 fn stamps<'a>(value: &'a mut Value, found: &mut Vec<&'a mut Value>) {
     const NAMES: [&str; 8] =
         ["at", "since", "clock", "created_at", "joined_at", "opened_at", "submitted_at", "used_at"];

@@ -56,7 +56,7 @@ fn steps_on_one_table_are_executed_one_after_the_other_and_prepared_again() {
         why mail                         | mail/expand preparing: name: is working on the same table: step expand is executing
         ready shard-2 v1                 | no: the report of node `shard-2` on version 1 is out of date: the step is not being prepared
         all executed v2                  | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why mail                         | mail/expand preparing: shard-1: has not said whether it is ready; shard-2: has not said whether it is ready
+        why mail                         | mail/expand preparing: shard-1: has not reported whether it is ready; shard-2: has not reported whether it is ready
         pass v1                          | ok; v1 -> settling; clients are told v2; v1 -> settled
         "#,
     );

@@ -14,7 +14,7 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         why                           | users/expand awaiting_approval: users: step expand needs an operator's approval: its plan asks for that
         remedies                      | users/expand awaiting_approval: users: lockstep change approve users
         approve users                 | ok; v1 -> preparing
-        why                           | users/expand preparing: shard-1: has not said whether it is ready; shard-2: has not said whether it is ready
+        why                           | users/expand preparing: shard-1: has not reported whether it is ready; shard-2: has not reported whether it is ready
         remedies                      | users/expand preparing: shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         notready shard-1 v1 lock_held | ok
         notready shard-2 v1           | ok
@@ -30,7 +30,7 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         why                           | users/expand reverting: shop/a: has not stepped back from version 1; shard-1: has not reverted yet; shard-2: has not reverted yet
         remedies                      | users/expand reverting: shop/a: see the log of shop/a; if it will not move, an administrator can: lockstep session evict 5 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         evict shop/a                  | ok
-        why                           | users/expand reverting: shop/a: being evicted by admin; gone when its lease has run out; shard-1: has not reverted yet; shard-2: has not reverted yet
+        why                           | users/expand reverting: shop/a: being evicted by admin; gone when its lease has expired; shard-1: has not reverted yet; shard-2: has not reverted yet
         expire shop/a                 | ok; session gone
         why                           | users/expand reverting: shard-1: has not reverted yet; shard-2: has not reverted yet
         reverted shard-1 v1           | ok
@@ -103,9 +103,9 @@ fn an_obstacle_of_each_kind_is_shown_at_once() {
         pause users             | ok
         lost shard-3            | ok; shard-3 quarantined
         notready shard-1 v1 lag | ok
-        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: quarantined: it was restored; shard-1: lag on users; shard-2: has not said whether it is ready; shop/old: cannot go on: it does not understand change users
+        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: quarantined: it was restored; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it does not understand change users
         join shard-3 replace    | ok; #5 removed
-        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: took the place of a node, and catches up; shard-1: lag on users; shard-2: has not said whether it is ready; shop/old: cannot go on: it does not understand change users
+        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: replaces a node, and is catching up; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it does not understand change users
         "#,
     );
 }
@@ -117,8 +117,8 @@ fn a_change_behind_another_one_says_which_that_is() {
         cluster 1            | shard-1 v0
         submit users expand  | ok; v1 -> preparing
         submit orders expand | ok
-        why                  | users/expand preparing: shard-1: has not said whether it is ready // orders/expand queued: users: is before it: step expand is preparing
-        why users            | users/expand preparing: shard-1: has not said whether it is ready
+        why                  | users/expand preparing: shard-1: has not reported whether it is ready // orders/expand queued: users: is before it: step expand is preparing
+        why users            | users/expand preparing: shard-1: has not reported whether it is ready
         why orders           | orders/expand queued: users: is before it: step expand is preparing
         remedies orders      | orders/expand queued: users: lockstep change show users
         cancel users         | ok; v1 -> reverting; v1 -> reverted; v2 -> preparing

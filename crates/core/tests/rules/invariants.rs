@@ -304,7 +304,7 @@ fn bookkeeping(state: &State) -> Result<(), Broken> {
         *owner = owner.with(session);
     }
     require!(usage == *state.session_usage(), "sessions take {usage:?}, and {:?} is known", state.session_usage());
-    require!(state.audit().iter().map(|record| record.index).is_sorted(), "9: the audit trail is out of order");
+    require!(state.audit().iter().map(|record| record.index).is_sorted(), "9: the audit log is out of order");
     if state.applied().0.is_multiple_of(16) {
         let stored = serde_json::to_value(state).map_err(|error| error.to_string())?;
         let requests = stored["requests"].as_object().map_or(0, serde_json::Map::len);

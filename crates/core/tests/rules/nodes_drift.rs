@@ -7,8 +7,8 @@ fn a_quarantined_node_stops_every_move_forward() {
     check(
         r#"
         cluster 2               | shard-1 v0, shard-2 v0
-        as client: lost shard-2 | no: client may not report for a node: that takes the role agent, and it has the role client
-        lost shard-9            | no: there is no node named `#999`; `lockstep node list` shows those there are
+        as client: lost shard-2 | no: client may not report for a node: that needs the role agent, and it has the role client
+        lost shard-9            | no: there is no node named `#999`; `lockstep node list` shows all
         lost shard-2            | ok; shard-2 quarantined
         submit users expand     | ok
         why                     | users/expand queued: shard-2: quarantined: it was restored
@@ -37,7 +37,7 @@ fn drift_blocks_the_changes_that_use_the_object_and_no_others() {
         pass v2                                | ok; v2 -> settling; clients are told v2; v2 -> settled
         drift shard-2 schema s9 in stray       | ok; shard-2 drifted
         # It was ready for another definition.
-        why                                    | users/expand preparing: shard-2: has not said whether it is ready
+        why                                    | users/expand preparing: shard-2: has not reported whether it is ready
         pass v1                                | ok; v1 -> settling; clients are told v2; v1 -> settled
         submit unknown expand                  | ok
         why                                    | unknown/expand queued: shard-2: drift in stray
@@ -56,7 +56,7 @@ fn a_node_that_comes_back_says_again_whether_it_is_ready() {
         lost shard-2        | ok; shard-2 quarantined
         caughtup shard-2 v0 | ok; shard-2 active
         ready shard-1 v1    | ok
-        why                 | users/expand preparing: shard-2: has not said whether it is ready
+        why                 | users/expand preparing: shard-2: has not reported whether it is ready
         ready shard-2 v1    | ok; v1 -> executing
         "#,
     );
@@ -124,10 +124,10 @@ fn the_last_node_that_counts_stays_even_when_quarantined() {
         all ready v1         | ok; v1 -> executing
         all executed v1      | ok; v1 -> settling; clients are told v1
         lost shard-1         | ok; shard-1 quarantined
-        remove shard-2 force | no: cannot remove node shard-2: nobody would be left to go on; let another node join and become active first
+        remove shard-2 force | no: cannot remove node shard-2: no active node would be left; let another node join and become active first
         lost shard-2         | ok; shard-2 quarantined
         remove shard-2 force | ok; shard-2 removed
-        remove shard-1 force | no: cannot remove node shard-1: nobody would be left to go on; let another node join and become active first
+        remove shard-1 force | no: cannot remove node shard-1: no active node would be left; let another node join and become active first
         ack shop/a v1        | ok
         why                  | users/expand settling: cluster: it has no active node; shard-1: quarantined: it was restored
         caughtup shard-1 v1  | ok; shard-1 active; v1 -> settled
@@ -176,9 +176,9 @@ fn a_schema_is_accepted_once_every_node_has_it() {
         pass v1                                | ok; v1 -> settling; clients are told v1; v1 -> settled
         accept-node shard-1                    | no change: it has the expected schema
         drift shard-1 schema s9 in users,stray | ok; shard-1 drifted
-        as client: accept-node shard-1         | no: client may not accept the schema of node shard-1: that takes the role operator, and it has the role client
-        accept-node shard-1 no-reason          | no: to accept the schema of node shard-1, give a reason: it goes into the audit trail
-        accept-node shard-7                    | no: there is no node named `shard-7`; `lockstep node list` shows those there are
+        as client: accept-node shard-1         | no: client may not accept the schema of node shard-1: that needs the role operator, and it has the role client
+        accept-node shard-1 no-reason          | no: to accept the schema of node shard-1, give a reason: it goes into the audit log
+        accept-node shard-7                    | no: there is no node named `shard-7`; `lockstep node list` shows all
         accept-node shard-1                    | no: cannot accept the schema of node shard-1: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-2 schema s8                | ok; shard-2 drifted
         accept-node shard-1                    | no: cannot accept the schema of node shard-1: the definition of stray, users is not the same on shard-2; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)

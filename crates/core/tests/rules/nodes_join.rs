@@ -8,8 +8,8 @@ fn joining_takes_a_token() {
         r#"
         cluster 1                | shard-1 v0
         join shard-2 token other | no: node `shard-2` may not join: the cluster has not issued its join token; get a new one with `lockstep cluster join-token`
-        as client: token t2      | no: client may not issue a join token: that takes the role admin, and it has the role client
-        as agent: token t2       | no: agent may not issue a join token: that takes the role admin, and it has the role agent
+        as client: token t2      | no: client may not issue a join token: that needs the role admin, and it has the role client
+        as agent: token t2       | no: agent may not issue a join token: that needs the role admin, and it has the role agent
         token t2 for 10          | ok
         join shard-2 token t2    | ok
         wait 10                  | 
@@ -53,12 +53,12 @@ fn a_node_counts_once_it_has_caught_up() {
         ready shard-2 v2               | no: the report of node `shard-2` on version 2 is out of date: the node is not active
         executed shard-2 v2            | no: the report of node `shard-2` on version 2 is out of date: the node is not active
         caughtup shard-2 v0            | no: the report of node `shard-2` on version 0 is out of date: it lacks version 1
-        as client: caughtup shard-2 v1 | no: client may not report for a node: that takes the role agent, and it has the role client
-        caughtup shard-9 v1            | no: there is no node named `#999`; `lockstep node list` shows those there are
+        as client: caughtup shard-2 v1 | no: client may not report for a node: that needs the role agent, and it has the role client
+        caughtup shard-9 v1            | no: there is no node named `#999`; `lockstep node list` shows all
         caughtup shard-2 v1            | ok; shard-2 active
         caughtup shard-2 v1            | ok
         ready shard-1 v2               | ok
-        why                            | users/backfill preparing: shard-2: has not said whether it is ready
+        why                            | users/backfill preparing: shard-2: has not reported whether it is ready
         "#,
     );
 }
@@ -132,16 +132,16 @@ fn a_replaced_node_holds_every_gate() {
         audit                | agent: add node shard-2 as #7 in place of #3 [] overrode []
         nodes                | shard-1 v0, shard-2 v0 (replaces)
         ready shard-1 v1     | ok
-        why                  | users/expand preparing: shard-2: took the place of a node, and catches up
+        why                  | users/expand preparing: shard-2: replaces a node, and is catching up
         caughtup shard-2 v0  | ok; shard-2 active
         ready shard-2 v1     | ok; v1 -> executing
         executed shard-1 v1  | ok
         join shard-2 replace | ok; #7 removed
-        why                  | users/expand executing: shard-2: took the place of a node, and catches up
+        why                  | users/expand executing: shard-2: replaces a node, and is catching up
         caughtup shard-2 v1  | ok; shard-2 active; v1 -> settling; clients are told v1
         join shard-2 replace | ok; #12 removed
         ack shop/a v1        | ok
-        why                  | users/expand settling: shard-2: took the place of a node, and catches up
+        why                  | users/expand settling: shard-2: replaces a node, and is catching up
         caughtup shard-2 v1  | ok; shard-2 active; v1 -> settled
         "#,
     );
@@ -163,9 +163,9 @@ fn a_replaced_node_is_waited_for_while_reverting() {
         reverted shard-2 v2           | ok
         join shard-2 replace at v2    | ok; #3 removed
         reverted shard-1 v2           | ok
-        why                           | orders/expand reverting: shard-2: took the place of a node, and has not reverted yet
+        why                           | orders/expand reverting: shard-2: replaces a node, and has not reverted yet
         reverted shard-2 v2           | no: the report of node `shard-2` on version 2 is out of date: the node is not active
-        remove shard-2                | no: to remove node shard-2 would pass a gate that waits for shard-2 (took the place of a node, and has not reverted yet); repeat with force to override
+        remove shard-2                | no: to remove node shard-2 would pass a gate that waits for shard-2 (replaces a node, and has not reverted yet); repeat with force to override
         caughtup shard-2 v1           | ok; shard-2 active
         reverted shard-2 v2           | ok; v2 -> reverted
         status orders                 | reverted: expand reverted v2
@@ -209,7 +209,7 @@ fn the_last_node_can_be_replaced_and_nothing_moves_meanwhile() {
         submit users expand  | ok; v1 -> preparing
         all ready v1         | ok; v1 -> executing
         join shard-1 replace | ok; #1 removed
-        why                  | users/expand executing: cluster: it has no active node; shard-1: took the place of a node, and catches up
+        why                  | users/expand executing: cluster: it has no active node; shard-1: replaces a node, and is catching up
         executed shard-1 v1  | no: the report of node `shard-1` on version 1 is out of date: the node is not active
         caughtup shard-1 v0  | ok; shard-1 active
         executed shard-1 v1  | ok; v1 -> settling; clients are told v1; v1 -> settled
@@ -222,17 +222,17 @@ fn removing_takes_an_operator_a_reason_and_force_when_a_gate_waits() {
     check(
         r#"
         cluster 2                      | shard-1 v0, shard-2 v0
-        as client: remove shard-2      | no: client may not remove node shard-2: that takes the role admin, and it has the role client
-        as agent: remove shard-2       | no: agent may not remove node shard-2: that takes the role admin, and it has the role agent
-        remove shard-2 no-reason       | no: to remove node shard-2, give a reason: it goes into the audit trail
-        remove shard-9                 | no: there is no node named `shard-9`; `lockstep node list` shows those there are
+        as client: remove shard-2      | no: client may not remove node shard-2: that needs the role admin, and it has the role client
+        as agent: remove shard-2       | no: agent may not remove node shard-2: that needs the role admin, and it has the role agent
+        remove shard-2 no-reason       | no: to remove node shard-2, give a reason: it goes into the audit log
+        remove shard-9                 | no: there is no node named `shard-9`; `lockstep node list` shows all
         submit users expand            | ok; v1 -> preparing
         ready shard-1 v1               | ok
-        remove shard-2                 | no: to remove node shard-2 would pass a gate that waits for shard-2 (has not said whether it is ready); repeat with force to override
-        remove shard-2 force no-reason | no: to remove node shard-2, give a reason: it goes into the audit trail
+        remove shard-2                 | no: to remove node shard-2 would pass a gate that waits for shard-2 (has not reported whether it is ready); repeat with force to override
+        remove shard-2 force no-reason | no: to remove node shard-2, give a reason: it goes into the audit log
         remove shard-2 force           | ok; shard-2 removed; v1 -> executing
-        audit                          | admin: remove node shard-2 [because] overrode [shard-2 (has not said whether it is ready)]
-        remove shard-1 force           | no: cannot remove node shard-1: nobody would be left to go on; let another node join and become active first
+        audit                          | admin: remove node shard-2 [because] overrode [shard-2 (has not reported whether it is ready)]
+        remove shard-1 force           | no: cannot remove node shard-1: no active node would be left; let another node join and become active first
         "#,
     );
 }
@@ -283,8 +283,8 @@ fn an_agent_may_move() {
         r#"
         cluster 1                 | shard-1 v0
         move shard-1              | ok
-        as operator: move shard-1 | no: operator may not move an agent: that takes the role agent, and it has the role operator
-        move shard-9              | no: there is no agent named `#999`; `lockstep node list` shows those there are
+        as operator: move shard-1 | no: operator may not move an agent: that needs the role agent, and it has the role operator
+        move shard-9              | no: there is no agent named `#999`; `lockstep node list` shows all
         "#,
     );
 }
@@ -295,7 +295,7 @@ fn a_replica_follows_a_primary_of_the_cluster() {
         r#"
         bootstrap shard-1 replica                       | no: node `shard-1` may not join: a replica executes nothing, and the first node has nobody to follow; bootstrap the cluster with the agent of its primary
         cluster 2                                       | shard-1 v0, shard-2 v0
-        join copy-9 replica database shard-9            | no: node `copy-9` may not join: the primary that it follows is no node of this cluster; let the agent of its primary join first
+        join copy-9 replica database shard-9            | no: node `copy-9` may not join: the primary that it follows is not a node of this cluster; let the agent of its primary join first
         join copy-1 replica database shard-1            | ok
         join copy-2 replica database shard-1            | ok
         caughtup copy-1 v0                              | ok; copy-1 active

@@ -11,10 +11,10 @@ fn a_change_on_other_tables_passes_one_that_waits_for_a_person() {
         pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
         submit orders expand backfill on orders | ok; v2 -> preparing
         status users                            | awaiting_approval: expand settled v1, contract awaiting_approval
-        why                                     | orders/expand preparing: shard-1: has not said whether it is ready // users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no release or session is known, so nobody can say whether an application still uses it
-        why users                               | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no release or session is known, so nobody can say whether an application still uses it
+        why                                     | orders/expand preparing: shard-1: has not reported whether it is ready // users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why users                               | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         approve users                           | ok; v3 -> preparing
-        why users                               | users/contract preparing: shard-1: has not said whether it is ready
+        why users                               | users/contract preparing: shard-1: has not reported whether it is ready
         pass v2                                 | ok; v2 -> settling; clients are told v2; v2 -> settled; v4 -> preparing
         status users                            | running: expand settled v1, contract in_flight v3
         pass v3                                 | ok; v3 -> settling; clients are told v3; v3 -> settled
@@ -37,9 +37,9 @@ fn one_that_is_paused_or_keeps_the_old_form_is_passed_too() {
         resume orders                                            | ok; v2 -> executing
         pause orders                                             | ok
         all executed v2                                          | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why                                                      | users/contract queued: users: the old form is kept for 1 min after clients left it // orders/more queued: orders: paused by operator (operator): because
+        why                                                      | users/contract queued: users: the old column or table is kept for 1 min after clients left it // orders/more queued: orders: paused by operator (operator): because
         remedies                                                 | users/contract queued: users: wait, or: lockstep change approve users --now --reason ... // orders/more queued: orders: lockstep change resume orders
-        why users                                                | users/contract queued: users: the old form is kept for 1 min after clients left it
+        why users                                                | users/contract queued: users: the old column or table is kept for 1 min after clients left it
         why orders                                               | orders/more queued: orders: paused by operator (operator): because
         submit items expand on items                             | ok; v3 -> preparing
         pass v3                                                  | ok; v3 -> settling; clients are told v3; v3 -> settled

@@ -137,8 +137,8 @@ fn a_released_release_lives_on_until_it_is_retired() {
         submit users contract+                | ok; v1 -> preparing
         ready shard-1 v1                      | ok
         why                                   | users/contract preparing: shop phone: it is released, and it does not understand change users
-        release retired shop/phone no-reason  | no: to mark release shop phone as retired, give a reason: it goes into the audit trail
-        as client: release retired shop/phone | no: client may not mark release shop phone as retired: that takes the role operator, and it has the role client
+        release retired shop/phone no-reason  | no: to mark release shop phone as retired, give a reason: it goes into the audit log
+        as client: release retired shop/phone | no: client may not mark release shop phone as retired: that needs the role operator, and it has the role client
         release retired shop/phone            | ok
         audit                                 | operator: mark release shop phone as retired [because] overrode [release shop phone (released)]
         ready shard-1 v1                      | ok; v1 -> executing
@@ -156,7 +156,7 @@ fn a_reservation_holds_until_the_release_is_marked_or_its_time_ends() {
         submit users contract+         | ok; v1 -> preparing
         ready shard-1 v1               | ok
         why                            | users/contract preparing: shop 1: it is about to start, and it does not understand change users
-        wake                           | no: no time has come that the cluster waits for
+        wake                           | no: no timer is due
         wait 60                        | 
         wake                           | ok; v1 -> executing
         release hold shop/1            | no: release shop 1 cannot start now: users (would break the release, which does not know it)
@@ -240,7 +240,7 @@ fn a_release_that_is_only_quiet_needs_a_confirmation() {
         why                                             | users/switch_reads preparing: shop 1: it is no longer seen, but no counter of the server proves that it is gone, and it does not understand change users
         release retired shop/1                          | ok
         # The node looks again before the step goes on.
-        why                                             | users/switch_reads preparing: shard-1: has not said whether it is ready
+        why                                             | users/switch_reads preparing: shard-1: has not reported whether it is ready
         seen shard-1 app                                | ok
         ready shard-1 v1                                | ok
         why                                             | users/switch_reads preparing: shop 1: it has been connected lately, and it does not understand change users

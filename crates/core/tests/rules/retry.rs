@@ -13,7 +13,7 @@ fn a_reverted_change_runs_what_is_left_of_its_plan() {
         failed shard-1 v2                      | ok; v2 -> reverting
         all reverted v2                        | ok; v2 -> reverted
         status users                           | reverted: expand settled v1, backfill reverted v2, contract cancelled
-        as client: retry users                 | no: client may not retry change users: that takes the role operator, and it has the role client
+        as client: retry users                 | no: client may not retry change users: that needs the role operator, and it has the role client
         retry users                            | ok; v3 -> preparing
         audit                                  | operator: retry change users [] overrode []
         status users                           | running: expand settled v1, backfill reverted v2, contract cancelled, backfill in_flight v3, contract queued
@@ -44,7 +44,7 @@ fn a_cancelled_change_runs_from_its_beginning_and_asks_again_for_what_was_approv
         cancel users           | ok
         retry users            | ok
         pass v1                | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                    | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away; no release or session is known, so nobody can say whether an application still uses it
+        why                    | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         "#,
     );
 }
@@ -117,7 +117,7 @@ fn what_others_were_built_on_is_not_tried_again() {
         pass v1                      | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         cancel users                 | ok; v2 -> reverting; v2 -> reverted
         submit orders expand         | ok; v3 -> preparing
-        retry users                  | no: cannot retry change users: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
+        retry users                  | no: cannot retry change users: change orders has been built on top of its settled steps; submit the rest as a new change
         cancel orders                | ok; v3 -> reverting; v3 -> reverted
         retry users                  | ok; v4 -> preparing
         "#,
@@ -142,7 +142,7 @@ fn what_a_quarantined_node_keeps_back_has_all_schemas_compared_at_once() {
         open shop/a                 | ok
         all ready v1                | ok; v1 -> executing
         all executed v1             | ok; v1 -> settling; clients are told v1
-        retry users                 | no change: every node holds its version, only clients are waited for
+        retry users                 | no change: every node has its version, and it waits only for clients
         lost shard-1                | ok; shard-1 quarantined
         retry users                 | ok
         hurried                     | 19

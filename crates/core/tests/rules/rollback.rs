@@ -11,8 +11,8 @@ fn settled_steps_are_undone_in_reverse_as_ordinary_versions() {
         submit users expand switch_reads+ | ok; v1 -> preparing
         pass v1                           | ok; v1 -> settled; v2 -> preparing
         pass v2                           | ok; v2 -> settled
-        as client: rollback users         | no: client may not roll back change users: that takes the role operator, and it has the role client
-        rollback users no-reason          | no: to roll back change users, give a reason: it goes into the audit trail
+        as client: rollback users         | no: client may not roll back change users: that needs the role operator, and it has the role client
+        rollback users no-reason          | no: to roll back change users, give a reason: it goes into the audit log
         rollback users                    | ok; v3 -> preparing
         audit                             | operator: roll back change users [because] overrode []
         status users                      | reverting: expand settled v1, switch_reads settled v2, undo switch_reads in_flight v3, undo expand queued
@@ -24,7 +24,7 @@ fn settled_steps_are_undone_in_reverse_as_ordinary_versions() {
         status users                      | rolled_back: expand rolled_back v1, switch_reads rolled_back v2, undo switch_reads settled v3, undo expand settled v4
         nodes                             | shard-1 v4, shard-2 v4
         rollback users                    | no change: it was rolled back
-        rollback nothing                  | no: there is no change named `nothing`; `lockstep change list` shows those there are
+        rollback nothing                  | no: there is no change named `nothing`; `lockstep change list` shows all
         "#,
     );
 }
@@ -91,7 +91,7 @@ fn what_has_no_revert_cannot_be_rolled_back() {
         submit users expand contract! | ok; v1 -> preparing
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         pass v2                       | ok; v2 -> settling; clients are told v2; v2 -> settled
-        rollback users                | no: change `users` cannot be rolled back: step contract has no revert; an administrator can undo the other steps: lockstep change rollback users --force --reason ...
+        rollback users                | no: change `users` cannot be rolled back: step contract has no revert; an administrator can revert the other steps: lockstep change rollback users --force --reason ...
         submit orders expand          | ok; v3 -> preparing
         rollback orders               | no: change `orders` cannot be rolled back: none of its steps has settled; lockstep change cancel orders --reason ... stops it
         "#,
@@ -231,14 +231,14 @@ fn scaffolding_is_undone_when_a_change_fails_before_clients_use_it() {
         status users         | reverting: expand settled v1, copy settled v2, backfill settled v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill in_flight v5, undo copy queued
         # Once is enough.
         cancel users         | no change: it is being rolled back
-        why                  | users/undo backfill preparing: shard-1: has not said whether it is ready
+        why                  | users/undo backfill preparing: shard-1: has not reported whether it is ready
         pass v5              | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
         pass v6              | ok; v6 -> settling; clients are told v6; v6 -> settled
         status users         | reverted: expand settled v1, copy rolled_back v2, backfill rolled_back v3, validate reverted v4, switch_reads cancelled, contract cancelled, undo backfill settled v5, undo copy settled v6
         submit orders expand | ok; v7 -> preparing
         pass v7              | ok; v7 -> settling; clients are told v7; v7 -> settled
         # What the application can use stays, and others may have been built on it.
-        retry users          | no: cannot retry change users: change orders has been built on top of its settled steps; submit what is left of it as a change of its own
+        retry users          | no: cannot retry change users: change orders has been built on top of its settled steps; submit the rest as a new change
         "#,
     );
 }
@@ -311,13 +311,13 @@ fn an_administrator_undoes_what_can_be_undone() {
         submit orders expand!             | ok; v3 -> preparing
         pass v3                           | ok; v3 -> settling; clients are told v3; v3 -> settled
         rollback users                    | no: change `users` cannot be rolled back: later changes are built on top of it: orders; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
-        as operator: rollback users force | no: operator may not roll back change users by force: that takes the role admin, and it has the role operator
+        as operator: rollback users force | no: operator may not roll back change users by force: that needs the role admin, and it has the role operator
         rollback users force              | ok; v4 -> preparing
         audit                             | admin: roll back change users by force [because] overrode [later changes are built on top of it: orders, step contract has no revert]
         pass v4                           | ok; v4 -> settling; clients are told v4; v4 -> settled
         status users                      | rolled_back: expand rolled_back v1, contract settled v2, undo expand settled v4
         rollback users force              | no change: it was rolled back
-        rollback orders force             | no: change `orders` cannot be rolled back: none of its steps has a revert; submit what is to be undone as a change of its own
+        rollback orders force             | no: change `orders` cannot be rolled back: none of its steps has a revert; to reverse it, submit a new change
         "#,
     );
 }

@@ -154,7 +154,7 @@ fn acknowledging() {
         open shop/a         | ok
         ack shop/a v0       | ok
         ack shop/a v1       | no: session 3 cannot acknowledge announcement 999: the newest one is 3
-        ack shop/nobody v0  | no: session 999 is not (any more) a live session; open a new one
+        ack shop/nobody v0  | no: session 999 is not a live session; open a new one
         submit users expand | ok; v1 -> preparing
         all ready v1        | ok; v1 -> executing
         ack shop/a v1       | no: session 3 cannot acknowledge announcement 999: the newest one is 3
@@ -163,8 +163,8 @@ fn acknowledging() {
         ack shop/a v1       | ok; v1 -> settled
         ack shop/a v1       | ok
         close shop/a        | ok; session gone
-        ack shop/a v1       | no: session 3 is not (any more) a live session; open a new one
-        close shop/a        | no: session 3 is not (any more) a live session; open a new one
+        ack shop/a v1       | no: session 3 is not a live session; open a new one
+        close shop/a        | no: session 3 is not a live session; open a new one
         "#,
     );
 }
@@ -177,10 +177,10 @@ fn an_expiry_is_void_when_the_session_moved() {
         open shop/a                          | ok
         ack shop/a v0                        | ok
         expire shop/a counter 0              | no: session 3 moved since the lease keeper looked; it does not expire
-        as client: expire shop/a counter 1   | no: client may not expire a session: that takes the role agent, and it has the role client
-        as operator: expire shop/a counter 1 | no: operator may not expire a session: that takes the role agent, and it has the role operator
+        as client: expire shop/a counter 1   | no: client may not expire a session: that needs the role agent, and it has the role client
+        as operator: expire shop/a counter 1 | no: operator may not expire a session: that needs the role agent, and it has the role operator
         expire shop/a counter 1              | ok; session gone
-        expire shop/a counter 1              | no: session 3 is not (any more) a live session; open a new one
+        expire shop/a counter 1              | no: session 3 is not a live session; open a new one
         "#,
     );
 }
@@ -212,14 +212,14 @@ fn evicting_waits_for_the_lease_unless_forced() {
         submit users expand          | ok; v1 -> preparing
         all ready v1                 | ok; v1 -> executing
         all executed v1              | ok; v1 -> settling; clients are told v1
-        as client: evict shop/a      | no: client may not evict session 3: that takes the role admin, and it has the role client
-        as agent: evict shop/a force | no: agent may not evict session 3: that takes the role admin, and it has the role agent
-        evict shop/a no-reason       | no: to evict session 3, give a reason: it goes into the audit trail
-        evict shop/a force no-reason | no: to evict session 3, give a reason: it goes into the audit trail
-        evict shop/nobody            | no: session 999 is not (any more) a live session; open a new one
+        as client: evict shop/a      | no: client may not evict session 3: that needs the role admin, and it has the role client
+        as agent: evict shop/a force | no: agent may not evict session 3: that needs the role admin, and it has the role agent
+        evict shop/a no-reason       | no: to evict session 3, give a reason: it goes into the audit log
+        evict shop/a force no-reason | no: to evict session 3, give a reason: it goes into the audit log
+        evict shop/nobody            | no: session 999 is not a live session; open a new one
         evict shop/a                 | ok
         audit                        | admin: evict session 3 (shop/a) [because] overrode []
-        why                          | users/expand settling: shop/a: being evicted by admin; gone when its lease has run out
+        why                          | users/expand settling: shop/a: being evicted by admin; gone when its lease has expired
         running                      | announced v1; spread 1; shop/a v0 owes
         expire shop/a                | ok; session gone; v1 -> settled
         "#,
@@ -291,15 +291,15 @@ fn a_session_that_carries_on_never_expires_and_is_waited_for_by_name() {
         all executed v1             | ok; v1 -> settling; clients are told v1
         expire shop/a               | ok
         running                     | announced v1; spread 1; shop/a v0 owes silent
-        why                         | users/expand settling: shop/a: has not acknowledged version 1; has not been heard of, and carries on without a lease
+        why                         | users/expand settling: shop/a: has not acknowledged version 1; has not been heard from, and carries on without a lease
         expire shop/a               | ok
-        as client: heard shop/a     | no: client may not resume a session: that takes the role agent, and it has the role client
+        as client: heard shop/a     | no: client may not resume a session: that needs the role agent, and it has the role client
         heard shop/a                | ok
         expire shop/a counter 0     | no: session 3 moved since the lease keeper looked; it does not expire
         running                     | announced v1; spread 1; shop/a v0 owes
         ack shop/a v1               | ok; v1 -> settled
         close shop/a                | ok; session gone
-        heard shop/a                | no: session 3 is not (any more) a live session; open a new one
+        heard shop/a                | no: session 3 is not a live session; open a new one
         "#,
     );
 }
@@ -313,7 +313,7 @@ fn nothing_is_executed_while_a_client_cannot_be_told() {
         expire shop/a          | ok
         submit users expand    | ok; v1 -> preparing
         all ready v1           | ok
-        why                    | users/expand preparing: shop/a: cannot go on: it cannot be told of another version; has not been heard of, and carries on without a lease
+        why                    | users/expand preparing: shop/a: cannot go on: it cannot be notified of another version; has not been heard from, and carries on without a lease
         heard shop/a           | ok; v1 -> executing
         "#,
     );
@@ -330,7 +330,7 @@ fn an_eviction_waits_for_a_session_that_carries_on_unless_forced() {
         all executed v1        | ok; v1 -> settling; clients are told v1
         evict shop/a           | ok
         expire shop/a          | ok
-        why                    | users/expand settling: shop/a: being evicted by admin; has not been heard of, and carries on without a lease
+        why                    | users/expand settling: shop/a: being evicted by admin; has not been heard from, and carries on without a lease
         evict shop/a force     | ok; session gone; v1 -> settled
         "#,
     );

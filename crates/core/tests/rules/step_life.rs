@@ -61,7 +61,7 @@ fn all_phases_one_after_the_other() {
         phase users             | switch_writes
         pass v5                 | ok; v5 -> settled
         status users            | awaiting_approval: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract awaiting_approval
-        why                     | users/contract awaiting_approval: users: step contract needs an operator's approval: it takes the old form away
+        why                     | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table
         approve users           | ok; v6 -> preparing
         pass v6                 | ok; v6 -> settled
         status users            | settled: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract settled v6
@@ -136,9 +136,9 @@ fn reports_that_come_late_or_early_are_refused_and_change_nothing() {
         executed shard-1 v1              | ok
         executed shard-2 v1              | ok; v1 -> settling; clients are told v1; v1 -> settled
         executed shard-2 v1              | no: the report of node `shard-2` on version 1 is out of date: the version is not in flight
-        ready shard-9 v1                 | no: there is no node named `#999`; `lockstep node list` shows those there are
-        as client: ready shard-1 v1      | no: client may not report for a node: that takes the role agent, and it has the role client
-        as operator: executed shard-1 v1 | no: operator may not report for a node: that takes the role agent, and it has the role operator
+        ready shard-9 v1                 | no: there is no node named `#999`; `lockstep node list` shows all
+        as client: ready shard-1 v1      | no: client may not report for a node: that needs the role agent, and it has the role client
+        as operator: executed shard-1 v1 | no: operator may not report for a node: that needs the role agent, and it has the role operator
         "#,
     );
 }
@@ -163,7 +163,7 @@ fn a_change_that_is_not_valid_is_refused() {
 fn a_file_that_was_edited_after_it_was_submitted_is_a_conflict() {
     let refused = "no: users.sql (SHA-256 3e23e8160039594a33894f6564e1b1348bbd7a0088d42c4acb73eeaed59c009d) is not what change \
         `users` was made of: that was users.sql (SHA-256 ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb), and \
-        no database would be told of the edit; put its old text back, and write what is still to be done into a new file";
+        the edit would reach no database; restore its old text, and put the remaining statements into a new file";
     check(&format!(
         r#"
         cluster 1                           | shard-1 v0

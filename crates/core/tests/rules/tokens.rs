@@ -8,13 +8,13 @@ fn tokens_are_created_and_revoked_by_administrators_only() {
     check(
         "
         cluster 1                             | shard-1 v0
-        as operator: credential ci operator   | no: operator may not create token ci with role operator: that takes the role admin, and it has the role operator
-        as agent: credential ci admin         | no: agent may not create token ci with role admin: that takes the role admin, and it has the role agent
+        as operator: credential ci operator   | no: operator may not create token ci with role operator: that needs the role admin, and it has the role operator
+        as agent: credential ci admin         | no: agent may not create token ci with role admin: that needs the role admin, and it has the role agent
         credential ci operator                | ok
         credential ci viewer secret other     | no: the name `ci` is taken by another token; choose another one
         credential bot viewer secret ci       | no: token `bot` is not valid: its secret must be new and random, or its certificate unknown
         credential b/t viewer                 | no: token `b/t` is not valid: a name has 1 to 200 letters, digits, `_`, `-`, `.` or `@`
-        as operator: revoke ci                | no: operator may not revoke token ci: that takes the role admin, and it has the role operator
+        as operator: revoke ci                | no: operator may not revoke token ci: that needs the role admin, and it has the role operator
         revoke ci                             | ok
         revoke ci                             | no: there is no token named `ci`; `lockstep token list` shows all
         ",
@@ -56,10 +56,10 @@ fn a_session_belongs_to_who_opened_it() {
     check(
         "
         cluster 1                      | shard-1 v0
-        as viewer: open shop/a         | no: viewer may not open a session: that takes the role client, and it has the role viewer
+        as viewer: open shop/a         | no: viewer may not open a session: that needs the role client, and it has the role viewer
         by shop: open shop/a           | ok
-        by other: close shop/a         | no: other may not close session 4 of shop: that takes the role operator, and it has the role client
-        by other: ack shop/a v0        | no: other may not acknowledge for session 4 of shop: that takes the role operator, and it has the role client
+        by other: close shop/a         | no: other may not close session 4 of shop: that needs the role operator, and it has the role client
+        by other: ack shop/a v0        | no: other may not acknowledge for session 4 of shop: that needs the role operator, and it has the role client
         as operator: ack shop/a v0     | ok
         by shop: close shop/a          | ok; session gone
         ",
@@ -71,9 +71,9 @@ fn where_a_second_person_is_required_nobody_approves_their_own_change() {
     check(
         "
         cluster 1                          | shard-1 v0
-        as operator: secondperson on       | no: operator may not require a second person's approval: that takes the role admin, and it has the role operator
+        as operator: secondperson on       | no: operator may not require a second person's approval: that needs the role admin, and it has the role operator
         secondperson on                    | ok
-        secondperson on                    | no change: it was set before
+        secondperson on                    | no change: already set
         by ann: submit users expand        | ok
         why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: a second person must agree
         by ann: approve users              | no: ann submitted change `users` and cannot approve it: somebody else must

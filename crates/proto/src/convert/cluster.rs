@@ -1,4 +1,4 @@
-//! Members, the status of the cluster and the audit trail.
+//! Members, the status of the cluster and the audit log.
 
 use super::{Error, enumeration, list, optional, present, required, same_variants};
 use crate::{v1, view};

@@ -48,7 +48,7 @@ pub(crate) struct Arguments {
     /// Do not run the plan on an empty copy of the schema first
     #[arg(long)]
     no_rehearsal: bool,
-    /// Also run it on so many rows of each table, and predict what each step takes
+    /// Also run it on this many rows of each table, and predict what each step takes
     #[arg(
         long,
         value_name = "ROWS",
@@ -57,7 +57,7 @@ pub(crate) struct Arguments {
         conflicts_with = "no_rehearsal"
     )]
     sample: u64,
-    /// Run before changes that have not begun, also those that touch the same objects, and beside the heavy work of others
+    /// Run before changes that have not begun, also those that touch the same objects, without waiting for the heavy work of others
     #[arg(long)]
     urgent: bool,
     /// Run each step on one node first, and compare that node with the others [default node: the first by name]

@@ -76,7 +76,7 @@ fn check(changes: &[Change], found: &view::Catalog) -> Result<(), Failure> {
     let mut made = Catalog::of(Schema::default(), Default::default());
     lockstep_planner::replay_all(target, files, &mut made).map_err(|error| {
         Failure::usage(format!("whether the changes are applied cannot be checked: {error}"))
-            .hint("--no-check marks them all the same")
+            .hint("--no-check marks them anyway")
     })?;
     let missing = missing(&made.schema, &found.schema);
     if missing.is_empty() {
@@ -90,7 +90,7 @@ fn check(changes: &[Change], found: &view::Catalog) -> Result<(), Failure> {
         format!("not all changes are applied: {} has no {shown}{more}", found.node_name),
     )
     .hint("--to CHANGE marks only those up to one; `lockstep change apply` then runs the others")
-    .hint("--no-check marks them all the same"))
+    .hint("--no-check marks them anyway"))
 }
 
 /// Tables and columns of `made` that are not in `found`.

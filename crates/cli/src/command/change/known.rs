@@ -35,10 +35,9 @@ impl Known {
         let Self { name, file, status } = self;
         match status {
             Status::Settled => format!("skipped {name}: it is applied, and {file} has not changed since"),
-            _ => format!(
-                "skipped {name}: the cluster has it already ({}), and {file} has not changed since",
-                status.name()
-            ),
+            _ => {
+                format!("skipped {name}: already submitted ({}), and {file} has not changed since", status.name())
+            }
         }
     }
 }
@@ -107,12 +106,12 @@ fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
         ))
         .map_err(|failure| failure.hint(show)),
         Some(source) if source.sha256 != change.source.sha256 => conflict(format!(
-            "{file} is not what change {name} was made of: it was edited after it was submitted (as {}), and no database would \
-             be told of that",
+            "{file} is not what change {name} was made of: it was edited after it was submitted (as {}), and the edit would \
+             reach no database",
             source.file
         ))
         .map_err(|failure| {
-            failure.hint("put its old text back, and write what is still to be done into a new file").hint(show)
+            failure.hint("restore its old text, and put the remaining statements into a new file").hint(show)
         }),
         Some(_) if matches!(status, Status::Reverted | Status::Accepted | Status::Cancelled | Status::RolledBack) => conflict(format!(
             "{file}: change {name} was submitted before and ended {}",
@@ -163,7 +162,7 @@ mod tests {
             Status::Settled,
             "skipped 0001_a: it is applied, and m/0001_a.sql has not changed since",
         );
-        check(Some("a"), "a", Status::Running, "skipped 0001_a: the cluster has it already (running)");
+        check(Some("a"), "a", Status::Running, "skipped 0001_a: already submitted (running)");
         check(Some("a"), "b", Status::Settled, "error: m/0001_a.sql is not what change 0001_a was made of");
         check(
             None,

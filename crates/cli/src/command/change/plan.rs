@@ -34,13 +34,13 @@ pub(crate) struct Arguments {
     /// Run the plan on an empty copy of the schema, forward, back and forward again, on a server that an agent starts for it
     #[arg(long, conflicts_with_all = ["offline", "engine"])]
     rehearse: bool,
-    /// Also run it on so many rows of each table, and predict what each step takes
+    /// Also run it on this many rows of each table, and predict what each step takes
     #[arg(long, value_name = "ROWS", default_value_t = 0, hide_default_value = true, conflicts_with_all = ["offline", "engine"])]
     sample: u64,
     /// Do not ask the cluster
     #[arg(long)]
     offline: bool,
-    /// Also show what each step runs, what undoes it, and why
+    /// Also show what each step runs, its revert, and why
     #[arg(long)]
     statements: bool,
 }
@@ -123,7 +123,7 @@ pub(super) fn verdict(plans: &[Plan]) -> Result<Exit, Failure> {
             let problem =
                 format!("{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted");
             return Err(Failure::new(Exit::Failed, problem)
-                .hint("`lockstep change apply --no-rehearsal` submits it all the same"));
+                .hint("`lockstep change apply --no-rehearsal` submits it anyway"));
         }
         let Some(check) = &plan.cluster else { continue };
         if !check.is_engine_right {

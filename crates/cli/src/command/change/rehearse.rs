@@ -52,7 +52,7 @@ async fn add_outcome(client: &Client, plans: &mut [Plan], sample_rows: u64) {
                 plan.rehearsal = Some(match (failure, &plan.basis) {
                     // It may need what they are about to make.
                     (Some(failure), Basis::Database { is_complete: false, .. }) => Rehearsal::Impossible {
-                        reason: format!("{failure}, without what changes on their way will make"),
+                        reason: format!("{failure}, without the effects of unfinished changes"),
                     },
                     _ => Rehearsal::Done { problems },
                 });

@@ -10,7 +10,7 @@ use std::path::PathBuf;
 /// Write all that the cluster has agreed on into a file. Run it where an agent is stopped, with the agent's settings
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// The file to make; only its owner can read it
+    /// The file to create; only its owner can read it
     #[arg(value_name = "FILE")]
     file: PathBuf,
     #[command(flatten)]

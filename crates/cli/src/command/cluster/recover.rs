@@ -9,7 +9,7 @@ use crate::failure::Failure;
 /// Go on from one survivor when the majority is lost for good. Run it where the survivor's agent is stopped, with the agent's settings
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// Why; goes into the audit log
+    /// Reason, for the audit log
     #[arg(long, value_name = "TEXT")]
     reason: String,
     /// The other agents do not run, and will not run again with their data directories: you have looked at their machines

@@ -13,7 +13,7 @@ pub(crate) struct Arguments {
     /// What `lockstep cluster backup` wrote
     #[arg(value_name = "FILE")]
     file: PathBuf,
-    /// Why; goes into the audit log
+    /// Reason, for the audit log
     #[arg(long, value_name = "TEXT")]
     reason: String,
     #[command(flatten)]

@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
     /// All tables and views that it uses, if it shares the database with other applications. Changes of other tables do not wait for it
     #[arg(long, value_name = "TABLE,...", value_delimiter = ',')]
     uses: Vec<String>,
-    /// A database user that it connects as. Connections with the application name APP/VERSION are recognised without
+    /// A database user that it connects as. Connections with the application name APP/VERSION need none
     #[arg(long, value_name = "USER")]
     user: Vec<String>,
     /// How long no node may have seen it before it counts as gone, e.g. 2h for an hourly job [default: the agents' clients.gone_after, 15m]

@@ -22,6 +22,6 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { session, reason, force } = arguments;
     let revision = context.client().await?.evict_session(SessionId(*session), reason, *force).await?;
-    let next = if *force { "it is gone" } else { "it is gone once its lease has run out: lockstep session list" };
+    let next = if *force { "it is gone" } else { "it is gone once its lease has expired: lockstep session list" };
     took_effect(context, "evicted", format!("session {session}"), revision, next)
 }

@@ -15,7 +15,7 @@ pub(crate) enum Command {
     List(super::ListArguments),
     /// Show a live session
     Show(show::Arguments),
-    /// End a session. Its client is told to stop, and the session ends with its lease
+    /// End a session. Its client is notified, and the session ends with its lease
     Evict(evict::Arguments),
 }
 
