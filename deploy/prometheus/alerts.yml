@@ -50,19 +50,19 @@ groups:
           summary: "{{ $value }} databases of {{ $labels.job }} were changed by hand"
           runbook: docs/alerts.md#lockstepdrift
 
-      # Approval and retention are meant to take their time.
+      # Approval, retention and the end of an old release are meant to take their time.
       - alert: LockstepChangeBlocked
-        expr: max by (job, by) (lockstep_blocked_seconds{by!~"operator|time"} and on (job, instance) lockstep_is_leader == 1) > 900
+        expr: max by (job, by) (lockstep_blocked_seconds{by!~"operator|release|time"} and on (job, instance) lockstep_is_leader == 1) > 900
         labels: {severity: warning}
         annotations:
           summary: "A schema change of {{ $labels.job }} has been blocked by a {{ $labels.by }} for {{ $value | humanizeDuration }}"
           runbook: docs/alerts.md#lockstepchangeblocked
 
       - alert: LockstepChangeForgotten
-        expr: max by (job) (lockstep_blocked_seconds{by="operator"} and on (job, instance) lockstep_is_leader == 1) > 3 * 86400
+        expr: max by (job) (lockstep_blocked_seconds{by=~"operator|release"} and on (job, instance) lockstep_is_leader == 1) > 3 * 86400
         labels: {severity: info}
         annotations:
-          summary: "A schema change of {{ $labels.job }} has waited for a person for {{ $value | humanizeDuration }}"
+          summary: "A schema change of {{ $labels.job }} has waited for a person or an old release for {{ $value | humanizeDuration }}"
           runbook: docs/alerts.md#lockstepchangeforgotten
 
       - alert: LockstepThrottled

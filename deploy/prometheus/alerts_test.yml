@@ -30,6 +30,23 @@ tests:
           - {labels: '{alertname="LockstepThrottled"}', value: 1}
           - {labels: '{alertname="LockstepWarning"}', value: 1}
 
+  - name: an unknown connection is reported within minutes, an old release only after days
+    interval: 1m
+    input_series:
+      - {series: 'lockstep_is_leader{job="lockstep", instance="a"}', values: 1x10}
+      - {series: 'lockstep_blocked_seconds{job="lockstep", instance="a", by="connection"}', values: 1000x10}
+      - {series: 'lockstep_blocked_seconds{job="lockstep", instance="a", by="release"}', values: 5000x4 300000x5}
+    promql_expr_test:
+      - expr: count by (alertname, by) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="LockstepChangeBlocked", by="connection"}', value: 1}
+      - expr: count by (alertname, by) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="LockstepChangeBlocked", by="connection"}', value: 1}
+          - {labels: '{alertname="LockstepChangeForgotten"}', value: 1}
+
   - name: a change waits for approval, and a follower knows less than the leader
     interval: 1m
     input_series:

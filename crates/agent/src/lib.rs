@@ -11,6 +11,8 @@ mod leases;
 pub mod logging;
 mod node;
 pub mod recovery;
+#[cfg(test)]
+mod reference;
 mod service;
 #[cfg(test)]
 mod simulation;

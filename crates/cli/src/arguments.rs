@@ -87,7 +87,7 @@ pub(crate) enum Command {
     /// Declare, check and list the releases of applications
     #[command(subcommand)]
     Release(command::release::Command),
-    /// Show who is connected to the databases, and say who that is
+    /// Show who is connected to the databases, and map connections to releases
     #[command(subcommand)]
     Connection(command::connection::Command),
     /// Show and evict the sessions of applications
@@ -114,6 +114,8 @@ pub(crate) enum Command {
     DemoApp(demo::AppArguments),
     /// Print completions for a shell
     Completions(command::completions::Arguments),
+    /// Write a man page for each command into a folder
+    Manual(command::manual::Arguments),
 }
 
 #[cfg(test)]
@@ -174,6 +176,7 @@ mod tests {
             ("lockstep agent --listen-cleint x", "UnknownArgument"),
             ("lockstep config print --config a.toml", "ok"),
             ("lockstep completions bash", "ok"),
+            ("lockstep manual man1", "ok"),
             ("lockstep demo", "ok"),
         ] {
             check(line, expected);

@@ -13,6 +13,8 @@ mod failure;
 mod follow;
 mod observe;
 mod output;
+#[cfg(test)]
+mod reference;
 mod render;
 mod view;
 
@@ -57,6 +59,7 @@ async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
         Command::Demo(arguments) => Ok(demo::run(arguments).await?),
         Command::DemoApp(arguments) => Ok(demo::run_app(arguments).await?),
         Command::Completions(arguments) => command::completions::run(&arguments),
+        Command::Manual(arguments) => command::manual::run(&arguments),
     }
 }
 

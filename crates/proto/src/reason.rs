@@ -7,19 +7,25 @@ pub const DOMAIN: &str = "lockstep";
 pub const LEADER: &str = "leader";
 
 macro_rules! reasons {
-    ($($(#[$doc:meta])* $variant:ident = $name:literal),+ $(,)?) => {
+    ($(#[doc = $doc:literal] $variant:ident = $name:literal),+ $(,)?) => {
         /// Why a call failed, when it was not refused at apply.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-        pub enum Reason { $($(#[$doc])* $variant),+ }
+        pub enum Reason { $(#[doc = $doc] $variant),+ }
 
         impl Reason {
             /// All of them.
             pub const ALL: &[Self] = &[$(Self::$variant),+];
 
-            /// As it stands in `ErrorInfo.reason`.
+            /// Its value in `ErrorInfo.reason`.
             #[must_use]
             pub fn name(self) -> &'static str {
                 match self { $(Self::$variant => $name),+ }
+            }
+
+            /// What it means, for the reference.
+            #[must_use]
+            pub fn meaning(self) -> &'static str {
+                match self { $(Self::$variant => $doc.trim()),+ }
             }
 
             /// The reason with this name.
@@ -34,19 +40,19 @@ macro_rules! reasons {
 reasons! {
     /// The request cannot be read; a field is missing or out of range.
     InvalidField = "INVALID_FIELD",
-    /// What a read asked for is not there.
+    /// What was asked for does not exist.
     NotFound = "NOT_FOUND",
-    /// The asked agent does not lead.
+    /// This agent is not the leader. The metadata `leader` has the address of the leader, if it is known.
     NotLeader = "NOT_LEADER",
     /// No leader, or it cannot reach a majority. Nothing was proposed.
     NoQuorum = "NO_QUORUM",
-    /// Proposed, and nobody knows whether it was committed.
+    /// The request may have taken effect. Repeat it with the same request id.
     OutcomeUnknown = "OUTCOME_UNKNOWN",
     /// The caller has shown no token, or one that is not valid.
     Unauthenticated = "UNAUTHENTICATED",
-    /// The caller's role may not call the method. Also the kind of a refusal at apply.
+    /// The caller's role may not call the method.
     Denied = "DENIED",
-    /// The agent has more work than it takes on. Nothing was done.
+    /// The agent is overloaded. Nothing was done.
     Overloaded = "OVERLOADED",
     /// The agent is stopping. Nothing was done.
     Stopping = "STOPPING",
@@ -54,8 +60,8 @@ reasons! {
     DatabaseUnavailable = "DATABASE_UNAVAILABLE",
     /// The answer does not fit into a response.
     TooLarge = "TOO_LARGE",
-    /// The changes cannot be rehearsed there, which says nothing about them.
+    /// The changes cannot be rehearsed by this agent, which says nothing about them.
     NotRehearsed = "NOT_REHEARSED",
-    /// The agent cannot go on.
+    /// The agent has failed. Its log has the cause.
     Internal = "INTERNAL",
 }

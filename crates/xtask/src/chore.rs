@@ -22,8 +22,8 @@ pub(crate) fn fix() -> Result<()> {
     let fix = ["clippy", "--workspace", "--all-targets", "--fix", "--allow-dirty", "--allow-staged"];
     cargo(&fix, &TEST_FEATURES)?;
     cargo(&["fmt", "--all"], &[])?;
-    let page = ["test", "--workspace", "--lib", "the_reference_page_is_up_to_date"];
-    run(command("cargo", &page, &TEST_FEATURES).env("LOCKSTEP_WRITE_SETTINGS", "1"))
+    let pages = ["test", "--workspace", "--lib", "--bins", "the_reference_page_is_up_to_date"];
+    run(command("cargo", &pages, &TEST_FEATURES).env("LOCKSTEP_WRITE_REFERENCE", "1"))
 }
 
 pub(crate) fn quick() -> Result<()> {

@@ -1,4 +1,5 @@
-//! Makes what a release consists of: the program, with its commit in `lockstep --version`, as an archive with checksums.
+//! Makes what a release consists of: the program, with its commit in `lockstep --version`, its man pages and completions, as an
+//! archive with checksums.
 
 use crate::chore::{command, run};
 use anyhow::{Context, Result, bail};
@@ -7,6 +8,10 @@ use std::process::Command;
 
 /// What is in the archive beside the program.
 const FILES: [&str; 5] = ["README.md", "CHANGELOG.md", "LICENSE-APACHE", "LICENSE-MIT", "deploy/systemd"];
+
+/// Shells, and the file names under which they look for completions.
+const COMPLETIONS: [(&str, &str); 3] =
+    [("bash", "lockstep.bash"), ("fish", "lockstep.fish"), ("zsh", "_lockstep")];
 
 /// `dry_run`: also from a tree with changes, and without a tag.
 pub(crate) fn release(profile: &str, dry_run: bool) -> Result<()> {
@@ -32,6 +37,7 @@ pub(crate) fn release(profile: &str, dry_run: bool) -> Result<()> {
     let built = root().join("target").join(if profile == "dev" { "debug" } else { profile }).join("lockstep");
     run(Command::new("install").args(["--strip", "--mode=755"]).arg(&built).arg(&folder))?;
     run(Command::new("cp").args(["--recursive"]).args(FILES).arg(&folder).current_dir(root()))?;
+    add_manual(&folder)?;
     let files = folder.parent().context("it has a parent")?;
     let archive = format!("{name}.tar.gz");
     run(Command::new("tar").args(["--create", "--gzip", "--file", &archive, &name]).current_dir(files))?;
@@ -45,6 +51,17 @@ pub(crate) fn release(profile: &str, dry_run: bool) -> Result<()> {
         run(&mut command("git", &["tag", &format!("v{version}")], &[]))?;
     }
     println!("{shown}: {} and SHA256SUMS", files.join(archive).display());
+    Ok(())
+}
+
+/// Has the program in `folder` write its man pages and completions beside itself.
+fn add_manual(folder: &Path) -> Result<()> {
+    output_in(folder, "./lockstep", &["manual", "man/man1"])?;
+    let completions = folder.join("completions");
+    std::fs::create_dir_all(&completions)?;
+    for (shell, file) in COMPLETIONS {
+        std::fs::write(completions.join(file), output_in(folder, "./lockstep", &["completions", shell])? + "\n")?;
+    }
     Ok(())
 }
 

@@ -44,15 +44,9 @@ fn row(setting: &Setting) -> String {
     format!("| {} | {value} | {default} | {} |", keys.join(" or "), setting.help)
 }
 
-/// `LOCKSTEP_WRITE_SETTINGS=1` writes it.
 #[test]
 fn the_reference_page_is_up_to_date() {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/settings.md");
-    if std::env::var_os("LOCKSTEP_WRITE_SETTINGS").is_some() {
-        std::fs::write(&path, page()).unwrap();
-    }
-    let written = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(written == page(), "docs/settings.md is out of date; run `cargo xtask fix`");
+    crate::reference::check("settings.md", &page());
 }
 
 #[test]

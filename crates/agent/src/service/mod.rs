@@ -15,6 +15,8 @@ mod guard;
 pub(crate) mod health;
 mod hub;
 mod pages;
+#[cfg(test)]
+mod reference;
 mod release;
 mod revocation;
 mod rights;

@@ -1,6 +1,9 @@
 //! The metrics of this agent, in the OpenMetrics text format. All are read at the moment of the scrape; no label has values that users
 //! choose.
 
+#[cfg(test)]
+mod tests;
+
 use crate::view::{self, Surroundings};
 use lockstep_core::State;
 use lockstep_core::blocker::Subject;
@@ -12,21 +15,26 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::metrics::info::Info;
 use prometheus_client::registry::{Registry, Unit};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
 
 type Labelled = Family<[(&'static str, &'static str); 1], Gauge<f64, AtomicU64>>;
 
-/// What a step can wait for.
-const WAITS_FOR: [&str; 6] = ["node", "session", "operator", "time", "change", "cluster"];
+/// What a step can wait for. These are reported as 0 while no step does.
+const WAITS_FOR: [&str; 8] = ["node", "session", "release", "connection", "operator", "time", "change", "cluster"];
 
 pub(super) fn text(state: &State, around: &Surroundings, store_bytes: u64) -> String {
+    of_status(view::cluster::status(state, around).as_ref(), around, store_bytes)
+}
+
+fn of_status(status: Option<&ClusterStatus>, around: &Surroundings, store_bytes: u64) -> String {
     let mut registry = Registry::with_prefix("lockstep");
     registry.register("build", "The running release", Info::new([("version", crate::PROGRAM_VERSION)]));
     gauge(&mut registry, "store_bytes", "Size of the data directory", store_bytes);
-    if let Some(status) = view::cluster::status(state, around) {
-        of_cluster(&mut registry, &status);
-        of_node(&mut registry, &status, around);
+    if let Some(status) = status {
+        of_cluster(&mut registry, status);
+        of_node(&mut registry, status, around);
     }
     let mut text = String::new();
     encode(&mut text, &registry).expect("a string takes everything");
@@ -35,7 +43,7 @@ pub(super) fn text(state: &State, around: &Surroundings, store_bytes: u64) -> St
 
 fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
     let is_leader = status.leader == Some(status.this_agent);
-    gauge(registry, "is_leader", "Whether this agent leads", u64::from(is_leader));
+    gauge(registry, "is_leader", "Whether this agent is the leader", u64::from(is_leader));
     gauge(registry, "has_leader", "Whether this agent knows a leader", u64::from(status.leader.is_some()));
     let applied = ConstCounter::new(status.revision.0);
     registry.register("log_entries_applied", "Entries of the Raft log that this agent has applied", applied);
@@ -51,14 +59,15 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
     for label in ["active", "catching_up", "quarantined"] {
         set(&nodes, "state", label, count(status.members.iter().filter(|member| state(member) == label)));
     }
-    let agents = labelled(registry, "agents", "Agents, by health as this one knows it; only the leader hears all");
+    let agents = labelled(registry, "agents", "Agents, by health; only the leader knows that of all");
     for health in [Health::Healthy, Health::Degraded, Health::Unreachable, Health::Unknown] {
         let with_it = status.agents().filter(|member| member.health == health);
         set(&agents, "health", health.name(), count(with_it));
     }
-    let blocked =
-        labelled(registry, "blocked_seconds", "How long any step has waited for its oldest blocker of a kind");
-    for by in WAITS_FOR {
+    let blocked = labelled(registry, "blocked_seconds", "Longest current wait of any step, by kind of blocker");
+    let blockers = status.gates.iter().flat_map(|gate| &gate.gate.blockers);
+    let kinds: BTreeSet<&str> = blockers.map(|blocker| kind(&blocker.subject)).chain(WAITS_FOR).collect();
+    for by in kinds {
         let waited = status.gates.iter().flat_map(|gate| {
             let of_kind = gate.gate.blockers.iter().filter(move |blocker| kind(&blocker.subject) == by);
             of_kind.map(|blocker| gate.now.since_ms(blocker.since))
@@ -91,7 +100,7 @@ fn of_node(registry: &mut Registry, status: &ClusterStatus, around: &Surrounding
     }
     let rows = told().flat_map(|told| &told.work).map(|work| work.rows_done).max().unwrap_or(0);
     let rows = ConstCounter::new(rows);
-    registry.register("backfill_rows", "Rows written by the step at hand; each step counts from 0", rows);
+    registry.register("backfill_rows", "Rows written by the current step; each step counts from 0", rows);
     let throttled = labelled(registry, "throttled", "Whether work on this node pauses because of a reading");
     for stop in told().flat_map(|told| &told.work).flat_map(|work| &work.stop_reasons) {
         set(&throttled, "reading", stop.reading.name(), 1.0);
