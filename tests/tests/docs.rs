@@ -1,4 +1,4 @@
-//! Every command of the README and the operations guide, run as a reader would run it.
+//! Every command of the README and the book, run as a reader would run it.
 //!
 //! The `console` blocks of a page run in order on three machines, each with a PostgreSQL database and room for an agent:
 //!
@@ -6,9 +6,13 @@
 //! * The lines below a command must appear in its output, in this order. `...` stands for lines that are left out. Words with
 //!   digits may differ (times, sizes, hashes), names of nodes may not.
 //! * `cat FILE` writes the file as it is shown. `systemctl` and `scp` are played by this test.
+//! * A command that ends with `<<EOF` continues up to the line `EOF`.
 //! * `<!-- run: $ command -->` sets the scene, unseen by the reader. `<!-- not run: REASON -->` above a block skips it.
+//!   Commands in any other kind of block need that mark.
 //!
-//! Every page starts with the cluster that the page [`ADOPT`] makes.
+//! Every page starts with the cluster that the page [`ADOPT`] makes. The [`tutorial`]s make their own.
+
+mod tutorial;
 
 use lockstep_core::Engine;
 use lockstep_database::local_server::free_port;
@@ -28,16 +32,20 @@ const ADOPT: &str = "docs/guide/adopt.md";
 const LOOKS: [&str; 5] = [" status", " why", " list", " show ", " repair "];
 
 /// What a command line starts with, wherever it stands.
-const PROGRAMS: [&str; 5] = ["$ ", "lockstep ", "systemctl ", "cargo ", "psql "];
+const PROGRAMS: [&str; 9] =
+    ["$ ", "lockstep ", "systemctl ", "cargo ", "psql ", "sudo ", "docker ", "helm ", "kubectl "];
 
-/// Makes a test of each page.
+/// Languages of blocks that contain commands, and that nothing runs.
+const SHELLS: [&str; 3] = ["sh", "bash", "shell"];
+
+/// Makes a test of each line. Pages on one line share a cluster, which saves time.
 macro_rules! pages {
-    ($($name:ident: $page:literal),+ $(,)?) => {
-        const PAGES: &[&str] = &[$($page),+];
+    ($($name:ident: $($page:literal)+),+ $(,)?) => {
+        const PAGES: &[&str] = &[$($($page),+),+];
 
         $(#[tokio::test]
         async fn $name() {
-            follow($page).await;
+            follow(&[$($page),+]).await;
         })+
     };
 }
@@ -46,6 +54,7 @@ pages! {
     readme: "README.md",
     operating: "docs/operating.md",
     recovery: "docs/recovery.md",
+    troubleshooting: "docs/install.md" "docs/alerts.md" "docs/security.md" "docs/planner.md" "docs/troubleshooting.md",
     adopt: "docs/guide/adopt.md",
     applications: "docs/guide/applications.md",
     frameworks: "docs/guide/frameworks.md",
@@ -58,10 +67,30 @@ pages! {
 }
 
 #[test]
-fn every_page_of_the_guide_has_a_test() {
-    for page in fs::read_dir(repository().join("docs/guide")).expect("the guide") {
-        let name = format!("docs/guide/{}", page.expect("a page").file_name().display());
-        assert!(PAGES.contains(&name.as_str()), "{name} is missing in `pages!`");
+fn every_command_of_the_book_is_run_or_says_why_not() {
+    let mut pending = vec!["docs".to_owned()];
+    while let Some(name) = pending.pop() {
+        if let Ok(entries) = fs::read_dir(repository().join(&name)) {
+            pending
+                .extend(entries.map(|entry| format!("{name}/{}", entry.expect("a file").file_name().display())));
+        } else if name.ends_with(".md") {
+            let is_run = PAGES.iter().chain(&tutorial::PAGES).any(|page| *page == name);
+            assert!(examples(&name).is_empty() || is_run, "{name} has commands, and is missing in `pages!`");
+        }
+    }
+}
+
+#[test]
+fn commands_that_nothing_would_run_are_found() {
+    for (text, is_accepted) in [
+        ("```console\n$ ls\n```", true),
+        ("```sh\nls\n```", false),
+        ("    lockstep cluster why", false),
+        ("<!-- not run: it needs Docker -->\n```sh\ndocker ps\n```", true),
+        ("<!-- not run: it needs Docker -->\n```sh\ndocker ps\n```\n```sh\nls\n```", false),
+        ("<!-- not run: -->\n```console\n$ ls\n```", false),
+    ] {
+        assert_eq!(std::panic::catch_unwind(|| examples_in("page", text)).is_ok(), is_accepted, "{text}");
     }
 }
 
@@ -69,13 +98,19 @@ fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-async fn follow(page: &str) {
-    let examples = examples(page);
+/// The `PATH`, with the program under test first.
+fn path_with_program() -> String {
+    let program = program().expect("it was built");
+    format!("{}:{}", program.parent().expect("a file").display(), std::env::var("PATH").expect("a path"))
+}
+
+async fn follow(pages: &[&str]) {
+    let examples: Vec<Example> = pages.iter().flat_map(|page| examples(page)).collect();
     if examples.is_empty() {
         return;
     }
     let mut machines = Machines::start().await;
-    if page != ADOPT {
+    if pages != [ADOPT] {
         machines.run_all(&self::examples(ADOPT)).await;
     }
     machines.run_all(&examples).await;
@@ -103,6 +138,25 @@ impl Example {
         })
     }
 
+    fn only_looks(&self) -> bool {
+        LOOKS.iter().any(|look| self.command.contains(look))
+    }
+
+    /// True while its here-document has not ended.
+    fn is_unfinished(&self) -> bool {
+        self.command.contains("<<EOF") && !self.command.ends_with("\nEOF")
+    }
+
+    /// # Errors
+    ///
+    /// The output, when it is not what the page shows, or when the command has failed and the page shows nothing.
+    fn judge(&self, has_succeeded: bool, output: &str) -> Result<(), String> {
+        // Shown by `--nocapture`, to copy it into a page.
+        println!("{}$ {}\n{output}", self.machine, self.command);
+        let is_as_shown = self.is_in(output) && (has_succeeded || !self.shown.is_empty());
+        if is_as_shown { Ok(()) } else { Err(format!("succeeded: {has_succeeded}\n{output}")) }
+    }
+
     /// True when the output has every line that the page shows, in this order.
     fn is_in(&self, output: &str) -> bool {
         let mut lines = output.lines();
@@ -128,17 +182,24 @@ fn is_alike(one: &str, other: &str) -> bool {
 /// When a command stands where nothing would run it.
 fn examples(page: &str) -> Vec<Example> {
     let text = fs::read_to_string(repository().join(page)).unwrap_or_else(|error| panic!("{page}: {error}"));
+    examples_in(page, &text)
+}
+
+fn examples_in(page: &str, text: &str) -> Vec<Example> {
     let mut examples: Vec<Example> = Vec::new();
     let (mut fence, mut is_skipped) = (None, false);
     for (index, line) in text.lines().enumerate() {
         let place = format!("{page}:{}", index + 1);
         let plain = line.trim_start();
         if let Some(language) = plain.strip_prefix("```") {
+            assert!(is_skipped || !SHELLS.contains(&language), "{place}: use `console`, or mark it as not run");
             is_skipped &= fence.is_none();
             fence = fence.is_none().then_some(language);
+        } else if is_skipped && fence.is_some() {
+            // Its mark says why.
         } else if fence == Some("console") {
             match (Example::read(&place, plain), examples.last_mut()) {
-                _ if is_skipped => {}
+                (_, Some(last)) if last.is_unfinished() => last.command += &format!("\n{line}"),
                 (Some(example), _) => examples.push(example),
                 (None, Some(last)) => last.shown.push(line.to_owned()),
                 (None, None) => panic!("{place}: output without a command: {line}"),
@@ -146,7 +207,8 @@ fn examples(page: &str) -> Vec<Example> {
         } else if let Some(comment) = plain.strip_prefix("<!-- run: ") {
             let example = Example::read(&place, comment.trim_end_matches(" -->"));
             examples.push(example.unwrap_or_else(|| panic!("{place}: no command: {line}")));
-        } else if plain.starts_with("<!-- not run: ") {
+        } else if let Some(reason) = plain.strip_prefix("<!-- not run:") {
+            assert!(reason.contains(char::is_alphabetic), "{place}: say why it is not run");
             is_skipped = true;
         } else {
             let is_command = PROGRAMS.iter().any(|program| plain.starts_with(program));
@@ -227,20 +289,14 @@ impl Machines {
                     self.start_agent(machine);
                 }
             }
-            _ if LOOKS.iter().any(|look| command.contains(look)) => {
+            _ if example.only_looks() => {
                 wait::until(&format!("{place}: {command}"), async || self.execute(example, &command)).await;
             }
             _ => self.execute(example, &command).unwrap_or_else(|output| panic!("{place}: {command}\n{output}")),
         }
     }
 
-    /// # Errors
-    ///
-    /// The output, when it is not what the page shows, or when the command fails and the page shows nothing.
     fn execute(&self, example: &Example, command: &str) -> Result<(), String> {
-        let program = program().expect("it was built");
-        let path =
-            format!("{}:{}", program.parent().expect("a file").display(), std::env::var("PATH").expect("a path"));
         let number = example.machine.trim_start_matches("shard-");
         // After a restore, the administrator's token is on another machine.
         let token = [&*example.machine, "shard-1"].map(|machine| self.root(machine).join("data/admin-token"));
@@ -248,18 +304,14 @@ impl Machines {
         let output = Command::new("bash")
             .args(["-c", &format!("exec 2>&1; {command}")])
             .current_dir(self.root(&example.machine))
-            .env("PATH", path)
+            .env("PATH", path_with_program())
             .env("LOCKSTEP_ENDPOINTS", format!("{}{number}:7400", self.network))
             // What waits for ever fails instead.
             .env("LOCKSTEP_TIMEOUT", "60s")
             .env("LOCKSTEP_TOKEN_FILE", token)
             .output()
             .expect("there is a bash");
-        let text = String::from_utf8_lossy(&output.stdout).into_owned();
-        // Shown by `--nocapture`, to copy it into a page.
-        println!("{}$ {command}\n{text}", example.machine);
-        let is_as_shown = example.is_in(&text) && (output.status.success() || !example.shown.is_empty());
-        if is_as_shown { Ok(()) } else { Err(format!("{}\n{text}", output.status)) }
+        example.judge(output.status.success(), &String::from_utf8_lossy(&output.stdout))
     }
 
     fn start_agent(&mut self, machine: &str) {

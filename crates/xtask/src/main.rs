@@ -1,5 +1,6 @@
-//! Developer chores: `cargo xtask verify|fix|quick|test|deploy|compatibility|model|mutants|soak|bench|rule|release`.
+//! Developer chores: `cargo xtask verify|fix|quick|test|book|deploy|compatibility|model|mutants|soak|bench|rule|release`.
 
+mod book;
 mod chore;
 mod compatibility;
 mod deploy;
@@ -23,7 +24,7 @@ struct Arguments {
 enum Chore {
     /// The one read-only gate: format, lints, docs, arrows, tests
     Verify,
-    /// The one chore that rewrites: format, what lints can fix, and docs/settings.md
+    /// The one chore that rewrites: format, what lints can fix, and the generated pages of the reference
     Fix,
     /// Runs the tests that need no servers and no processes: for every save
     Quick,
@@ -33,6 +34,8 @@ enum Chore {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         rest: Vec<String>,
     },
+    /// Builds docs/ as a book, in target/book
+    Book,
     /// Checks the files of deploy/ with the linters of what reads them
     Deploy,
     /// Fetches releases of PostgreSQL, or MySQL, and runs on each what depends on the release
@@ -93,6 +96,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Fix => chore::fix(),
         Chore::Quick => chore::quick(),
         Chore::Test { rest } => chore::test(&rest),
+        Chore::Book => book::build(),
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),
         Chore::Model => chore::model(),

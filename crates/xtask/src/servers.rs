@@ -16,7 +16,7 @@ struct Server {
     is_there: fn() -> bool,
 }
 
-const SERVERS: [Server; 8] = [
+const SERVERS: [Server; 9] = [
     Server {
         name: "PostgreSQL",
         packages: "postgresql",
@@ -28,6 +28,12 @@ const SERVERS: [Server; 8] = [
         packages: "mariadb-server",
         remedy: "install MariaDB 10.5 or later, or set MARIADB_BINDIR to where mariadbd and mariadb-install-db are",
         is_there: has_mariadb,
+    },
+    Server {
+        name: "SQLite's shell",
+        packages: "sqlite3",
+        remedy: "install it, so that `sqlite3` is on the PATH",
+        is_there: || succeeds("sqlite3", [":memory:", "SELECT 1"]),
     },
     Server {
         name: "PgBouncer",
