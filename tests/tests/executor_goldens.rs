@@ -1,5 +1,5 @@
 //! Every golden of the planner goes through gate and reconciler, on the engines whose statements commit by themselves or whose
-//! tables are made anew. See `lockstep_tests::golden_executor`.
+//! tables are created again. See `lockstep_tests::golden_executor`.
 
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::chosen;

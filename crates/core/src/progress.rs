@@ -145,7 +145,7 @@ impl fmt::Display for LockHolder {
         }
         write!(formatter, " {} {}", if self.is_certain { "holds" } else { "may hold" }, self.holds)?;
         if let Some(age_ms) = self.age_ms {
-            write!(formatter, " since {} s", age_ms / 1_000)?;
+            write!(formatter, " for {} s", age_ms / 1_000)?;
         }
         if !self.query.is_empty() {
             write!(formatter, ", last statement: {}", self.query)?;
@@ -173,7 +173,7 @@ mod tests {
         };
         assert_eq!(
             known.to_string(),
-            "process 7 (user app, application reports) holds users since 9 s, last statement: SELECT 1"
+            "process 7 (user app, application reports) holds users for 9 s, last statement: SELECT 1"
         );
     }
 }

@@ -77,7 +77,7 @@ pub(crate) async fn add_columns(
     Ok(taken_ms)
 }
 
-fn change(engine: Engine, table: usize, name: &str, statement: &str) -> Spec {
+pub(crate) fn change(engine: Engine, table: usize, name: &str, statement: &str) -> Spec {
     let table = format!("t{table}");
     let mut step = plan::step(name, Phase::Expand, plan::statements(&[statement]), None);
     step.targets.clear();

@@ -28,6 +28,7 @@ pub(crate) struct Fleet {
 pub(crate) struct Leader {
     pub(crate) process: u32,
     pub(crate) address: String,
+    pub(crate) management_address: std::net::SocketAddr,
 }
 
 impl Fleet {
@@ -102,7 +103,11 @@ impl Fleet {
         let name = &member.context("the leader is not a member")?.agent.name;
         let found = self.agents.iter().find(|(agent, _)| agent.name == *name);
         let (agent, process) = found.context("the leader is not one of these agents")?;
-        Ok(Leader { process: *process, address: agent.client_address.to_string() })
+        Ok(Leader {
+            process: *process,
+            address: agent.client_address.to_string(),
+            management_address: agent.management_address,
+        })
     }
 }
 

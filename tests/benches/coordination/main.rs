@@ -6,6 +6,7 @@
 mod commits;
 mod concurrent;
 mod crowd;
+mod dashboard;
 mod disk;
 #[path = "../shared/durations.rs"]
 mod durations;
@@ -52,6 +53,9 @@ async fn run(options: &Options) -> Result<()> {
     }
     if options.has(Part::Team) {
         team::run().await?;
+    }
+    if options.has(Part::Dashboard) {
+        dashboard::run(options).await?;
     }
     println!("\nat the end: {}", machine::load_average());
     Ok(())

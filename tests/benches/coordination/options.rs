@@ -18,9 +18,11 @@ pub(crate) enum Part {
     Tenants,
     /// Many changes by many people.
     Team,
+    /// The pages of a large cluster.
+    Dashboard,
 }
 
-/// `--only commits|steps|sessions|concurrent|tenants|team`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
+/// `--only commits|steps|sessions|concurrent|tenants|team|dashboard`, `--rounds 3`, `--seconds 3` (of a case of commits), `--clients 1,10,100`, `--nodes 3,10`,
 /// `--sessions 10,1000,10000`, `--kept 10000` (sessions whose upkeep is measured), `--databases 5,100,1000`.
 #[derive(Debug)]
 pub(crate) struct Options {
@@ -92,7 +94,8 @@ fn part(name: &str) -> Result<Part> {
         "concurrent" => Ok(Part::Concurrent),
         "tenants" => Ok(Part::Tenants),
         "team" => Ok(Part::Team),
-        _ => bail!("the parts are commits, steps, sessions, concurrent, tenants and team"),
+        "dashboard" => Ok(Part::Dashboard),
+        _ => bail!("the parts are commits, steps, sessions, concurrent, tenants, team and dashboard"),
     }
 }
 

@@ -15,6 +15,8 @@ mod guard;
 pub(crate) mod health;
 mod hub;
 mod pages;
+#[cfg(test)]
+mod reference;
 mod release;
 mod revocation;
 mod rights;
@@ -178,7 +180,12 @@ impl Context {
     }
 
     /// Proposes a command; when this returns, this agent's own state shows it.
-    pub(crate) async fn propose(&self, request_id: String, caller: Caller, command: Command) -> Result<Committed, Status> {
+    pub(crate) async fn propose(
+        &self,
+        request_id: String,
+        caller: Caller,
+        command: Command,
+    ) -> Result<Committed, Status> {
         let committed = self.commit(request_id, caller, command).await?;
         if let Err(error) = self.consensus.wait_applied(committed.index).await {
             // It is decided; only this agent's picture of it is late.

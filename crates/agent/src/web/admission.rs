@@ -45,7 +45,8 @@ impl Refused {
 
     /// A response with this body.
     pub(super) fn respond(&self, body: impl IntoResponse) -> Response {
-        let challenge = (self.status() == StatusCode::UNAUTHORIZED).then_some([(header::WWW_AUTHENTICATE, "Bearer")]);
+        let challenge =
+            (self.status() == StatusCode::UNAUTHORIZED).then_some([(header::WWW_AUTHENTICATE, "Bearer")]);
         (self.status(), challenge, body).into_response()
     }
 }

@@ -5,6 +5,7 @@ mod capacity;
 mod certificates;
 mod cluster;
 mod common;
+mod dashboard;
 mod encryption;
 mod failure;
 mod management;

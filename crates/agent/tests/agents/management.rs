@@ -9,12 +9,11 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 /// The whole answer, status line first.
-async fn ask(agent: &Agent, request: &str, token: Option<&str>, body: &str) -> String {
+pub(crate) async fn ask_with(agent: &Agent, request: &str, headers: &[&str], body: &str) -> String {
     let mut stream = TcpStream::connect(agent.management_address()).await.unwrap();
-    let token = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
-    let length = body.len();
+    let (length, headers) = (body.len(), headers.iter().flat_map(|line| [*line, "\r\n"]).collect::<String>());
     let text = format!(
-        "{request} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\nContent-Length: {length}\r\n{token}\r\n{body}"
+        "{request} HTTP/1.1\r\nHost: agent\r\nConnection: close\r\nContent-Length: {length}\r\n{headers}\r\n{body}"
     );
     stream.write_all(text.as_bytes()).await.unwrap();
     let mut answer = String::new();
@@ -22,11 +21,16 @@ async fn ask(agent: &Agent, request: &str, token: Option<&str>, body: &str) -> S
     answer
 }
 
+async fn ask(agent: &Agent, request: &str, token: Option<&str>, body: &str) -> String {
+    let header = token.map(|token| format!("Authorization: Bearer {token}"));
+    ask_with(agent, request, header.as_deref().as_slice(), body).await
+}
+
 async fn get(agent: &Agent, path: &str, token: Option<&str>) -> String {
     ask(agent, &format!("GET {path}"), token, "").await
 }
 
-fn is_status(answer: &str, status: u16) -> bool {
+pub(crate) fn is_status(answer: &str, status: u16) -> bool {
     answer.starts_with(&format!("HTTP/1.1 {status} "))
 }
 
@@ -49,7 +53,8 @@ async fn a_stranger_sees_metrics_and_health_and_nothing_else() {
     assert!(!metrics.contains("shard-1"), "names are for viewers: {metrics}");
     assert!(is_status(&get(&agent, "/livez", None).await, 200));
     assert!(is_status(&get(&agent, "/readyz", None).await, 200));
-    for (path, token) in [("/", None), ("/changes/users", None), ("/log-level", None), ("/", Some("guessed"))] {
+    let pages = "/ /changes /changes/users /nodes /nodes/a /clients /drift /history /audit /actions/pause/users /log-level";
+    for (path, token) in pages.split(' ').flat_map(|path| [(path, None), (path, Some("guessed"))]) {
         let answer = get(&agent, path, token).await;
         assert!(is_status(&answer, 401), "{path}: {answer}");
         assert!(!answer.contains("shard-1"), "{answer}");

@@ -19,8 +19,8 @@ pub(crate) fn forward(step: &Step) -> String {
 /// What undoes the step.
 pub(crate) fn revert(step: &Step) -> (Tone, String) {
     match &step.revert {
-        None => (Tone::Bad, "IRREVERSIBLE: nothing undoes it".to_owned()),
-        Some(Action::Nothing) => (Tone::Faint, "nothing to undo".to_owned()),
+        None => (Tone::Bad, "IRREVERSIBLE: it has no revert".to_owned()),
+        Some(Action::Nothing) => (Tone::Faint, "nothing to revert".to_owned()),
         Some(revert) => (Tone::Plain, action(revert).join("\n")),
     }
 }
@@ -28,8 +28,8 @@ pub(crate) fn revert(step: &Step) -> (Tone, String) {
 /// All that the step runs, what it proves before, and what undoes it, as written: what somebody who approves it must have seen.
 pub(crate) fn in_full(step: &Step) -> String {
     let sql = StepSql::from(step);
-    let undone_by = sql.revert.unwrap_or_else(|| vec![revert(step).1]);
-    let parts = [("first proves", sql.checks), ("runs", sql.forward), ("is undone by", undone_by)];
+    let reverted_by = sql.revert.unwrap_or_else(|| vec![revert(step).1]);
+    let parts = [("first proves", sql.checks), ("runs", sql.forward), ("is reverted by", reverted_by)];
     let shown = parts.into_iter().flat_map(|(what, texts)| {
         texts.into_iter().map(move |text| format!("   {what}:\n      {}", text.trim().replace('\n', "\n      ")))
     });
@@ -39,7 +39,7 @@ pub(crate) fn in_full(step: &Step) -> String {
 /// What clients have to do, or be able to do, for the step to settle.
 pub(crate) fn clients(step: &Step) -> String {
     let task = match step.phase {
-        Phase::SwitchWrites => "write both forms, then acknowledge",
+        Phase::SwitchWrites => "write the old and the new column or table, then acknowledge",
         Phase::SwitchReads => "read the new column or table, then acknowledge",
         Phase::Contract => "have stopped using the old column or table",
         Phase::Expand | Phase::Backfill | Phase::Validate => "acknowledge",

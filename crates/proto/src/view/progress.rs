@@ -50,7 +50,7 @@ impl fmt::Display for NodeProgress {
             parts.push(format!("waits: {}", reasons.join("; ")));
         }
         if let Some(blocker) = work.blockers.first() {
-            parts.push(format!("waits for {blocker}"));
+            parts.push(format!("waits: {blocker}"));
         }
         formatter.write_str(&parts.join(", "))
     }

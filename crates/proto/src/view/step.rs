@@ -25,7 +25,7 @@ impl From<&Step> for StepSql {
 }
 
 fn queries(assertions: &[Assertion]) -> Vec<String> {
-    assertions.iter().map(|one| format!("{} (must return no row):\n{}", one.name, one.violations_query)).collect()
+    assertions.iter().map(|one| format!("{} (must return no rows):\n{}", one.name, one.violations_query)).collect()
 }
 
 fn texts(action: &Action) -> Vec<String> {

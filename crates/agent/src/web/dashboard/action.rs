@@ -44,7 +44,8 @@ impl Action {
 
     fn check_right(self, visitor: &Visitor) -> Result<(), Refused> {
         let ((name, _, method), actor) = (self.facts(), &visitor.caller.actor);
-        let denied = || Refused::Denied(format!("{} has the role {}, which may not {name}", actor.name, actor.role));
+        let denied =
+            || Refused::Denied(format!("{} has the role {}, which may not {name}", actor.name, actor.role));
         may_call(actor.role, method).then_some(()).ok_or_else(denied)
     }
 
@@ -119,7 +120,9 @@ pub(super) async fn ask(
     Path((action, subject)): Path<(Action, String)>,
 ) -> Response {
     match action.check_right(&visitor) {
-        Ok(()) => dashboard.show(visitor, Fields::default(), move |scene| page(scene, action, &subject, None)).await,
+        Ok(()) => {
+            dashboard.show(visitor, Fields::default(), move |scene| page(scene, action, &subject, None)).await
+        }
         Err(refused) => layout::refusal(&refused, "/"),
     }
 }

@@ -67,7 +67,8 @@ impl Logins {
     /// Returns the value of the cookie.
     fn add(&self, authorization: String) -> String {
         let mut open = self.open();
-        let own: Vec<usize> = (0..open.len()).filter(|index| open[*index].authorization == authorization).collect();
+        let own: Vec<usize> =
+            (0..open.len()).filter(|index| open[*index].authorization == authorization).collect();
         if own.len() >= LOGINS_PER_TOKEN_MAX {
             open.remove(own[0]);
         }
@@ -78,7 +79,8 @@ impl Logins {
 
     fn cookie_hash(&self, headers: &HeaderMap) -> Option<String> {
         let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-        let mut cookies = lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.trim().split_once('='));
+        let mut cookies =
+            lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.trim().split_once('='));
         cookies.find(|(name, _)| *name == self.cookie_name).map(|(_, value)| token::hash(value))
     }
 
@@ -87,10 +89,18 @@ impl Logins {
         self.open().iter().find(|login| login.cookie_hash == hash).map(|login| login.authorization.clone())
     }
 
-    fn set_cookie(&self, connection: &ConnectInfo, value: &str, lifetime: Duration) -> [(header::HeaderName, String); 1] {
+    fn set_cookie(
+        &self,
+        connection: &ConnectInfo,
+        value: &str,
+        lifetime: Duration,
+    ) -> [(header::HeaderName, String); 1] {
         let (name, seconds) = (&self.cookie_name, lifetime.as_secs());
         let secure = if connection.is_tls { "; Secure" } else { "" };
-        [(header::SET_COOKIE, format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}"))]
+        [(
+            header::SET_COOKIE,
+            format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Lax{secure}"),
+        )]
     }
 }
 
@@ -106,7 +116,8 @@ impl FromRequestParts<Arc<Dashboard>> for Visitor {
         let connection = parts.extensions.get::<ConnectInfo>().ok_or(Refused::Unencrypted).map_err(refuse)?;
         let of_cookie = logins.authorization(&parts.headers);
         let authorization = admission::authorization(&parts.headers).or(of_cookie.as_deref());
-        let caller = admission::admit_with(context, connection, authorization, &[Role::Viewer]).await.map_err(refuse)?;
+        let caller =
+            admission::admit_with(context, connection, authorization, &[Role::Viewer]).await.map_err(refuse)?;
         Ok(Self { form_token: token::hash(&format!("{}{}", logins.form_key, caller.token_hash)), caller })
     }
 }
@@ -137,7 +148,11 @@ fn check_origin(headers: &HeaderMap) -> Result<(), Refused> {
 /// A path on this site: the form must not send anybody elsewhere.
 fn local_path(wanted: &str) -> &str {
     let is_plain = wanted.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"/_-.".contains(&byte));
-    if is_plain && wanted.starts_with('/') && !wanted.contains("//") && !wanted.starts_with("/sign-") { wanted } else { "/" }
+    if is_plain && wanted.starts_with('/') && !wanted.contains("//") && !wanted.starts_with("/sign-") {
+        wanted
+    } else {
+        "/"
+    }
 }
 
 pub(super) async fn sign_in(
@@ -149,7 +164,8 @@ pub(super) async fn sign_in(
     check_origin(&headers).map_err(|refused| layout::refusal(&refused, "/"))?;
     let form = Fields::read(body).await.map_err(|refused| layout::refusal(&refused, "/"))?;
     let (authorization, next) = (format!("Bearer {}", form.get("token").trim()), local_path(form.get("next")));
-    let admitted = admission::admit_with(&dashboard.context, &connection, Some(&authorization), &[Role::Viewer]).await;
+    let admitted =
+        admission::admit_with(&dashboard.context, &connection, Some(&authorization), &[Role::Viewer]).await;
     admitted.map_err(|refused| layout::refusal(&refused, next))?;
     let cookie = dashboard.logins.add(authorization);
     Ok((dashboard.logins.set_cookie(&connection, &cookie, LOGIN_LIFETIME), Redirect::to(next)).into_response())
@@ -175,7 +191,9 @@ mod tests {
     #[test]
     fn signing_in_leads_to_this_site_only() {
         assert_eq!(local_path("/changes/0001_users"), "/changes/0001_users");
-        for foreign in ["", "https://example.com", "//example.com", "/\\example.com", "/\t/example.com", "/sign-out"] {
+        for foreign in
+            ["", "https://example.com", "//example.com", "/\\example.com", "/\t/example.com", "/sign-out"]
+        {
             assert_eq!(local_path(foreign), "/", "{foreign}");
         }
     }

@@ -14,13 +14,13 @@ mod tests;
 use super::admission::Refused;
 use crate::service::Context;
 use crate::view::Surroundings;
+use axum::Router;
 use axum::body::{Body, to_bytes};
 use axum::extract::{FromRequestParts, Path, State as Shared};
 use axum::http::request::Parts;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
-use axum::Router;
 use lockstep_core::State;
 use login::{Logins, Visitor};
 use parts::layout::{self, Page};
@@ -114,7 +114,8 @@ impl Dashboard {
             let _turn = turn;
             let samples = self.samples.lock().unwrap_or_else(PoisonError::into_inner);
             self.context.look(|state, around| {
-                let scene = Scene { state, around, samples: &samples, visitor: &visitor, query: &query, is_current };
+                let scene =
+                    Scene { state, around, samples: &samples, visitor: &visitor, query: &query, is_current };
                 render(&scene).map(|page| layout::document(&scene, &page))
             })
         });

@@ -27,7 +27,9 @@ pub(super) struct Sample {
 
 impl Sample {
     pub(super) fn of(at: Timestamp, heard: &BTreeMap<AgentId, Heard>) -> Self {
-        let nodes = || heard.values().filter(|heard| heard.age <= SILENT_AFTER).flat_map(|heard| heard.told.nodes.values());
+        let nodes = || {
+            heard.values().filter(|heard| heard.age <= SILENT_AFTER).flat_map(|heard| heard.told.nodes.values())
+        };
         let rates = nodes().flat_map(|node| &node.work).map(|work| work.rows_per_second);
         let readings = CHARTED.map(|kind| nodes().filter_map(|node| node.readings.get(&kind).copied()).max());
         Self { at, rows_per_second: rates.fold(0, u64::saturating_add), readings }
@@ -69,7 +71,13 @@ impl Samples {
     }
 
     /// The peak in each of at most `points_max` equal parts of this time, so that no spike gets lost. `None`: a gap.
-    pub(super) fn peaks(&self, series: Series, from: Timestamp, to: Timestamp, points_max: u64) -> Vec<Option<u64>> {
+    pub(super) fn peaks(
+        &self,
+        series: Series,
+        from: Timestamp,
+        to: Timestamp,
+        points_max: u64,
+    ) -> Vec<Option<u64>> {
         // A little longer than the interval, so that no part falls between two samples.
         let part_ms = (to.since_ms(from) / (points_max - 1) + 1).max(INTERVAL_MS * 11 / 10);
         let part_of = |at: Timestamp| (at.since_ms(from) / part_ms) as usize;

@@ -20,7 +20,8 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let waiting = waiting.filter(|view| {
         gate::tone(scene, view) != text::Tone::Busy || view.gate.blockers.iter().any(|blocker| !blocker.is_at_work)
     });
-    let Listing { items: steps, pager } = Listing::of(scene, change.steps.iter().enumerate(), |(_, record)| record.step.name.clone());
+    let Listing { items: steps, pager } =
+        Listing::of(scene, change.steps.iter().enumerate(), |(_, record)| record.step.name.clone());
     let predictions: Vec<Markup> = steps.iter().filter_map(|(_, record)| step::prediction(record)).collect();
     let contents = html! {
         header #title { h1 { (change.name) } (text::status(status, change.is_held())) (action::buttons(scene, change)) }
@@ -48,7 +49,9 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
 /// With the sample that follows its last step.
 fn end_of(scene: &Scene<'_>, change: &Change) -> Timestamp {
     let last = scene.state.version_log().iter().rev().find(|entry| entry.change == change.id);
-    Timestamp(last.and_then(|entry| entry.outcome.decided_at()).unwrap_or(change.submitted_at).0 + samples::INTERVAL_MS)
+    Timestamp(
+        last.and_then(|entry| entry.outcome.decided_at()).unwrap_or(change.submitted_at).0 + samples::INTERVAL_MS,
+    )
 }
 
 fn step_table(steps: &[(usize, &StepRecord)]) -> Markup {

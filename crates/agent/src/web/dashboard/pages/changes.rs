@@ -40,5 +40,9 @@ pub(super) fn table<'a>(scene: &Scene<'_>, changes: impl IntoIterator<Item = &'a
             html! { (text::ago(change.submitted_at, scene.around.now)) " by " (change.submitted_by) },
         ]
     };
-    table::table(["Change", "Status", "Steps in effect", "Submitted"], changes.into_iter().map(row), "No change matches.")
+    table::table(
+        ["Change", "Status", "Steps in effect", "Submitted"],
+        changes.into_iter().map(row),
+        "No change matches.",
+    )
 }

@@ -35,10 +35,13 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
 
 /// Of nodes that have the same drift.
 pub(super) fn card(scene: &Scene<'_>, nodes: &[&Node]) -> Markup {
-    let Some((node, drift)) = nodes.first().and_then(|node| Some((node, node.drift.as_ref()?))) else { return html! {} };
+    let Some((node, drift)) = nodes.first().and_then(|node| Some((node, node.drift.as_ref()?))) else {
+        return html! {};
+    };
     let definition = |text: &Option<String>| html! { @match text { Some(text) => code { (text) }, None => span.faint { "none" } } };
     let row = |one: &Difference| [html! { (one.object) }, definition(&one.found), definition(&one.expected)];
-    let blocked = scene.state.unfinished_changes().filter(|change| scene.state.is_blocked_by_drift(change.id, node));
+    let blocked =
+        scene.state.unfinished_changes().filter(|change| scene.state.is_blocked_by_drift(change.id, node));
     let blocked: Vec<String> = blocked.map(|change| change.name.clone()).collect();
     html! {
         div.card.gate.care {

@@ -14,11 +14,13 @@ const SPANS: [(&str, &str, u64); 3] =
 
 pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let (state, now) = (scene.state, scene.around.now);
-    let (chosen, _, span_ms) = SPANS.into_iter().find(|(key, ..)| *key == scene.query.get("span")).unwrap_or(SPANS[0]);
+    let (chosen, _, span_ms) =
+        SPANS.into_iter().find(|(key, ..)| *key == scene.query.get("span")).unwrap_or(SPANS[0]);
     let name = |entry: &Entry| &state.changes()[&entry.change].name;
     let searched = |entry: &&Entry| format!("{} {}", name(entry), state.record_of(entry).step.name);
     let Listing { items, pager } = Listing::of(scene, state.version_log().iter().rev(), searched);
-    let durations = items.iter().filter_map(|entry| step::most(state.record_of(entry), |measured| measured.duration_ms));
+    let durations =
+        items.iter().filter_map(|entry| step::most(state.record_of(entry), |measured| measured.duration_ms));
     let longest_ms = durations.max().unwrap_or_default();
     let rows = items.iter().map(|entry| {
         let record = state.record_of(entry);

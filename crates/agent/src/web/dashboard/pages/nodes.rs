@@ -11,7 +11,8 @@ use maud::html;
 pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let members = view::cluster::members(scene.state, scene.around);
     let members = node::by_urgency(&members);
-    let searched = |member: &&Member| format!("{} {} {}", member.node.name, member.agent.name, node::condition(member).1);
+    let searched =
+        |member: &&Member| format!("{} {} {}", member.node.name, member.agent.name, node::condition(member).1);
     let Listing { items, pager } = Listing::of(scene, members.iter().copied(), searched);
     let contents = html! {
         header #title { h1 { "Nodes" } (table::search(scene, "Name, agent or state")) }
@@ -26,7 +27,8 @@ pub(crate) fn one(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let member = members.iter().find(|member| member.node.name == name)?;
     let (tone, condition) = node::condition(member);
     let readings = scene.around.told_of(&member.node).filter(|_| !node::is_silent(scene, &member.node));
-    let raft_role = if member.is_leader { "leader" } else { member.raft_role.map_or("role unknown", RaftRole::name) };
+    let raft_role =
+        if member.is_leader { "leader" } else { member.raft_role.map_or("role unknown", RaftRole::name) };
     let facts = [
         ("Holds version", member.node.position.to_string()),
         ("Settled version", scene.state.settled().to_string()),
@@ -36,7 +38,10 @@ pub(crate) fn one(scene: &Scene<'_>, name: &str) -> Option<Page> {
         ("Address", member.agent.addresses.client.clone()),
         ("Joined", format!("{} UTC", text::point(member.node.joined_at))),
     ];
-    let readings = readings.into_iter().flat_map(|told| &told.readings).map(|(kind, value)| (chart::title(*kind), kind.show(*value)));
+    let readings = readings
+        .into_iter()
+        .flat_map(|told| &told.readings)
+        .map(|(kind, value)| (chart::title(*kind), kind.show(*value)));
     let contents = html! {
         header #title { h1 { (name) } (text::badge(tone, condition)) }
         div #about .card { dl.facts { @for (name, value) in facts.into_iter().chain(readings) { div { dt { (name) } dd { (value) } } } } }

@@ -19,7 +19,11 @@ const ROWS_MAX: usize = 6;
 
 pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let Some(status) = view::cluster::status(scene.state, scene.around) else {
-        return Page::new(Tab::Overview, "No cluster", html! { h1 { "This agent is not yet a member of a cluster" } });
+        return Page::new(
+            Tab::Overview,
+            "No cluster",
+            html! { h1 { "This agent is not yet a member of a cluster" } },
+        );
     };
     let toned = status.gates.iter().map(|view| (gate::tone(scene, view), view));
     let mut waiting: Vec<(Tone, &Gate)> = toned.filter(|(tone, _)| *tone != Tone::Busy).collect();
@@ -65,20 +69,33 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
 }
 
 /// The worst that is true.
-fn verdict(scene: &Scene<'_>, status: &ClusterStatus, waiting: &[(Tone, &Gate)], members: &[&Member]) -> (Tone, String) {
+fn verdict(
+    scene: &Scene<'_>,
+    status: &ClusterStatus,
+    waiting: &[(Tone, &Gate)],
+    members: &[&Member],
+) -> (Tone, String) {
     let blocked = waiting.iter().filter(|(tone, _)| *tone == Tone::Bad).count();
-    let troubled: Vec<Tone> = members.iter().map(|member| node::condition(member).0).filter(|tone| *tone < Tone::Busy).collect();
+    let troubled: Vec<Tone> =
+        members.iter().map(|member| node::condition(member).0).filter(|tone| *tone < Tone::Busy).collect();
     let running = scene.state.unfinished_changes().filter(|change| change.status(false) != Status::Housekeeping);
     let findings = [
         (Tone::Bad, blocked, "change", ["is blocked", "are blocked"]),
         (Tone::Care, waiting.len(), "change", ["is waiting", "are waiting"]),
-        (troubled.first().copied().unwrap_or(Tone::Care), troubled.len(), "node", ["needs attention", "need attention"]),
+        (
+            troubled.first().copied().unwrap_or(Tone::Care),
+            troubled.len(),
+            "node",
+            ["needs attention", "need attention"],
+        ),
         (Tone::Care, status.warnings.len(), "warning", ["needs attention", "need attention"]),
         (Tone::Busy, running.count(), "change", ["is in progress", "are in progress"]),
     ];
     match findings.into_iter().find(|(_, number, ..)| *number > 0) {
         _ if !scene.is_current => (Tone::Bad, "No contact with the cluster".to_owned()),
-        Some((tone, number, what, verbs)) => (tone, format!("{} {}", count(number as u64, what), verbs[usize::from(number > 1)])),
+        Some((tone, number, what, verbs)) => {
+            (tone, format!("{} {}", count(number as u64, what), verbs[usize::from(number > 1)]))
+        }
         None => (Tone::Good, "Nothing is waiting".to_owned()),
     }
 }

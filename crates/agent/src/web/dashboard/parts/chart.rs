@@ -70,10 +70,12 @@ fn chart(series: Series, points: &[Option<u64>]) -> Markup {
 fn lines(points: &[Option<u64>], peak: u64) -> Vec<(usize, String)> {
     let x = |index: usize| index * WIDTH / points.len();
     let y = |value: u64| u128::from(HEIGHT) - u128::from(value) * u128::from(HEIGHT) / u128::from(peak.max(1));
-    let known: Vec<(usize, u64)> = (0..).zip(points).filter_map(|(index, value)| Some((index, (*value)?))).collect();
+    let known: Vec<(usize, u64)> =
+        (0..).zip(points).filter_map(|(index, value)| Some((index, (*value)?))).collect();
     let line = |stretch: &[(usize, u64)]| {
         let ((first, first_value), (last, _)) = (stretch[0], stretch[stretch.len() - 1]);
-        let corners = stretch.iter().map(|(index, value)| format!(" {} {}", (x(*index) + x(index + 1)) / 2, y(*value)));
+        let corners =
+            stretch.iter().map(|(index, value)| format!(" {} {}", (x(*index) + x(index + 1)) / 2, y(*value)));
         (x(first), format!("{} {}{}H{}", x(first), y(first_value), corners.collect::<String>(), x(last + 1)))
     };
     known.chunk_by(|one, next| one.0 + 1 == next.0).map(line).collect()

@@ -90,7 +90,8 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
     let active = || scene.state.nodes().values().filter(|node| node.is_active());
     let trial = scene.state.trial(flight.version);
     let is_canary = |node: &Node| trial.is_some_and(|trial| trial.node == node.id);
-    let mut left: Vec<_> = active().filter(|node| !is_done(node)).map(|node| (node, work_of(scene, node, flight))).collect();
+    let mut left: Vec<_> =
+        active().filter(|node| !is_done(node)).map(|node| (node, work_of(scene, node, flight))).collect();
     let (left_count, all_count) = (left.len(), active().count());
     left.retain(|(node, _)| trial.is_none() || is_canary(node));
     left.sort_by_key(|(_, work)| Reverse(work.map(|work| (!waits(work).is_empty(), work.remaining_ms()))));
@@ -119,7 +120,9 @@ fn waits(work: &Progress) -> Vec<String> {
 
 fn row(node: &Node, work: Option<&Progress>, is_canary: bool) -> [Markup; 5] {
     let name = html! { (text::node_link(&node.name)) @if is_canary { " " (text::badge(Tone::Busy, "canary")) } };
-    let Some(work) = work else { return [name, html! { span.faint { "no report" } }, html! {}, html! {}, html! {}] };
+    let Some(work) = work else {
+        return [name, html! { span.faint { "no report" } }, html! {}, html! {}, html! {}];
+    };
     let done = html! {
         @match work.rows_total.filter(|total| *total > 0) {
             // The total is an estimate.
@@ -144,7 +147,8 @@ fn canary(scene: &Scene<'_>, trial: &Trial) -> Markup {
     let Some(canary) = scene.state.nodes().get(&trial.node) else { return html! {} };
     let rows = CHARTED.into_iter().filter_map(|kind| {
         let read = |node: &Node| scene.around.told_of(node)?.readings.get(&kind).copied();
-        let mut others: Vec<u64> = scene.state.nodes().values().filter(|node| node.id != canary.id).filter_map(read).collect();
+        let mut others: Vec<u64> =
+            scene.state.nodes().values().filter(|node| node.id != canary.id).filter_map(read).collect();
         others.sort_unstable();
         let (own, median) = (read(canary)?, others.get(others.len() / 2)?);
         Some([html! { (super::chart::title(kind)) }, html! { (kind.show(own)) }, html! { (kind.show(*median)) }])

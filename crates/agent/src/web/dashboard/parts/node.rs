@@ -19,9 +19,11 @@ pub(crate) fn is_silent(scene: &Scene<'_>, node: &Node) -> bool {
 
 /// True when its work does not advance.
 pub(crate) fn is_stuck(scene: &Scene<'_>, node: &Node) -> bool {
-    let waits = |work: &Progress| !work.stop_reasons.is_empty() || !work.blockers.is_empty() || work.last_error.is_some();
+    let waits =
+        |work: &Progress| !work.stop_reasons.is_empty() || !work.blockers.is_empty() || work.last_error.is_some();
     let told = scene.around.told_of(node);
-    is_silent(scene, node) || told.is_none_or(|told| told.database_problem.is_some() || told.work.iter().any(waits))
+    is_silent(scene, node)
+        || told.is_none_or(|told| told.database_problem.is_some() || told.work.iter().any(waits))
 }
 
 /// The most alarming thing about a node.

@@ -37,7 +37,11 @@ pub(crate) fn table<'a>(scene: &Scene<'_>, releases: impl IntoIterator<Item = &'
             changes(&release.blocks),
         ]
     };
-    table::table(["Release", "State", "Seen", "Since", "Holds up"], releases.into_iter().map(row), "No release is live.")
+    table::table(
+        ["Release", "State", "Seen", "Since", "Holds up"],
+        releases.into_iter().map(row),
+        "No release is live.",
+    )
 }
 
 /// The first few, as links.

@@ -26,7 +26,9 @@ pub(crate) fn sql(step: &Step) -> Markup {
 
 pub(crate) fn status(record: &StepRecord) -> Markup {
     let (tone, state, why) = match &record.status {
-        StepStatus::Queued if record.awaits_approval() => (Tone::Faint, "queued", Some("will need approval".to_owned())),
+        StepStatus::Queued if record.awaits_approval() => {
+            (Tone::Faint, "queued", Some("will need approval".to_owned()))
+        }
         StepStatus::Queued => (Tone::Faint, "queued", None),
         StepStatus::AwaitingApproval { .. } => (Tone::Care, "awaiting approval", None),
         StepStatus::InFlight { .. } => (Tone::Busy, "in flight", None),

@@ -1,0 +1,149 @@
+//! The pages of a large cluster. `tests/agents/dashboard.rs` tries who may do what, and `tests/browser` what a person sees.
+
+use super::*;
+use crate::service::caller::Caller;
+use crate::soft::{AgentReport, Heard, NodeReport};
+use lockstep_consensus::Proof;
+use lockstep_core::command::{Actor, FORMAT, Role, Stamped};
+use lockstep_core::footprint::{Footprint, Object};
+use lockstep_core::in_flight::Preparation;
+use lockstep_core::limits::{Kind, Stop};
+use lockstep_core::node::{Addresses, Candidate};
+use lockstep_core::progress::{Activity, Progress};
+use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, Timestamp, Version};
+use serde_json::json;
+
+const NODES: u64 = 1_000;
+const CHANGES: usize = 300;
+const AGENT: AgentId = AgentId(1);
+
+fn apply(state: &mut State, role: Role, command: Command) {
+    let (index, actor) = (LogIndex(state.applied().0 + 1), Actor { name: "test".to_owned(), role });
+    state.apply(index, &Stamped { at: Timestamp(1_000), actor, request: None, command }).result.unwrap();
+}
+
+fn candidate(number: u64) -> Candidate {
+    Candidate {
+        agent: "agent".to_owned(),
+        name: format!("tenant-{number:04}"),
+        engine: Engine::Sqlite,
+        role: Default::default(),
+        addresses: Addresses { peer: "p:1".to_owned(), client: "c:1".to_owned() },
+        database_id: number.to_string(),
+        version: Version::BASELINE,
+        version_hash: String::new(),
+        gaps: [].into(),
+        claimed: Vec::new(),
+        objects: Default::default(),
+        command_format: FORMAT,
+    }
+}
+
+/// The first change is being executed on every node. All others await approval.
+fn large_state() -> State {
+    let mut state = State::default();
+    let (cluster_id, admin_token_hash) = ("c".to_owned(), "a".to_owned());
+    apply(
+        &mut state,
+        Role::Agent,
+        Command::Bootstrap { cluster_id, node: NodeId(1), candidate: candidate(1), admin_token_hash },
+    );
+    for number in 2..=NODES {
+        apply(&mut state, Role::Agent, Command::AddNode { agent: AGENT, candidate: candidate(number) });
+        let node = NodeId(state.applied().0);
+        apply(
+            &mut state,
+            Role::Agent,
+            Command::ReportCaughtUp { node, position: Default::default(), drift: Default::default() },
+        );
+    }
+    let submit = |state: &mut State, number: usize| {
+        let sql = json!({"kind": "statements", "statements": ["SELECT '\u{202e}<b>'"], "transactional": true});
+        let step = json!({"name": "fill", "phase": "backfill", "forward": sql, "revert": sql, "needs_approval": number > 0});
+        let footprint = Footprint::of([Object::whole("table", &format!("t{number}"))].into(), [].into());
+        let spec = json!({"name": format!("{number:04}_change"), "engine": "sqlite", "steps": [step], "footprint": footprint});
+        apply(
+            state,
+            Role::Operator,
+            Command::SubmitChange { spec: serde_json::from_value(spec).unwrap(), defaults: Default::default() },
+        );
+    };
+    submit(&mut state, 0);
+    for node in state.nodes().keys().copied().collect::<Vec<_>>() {
+        apply(
+            &mut state,
+            Role::Agent,
+            Command::ReportPreparation { node, version: Version(1), preparation: Preparation::Ready },
+        );
+    }
+    (1..CHANGES).for_each(|number| submit(&mut state, number));
+    state
+}
+
+/// Node 700 is throttled, and the database of node 900 is down.
+fn surroundings() -> Surroundings {
+    let report = |number: u64| {
+        let stop = Stop {
+            reading: Kind::LockWaiters,
+            of: String::new(),
+            value: Some(77),
+            limit: 20,
+            note: String::new(),
+        };
+        let work = Progress {
+            version: Some(Version(1)),
+            activity: Activity::Executing,
+            stop_reasons: (number == 700).then_some(stop).into_iter().collect(),
+            rows_per_second: 100,
+            rows_done: number * 10,
+            rows_total: Some(20_000),
+            ..Progress::default()
+        };
+        let database_problem = (number == 900).then(|| "connection refused".to_owned());
+        (candidate(number).name, NodeReport { work: vec![work], database_problem, ..NodeReport::default() })
+    };
+    let told = AgentReport { nodes: (1..=NODES).map(report).collect(), ..AgentReport::default() };
+    let heard = [(AGENT, Heard { age: Duration::ZERO, told })].into();
+    Surroundings { now: Timestamp(60_000), status: None, heard, clock_warning: None, leases: None }
+}
+
+#[tokio::test]
+async fn a_thousand_nodes_and_three_hundred_changes_make_small_pages_that_show_the_trouble() {
+    let (state, around) = (large_state(), surroundings());
+    let actor = Actor { name: "test".to_owned(), role: Role::Admin };
+    let caller = Caller { actor, proof: Proof::Secret(String::new()), token_hash: String::new() };
+    let (visitor, samples) = (Visitor { caller, form_token: String::new() }, Samples::default());
+    let check = async |query: &str, render: fn(&Scene<'_>) -> Page, expected: &[&str]| {
+        let query = Fields::parse(query.as_bytes());
+        let scene = Scene {
+            state: &state,
+            around: &around,
+            samples: &samples,
+            visitor: &visitor,
+            query: &query,
+            is_current: true,
+        };
+        let body = layout::respond(&layout::document(&scene, &render(&scene))).into_body();
+        let room = 200_000 - ASSETS.iter().map(|(.., text)| text.len()).sum::<usize>();
+        let page = String::from_utf8(to_bytes(body, room).await.expect("under 200 kB").into()).unwrap();
+        for text in expected {
+            assert!(page.contains(text), "`{text}` is missing: {page}");
+        }
+    };
+    let trouble = [
+        "300 changes are waiting",
+        "lock_waiters is 77",
+        "connection refused",
+        "999 healthy",
+        "0 of 1,000 nodes done",
+    ];
+    check("", pages::overview::page, &trouble).await;
+    check("", pages::nodes::page, &["tenant-0900", "1–50 of 1000"]).await;
+    check("q=TENANT-07&page=2", pages::nodes::page, &["tenant-0799", "51–100 of 100", "?q=TENANT-07&amp;page=1"])
+        .await;
+    check("page=99", pages::changes::page, &["0000_change", "251–300 of 300"]).await;
+    check("q=0123_", pages::audit::page, &["0123_change"]).await;
+    check("", pages::history::page, &["in flight"]).await;
+    let change = |scene: &Scene<'_>| pages::change::page(scene, "0000_change").unwrap();
+    check("", change, &["tenant-0700", "The 50 slowest", "SELECT '\\u{202e}&lt;b&gt;'"]).await;
+}
