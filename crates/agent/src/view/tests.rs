@@ -150,7 +150,7 @@ fn whoever_holds_what_a_step_needs_is_named_with_what_ends_it() {
     assert_eq!(
         (blocker.reason.as_str(), blocker.remedy.as_str()),
         (
-            "has not executed yet: executing, waits for process 7 (user app) holds users since 9 s, last statement: SELECT 1",
+            "has not executed yet: executing, waits: process 7 (user app) holds users for 9 s, last statement: SELECT 1",
             "SELECT pg_terminate_backend(7)"
         )
     );
