@@ -25,6 +25,7 @@ pub mod in_flight;
 pub mod limits;
 pub mod message;
 pub mod node;
+pub mod notice;
 pub mod objects;
 mod position;
 pub mod progress;

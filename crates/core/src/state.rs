@@ -13,6 +13,7 @@ use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Time
 use crate::in_flight::{InFlight, Stage};
 use crate::message::{Action, Objection, Reason, Refusal};
 use crate::node::{Agent, Node};
+use crate::notice::{self, Channel, Noticed, Outbox};
 use crate::objects::{Adoption, Objects, Patch};
 use crate::release::Release;
 use crate::request;
@@ -104,6 +105,11 @@ pub struct State {
     /// Request ids, oldest first.
     pub(crate) request_order: VecDeque<RequestId>,
     pub(crate) audit: VecDeque<audit::Record>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) outboxes: BTreeMap<Channel, Outbox>,
+    /// Of each unfinished change, while there is an outbox.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) noticed: BTreeMap<ChangeId, Noticed>,
 }
 
 /// What never changes in a cluster's life.
@@ -168,6 +174,7 @@ impl State {
         let result = stamped.command.apply(self, &mut context);
         if result.is_ok() {
             gate::advance(self, &mut context);
+            notice::record(self, &context);
         }
         let events = context.events;
         if let (Some(request), Some(content_hash)) = (&stamped.request, content_hash) {

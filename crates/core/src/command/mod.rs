@@ -9,6 +9,7 @@ mod connection;
 mod drift;
 mod hold;
 mod node;
+mod notice;
 mod recover;
 mod release;
 mod report;
@@ -31,6 +32,7 @@ use crate::in_flight::{Execution, Preparation};
 use crate::limits::Breach;
 use crate::message::{Refusal, Situation};
 use crate::node::{Addresses, Candidate};
+use crate::notice::{Channel, Occasion};
 use crate::objects::Delta;
 use crate::position::Position;
 use crate::release::{Declaration, Mark, ReleaseName};
@@ -41,9 +43,10 @@ use crate::text;
 pub use clock::CLOCKS_DISAGREE_MS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 
 /// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 8;
+pub const FORMAT: u32 = 9;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -336,6 +339,25 @@ pub enum Command {
     },
     /// A time has come that the state waits for: its stamp says so, and the command is void when it does not.
     Wake {},
+    /// The leader says what a receiver of notices wants to know of.
+    Subscribe {
+        /// Which receiver.
+        channel: Channel,
+        /// Empty: there is no such receiver any more, and its outbox is dropped.
+        occasions: BTreeSet<Occasion>,
+    },
+    /// The leader found a change blocked. Void unless the change is past its deadline, and once it is recorded for its present stage.
+    RecordBlocked {
+        /// Which.
+        change: ChangeId,
+    },
+    /// The leader is done with a notice, and all before it.
+    RecordDelivery {
+        /// Of which receiver.
+        channel: Channel,
+        /// See [`crate::notice::Notice::number`].
+        number: u64,
+    },
     /// A client asks for a lease; the session's id is the log index.
     OpenSession {
         /// The application.
@@ -596,6 +618,9 @@ impl Command {
             }
             Self::RetryChange { change } => retry::retry(state, context, change),
             Self::Wake {} => retention::wake(state, context),
+            Self::Subscribe { channel, occasions } => notice::subscribe(state, context, *channel, occasions),
+            Self::RecordBlocked { change } => notice::record_blocked(state, context, *change),
+            Self::RecordDelivery { channel, number } => notice::record_delivery(state, context, *channel, *number),
             Self::OpenSession { app, instance, release, compatibility, ttl_ms, carries_on } => {
                 session::open(state, context, (app, instance, release), compatibility, *ttl_ms, *carries_on)
             }

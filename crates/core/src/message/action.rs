@@ -23,6 +23,8 @@ pub enum Action {
     SetClockBack { seconds: u64 },
     #[display("say that a time has come")]
     Wake,
+    #[display("send notifications")]
+    Notify,
 
     #[display("issue a join token")]
     IssueJoinToken,

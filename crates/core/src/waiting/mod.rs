@@ -83,7 +83,7 @@ impl State {
     }
 
     /// Where a change stands: its gate without the blockers.
-    fn standing(&self, change: &Change) -> Option<Gate> {
+    pub(crate) fn standing(&self, change: &Change) -> Option<Gate> {
         let flight = self.flight_of(change.id);
         let step = flight.map(|flight| flight.step).or_else(|| change.next_step())?;
         let (stage, since) = match (flight, &change.steps[step].status) {

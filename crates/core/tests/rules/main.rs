@@ -21,6 +21,7 @@ mod limits;
 mod make;
 mod nodes_drift;
 mod nodes_join;
+mod notices;
 mod operators;
 mod passing;
 mod properties;

@@ -298,8 +298,9 @@ fn a_state_that_was_read_goes_on_as_if_it_had_not_been_written() {
 #[test]
 fn recorded_commands_replay_to_the_same_digest() {
     let world = history(
-        "pass v2\nsubmit fill expand backfill on a canary shard-2\nsubmit quick expand on b\nall ready v3\nexecuted shard-2 v3\npass v4\n\
-         all observed v3\nall executed v3\nall drift schema s9 in c\naccept-node shard-1\nrollback quick\ncancel fill",
+        "subscribe all\npass v2\nsubmit fill expand backfill on a canary shard-2\nsubmit quick expand on b\nall ready v3\nexecuted shard-2 v3\npass v4\n\
+         all observed v3\nall executed v3\nall drift schema s9 in c\naccept-node shard-1\nrollback quick\ncancel fill\n\
+         wait 1000\nblocked fill\ndelivered 1",
     );
     let text =
         read(&format!("replay-{}.json", lockstep_core::command::FORMAT), &(&world.commands, world.state.digest()));

@@ -204,6 +204,7 @@ impl World {
                 self.now -= 1_000 * words.at(1).parse::<u64>().expect("seconds");
                 String::new()
             }
+            "outbox" => crate::notices::answer(&self.state, &words),
             "releases" | "check" => crate::releases::answer(&self.state, &words),
             "why" | "remedies" | "ages" | "status" | "reasons" | "audit" | "phase" | "nodes" | "running"
             | "hurried" | "settled" | "agents" => self.answer(&words),
@@ -280,6 +281,7 @@ impl World {
             }
             "seen" | "quiet" | "gone" => (Role::Agent, crate::releases::report(words, self.node(words.at(1)))),
             "release" | "connection" => (Role::Operator, crate::releases::command(words)),
+            "subscribe" | "blocked" | "delivered" => (Role::Agent, crate::notices::command(&self.state, words)),
             "open" | "ack" | "close" | "heard" | "expire" | "evict" => self.command_of_session(words),
             _ => self.command_of_change(words),
         }
