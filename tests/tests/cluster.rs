@@ -131,6 +131,8 @@ stories_of_agents! {
     an_agent_is_replaced_and_removed_with_all_its_databases in tenants,
     snapshot_installs_in_mid_change in membership,
     partitioned_leader_steps_back_and_the_change_goes_on in partition,
+    webhooks_arrive_once_and_are_retried_across_a_killed_leader in notifications,
+    a_change_and_its_rollback_are_one_trace in notifications,
 }
 
 /// The same as `cargo xtask soak`, fixed and short. The seed begins with a wrong clock, a restored directory and a full disk.

@@ -50,6 +50,7 @@ pages! {
     applications: "docs/guide/applications.md",
     frameworks: "docs/guide/frameworks.md",
     nodes: "docs/guide/nodes.md",
+    notifications: "docs/guide/notifications.md",
     pgbouncer: "docs/guide/pgbouncer.md",
     prepared: "docs/guide/prepared.md",
     releases: "docs/guide/releases.md",

@@ -10,6 +10,7 @@ mod error;
 mod leases;
 pub mod logging;
 mod node;
+mod notify;
 pub mod recovery;
 mod service;
 #[cfg(test)]

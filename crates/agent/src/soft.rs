@@ -3,10 +3,11 @@
 use crate::Config;
 use lockstep_consensus::Consensus;
 use lockstep_core::AgentId;
+use lockstep_core::notice::Channel;
 use lockstep_core::progress::Progress;
 use lockstep_database::Health;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
@@ -24,6 +25,10 @@ pub(crate) struct AgentReport {
     pub(crate) clock_warning: Option<String>,
     /// Whether its clients on other machines may do without encryption.
     pub(crate) accepts_plaintext: bool,
+    /// The receivers of notices in its configuration.
+    pub(crate) channels: BTreeSet<Channel>,
+    /// While it leads: why it cannot deliver to a receiver.
+    pub(crate) delivery_problems: BTreeMap<Channel, String>,
     /// Every database in its configuration, by name.
     pub(crate) nodes: BTreeMap<String, NodeReport>,
 }
@@ -100,12 +105,23 @@ impl Teller {
             program_version: crate::PROGRAM_VERSION.to_owned(),
             clock_warning: None,
             accepts_plaintext: config.security.plaintext,
+            channels: crate::notify::channels(config),
+            delivery_problems: BTreeMap::new(),
             nodes: names.map(|name| (name, NodeReport::default())).collect(),
         }))
     }
 
     pub(crate) fn of(&self, node: &str) -> NodeTeller {
         NodeTeller { teller: self.clone(), node: node.to_owned() }
+    }
+
+    /// `None`: there is no problem any more.
+    pub(crate) fn tell_delivery(&self, channel: Channel, problem: Option<String>) {
+        self.0.send_if_modified(|report| {
+            let before = report.delivery_problems.remove(&channel);
+            report.delivery_problems.extend(problem.clone().map(|problem| (channel, problem)));
+            before != problem
+        });
     }
 
     /// Runs for as long as the agent.

@@ -10,6 +10,7 @@ mod check;
 mod databases;
 mod derived;
 mod error;
+mod receiver;
 #[cfg(test)]
 mod reference;
 mod secret;
@@ -22,10 +23,11 @@ mod value;
 
 pub use databases::Databases;
 pub use error::{Error, Origin};
+pub use receiver::{Events, Headers, SigningKey, Template, Url};
 pub use secret::Secret;
 pub use section::{Section, Setting, flag, variable};
 pub use settings::*;
-pub use value::{Form, Limit, LogFormat};
+pub use value::{Form, Limit, LogFormat, WebhookFormat};
 
 use std::fmt::Write as _;
 use std::path::Path;

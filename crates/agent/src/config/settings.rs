@@ -2,12 +2,12 @@
 //! follow from its name. `--help`, `lockstep config print` and `docs/settings.md` are made from this table.
 //!
 //! To add a setting, add an entry and run `cargo xtask fix`. An entry without a default must be set, unless its type is an `Option`.
-//! Functions after `where` are in `check.rs`, types in `value.rs`.
+//! Functions after `where` are in `check.rs`, types in `value.rs` and `receiver.rs`.
 
 use super::check;
 use super::section::settings;
-use super::value::{Limit, LogFormat};
-use super::{Databases, Error, Secret};
+use super::value::{Limit, LogFormat, WebhookFormat};
+use super::{Databases, Error, Events, Headers, Secret, SigningKey, Template, Url};
 use lockstep_core::Engine;
 use lockstep_core::node::Role;
 use std::net::SocketAddr;
@@ -40,6 +40,8 @@ settings! {
         throttle: Throttle,
         thresholds: Thresholds,
         probe: Probe,
+        webhook: Webhook,
+        traces: Traces,
         security: Security,
         log: Log,
     }
@@ -248,6 +250,42 @@ settings! {
         interval: Duration = "100ms" where check::at_least_1ms,
         /// Time limit of a run. A run that is ended counts as having taken this long.
         time_limit: Duration = "1s" where check::at_least_1ms,
+    }
+}
+
+settings! {
+    /// Notifications of changes; see [notifications.md](guide/notifications.md). Use the same values on all agents: the leader sends.
+    struct Webhook in "webhook." {
+        /// URL to which each event is posted. It never leaves this agent. Default: no notifications.
+        url: Option<Url>,
+        /// `json` for programs, or the chat that the URL belongs to.
+        format: WebhookFormat = "json",
+        /// A body of your own instead of `format`: JSON with placeholders such as `{{summary}}` in its strings.
+        template: Option<Template>,
+        /// `all`, or some of `needs_approval`, `blocked`, `applied`, `settled`, `reverted`, `cancelled`, `rolled_back` and `accepted`.
+        events: Events = "all",
+        /// Name of this cluster in messages, e.g. `production`.
+        label: Option<String> where check::optional_name,
+        /// Key with which requests are signed: `whsec_` and at least 24 random bytes in base64.
+        secret: Option<SigningKey>,
+        /// More headers, e.g. `Authorization=Bearer abc,X-Team=shop`.
+        headers: Option<Headers>,
+        /// Time limit of one attempt.
+        timeout: Duration = "10s" where check::at_least_1ms,
+    }
+}
+
+settings! {
+    /// An OpenTelemetry trace of each change; see [notifications.md](guide/notifications.md#traces). Use the same values on all agents: the leader sends.
+    struct Traces in "traces." {
+        /// URL of a collector's OTLP/HTTP endpoint for traces, e.g. `http://collector:4318/v1/traces`. Default: no traces.
+        url: Option<Url>,
+        /// The `service.name` of the spans.
+        service_name: String = "lockstep",
+        /// More headers, e.g. `Authorization=Bearer abc`.
+        headers: Option<Headers>,
+        /// Time limit of one attempt.
+        timeout: Duration = "10s" where check::at_least_1ms,
     }
 }
 

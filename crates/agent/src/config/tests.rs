@@ -207,6 +207,28 @@ fn wrong_values_are_refused_with_key_and_place() {
             "[locks]\nbackfill_sessions_max = 0\n",
             "agent.toml:7: `locks.backfill_sessions_max` is \"0\"; it must be at least 1",
         ),
+        (
+            "[webhook]\nurl = \"hooks.example/T0KEN\"\n",
+            "agent.toml:7: `webhook.url` must be a URL that begins with https:// or http:// and has no user name",
+        ),
+        (
+            "[webhook]\nsecret = \"whsec_c2hvcnQ=\"\n",
+            "agent.toml:7: `webhook.secret` must be \"whsec_\" and at least 24 random bytes in base64",
+        ),
+        (
+            "[webhook]\nevents = [\"settled\", \"done\"]\n",
+            "agent.toml:7: `webhook.events` is \"settled,done\"; it must be \"all\", or some of needs_approval, blocked, applied, \
+             settled, reverted, cancelled, rolled_back, accepted",
+        ),
+        (
+            "[webhook]\ntemplate = '{\"text\": \"{{sumary}}\"}'\n",
+            "agent.toml:7: `webhook.template` must be JSON with no other placeholders than {{id}}, {{event}}, {{time}}, {{label}}, \
+             {{change}}, {{summary}}, {{details}}",
+        ),
+        (
+            "[traces]\nheaders = \"T0KEN\"\n",
+            "agent.toml:7: `traces.headers` must be pairs of NAME=VALUE, separated by commas",
+        ),
         ("[log]\nformat = \"xml\"\n", "agent.toml:7: `log.format` is \"xml\"; it must be text or json"),
     ];
     for (lines, wanted) in rows {

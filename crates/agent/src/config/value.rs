@@ -123,6 +123,29 @@ pub enum LogFormat {
     Json,
 }
 
+/// What the body of a webhook looks like.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WebhookFormat {
+    /// All fields of the event, for programs.
+    Json,
+    /// A message for Slack.
+    Slack,
+    /// A message for Mattermost.
+    Mattermost,
+    /// A message for Discord.
+    Discord,
+    /// An Adaptive Card for Microsoft Teams.
+    Teams,
+}
+
+choice!(
+    WebhookFormat,
+    "json" = WebhookFormat::Json,
+    "slack" = WebhookFormat::Slack,
+    "mattermost" = WebhookFormat::Mattermost,
+    "discord" = WebhookFormat::Discord,
+    "teams" = WebhookFormat::Teams
+);
 choice!(LogFormat, "text" = LogFormat::Text, "json" = LogFormat::Json);
 choice!(Role, "primary" = Role::Primary, "replica" = Role::Replica);
 choice!(

@@ -9,7 +9,7 @@ use crate::error::Evidence;
 use crate::leases::{Agreed, Leases};
 use crate::service::{Context, Hub, Own, server};
 use crate::soft::Teller;
-use crate::{Config, Error, web};
+use crate::{Config, Error, notify, web};
 use lockstep_consensus::{Clock, Consensus, SystemClock};
 use lockstep_core::AgentId;
 use lockstep_core::node::Addresses;
@@ -281,9 +281,11 @@ impl Parts {
         let site = web::serve(Arc::clone(&context), config.data_dir.clone(), management);
         let server = tokio::spawn(server::serve(context, client, port, limits, call_timeout));
         let (teller, parallel) = (Teller::new(&config), config.parallel_databases_max as usize);
+        let notify = notify::run(config.clone(), consensus.clone(), leases.clone(), teller.clone());
         let mut others = background(&identity, &addresses, &around, leases, hub);
         others.extend([
             tokio::spawn(site),
+            tokio::spawn(notify),
             tokio::spawn(teller.clone().publish(consensus.clone())),
             tokio::spawn(Arc::clone(&around).wake_reconcilers()),
         ]);

@@ -6,6 +6,7 @@ use super::member::member;
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
+use lockstep_core::notice::Outbox;
 use lockstep_core::progress::Activity;
 use lockstep_core::{AgentId, State};
 use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
@@ -57,7 +58,7 @@ pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
 }
 
 /// The kinds of warnings.
-pub(crate) const WARNINGS: [&str; 11] = [
+pub(crate) const WARNINGS: [&str; 12] = [
     "catching_up",
     "not_joined",
     "consensus",
@@ -69,6 +70,7 @@ pub(crate) const WARNINGS: [&str; 11] = [
     "drift",
     "reverted",
     "left_behind",
+    "delivery",
 ];
 
 /// `members`: one for each agent.
@@ -103,6 +105,7 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
     }
     warnings.extend(version_skew(around, members));
     warnings.extend(plaintext(around, members));
+    warnings.extend(undelivered(state, around));
     warnings
 }
 
@@ -228,6 +231,24 @@ fn plaintext(around: &Surroundings, members: &[&Member]) -> Option<Warning> {
     }
     let message = format!("unencrypted connections from other machines are accepted by {}", names.join(", "));
     Some(warning("plaintext", &message, "remove `security.plaintext` from their configuration and restart them"))
+}
+
+/// Receivers of notifications and traces that the leader fails to deliver to.
+fn undelivered(state: &State, around: &Surroundings) -> Vec<Warning> {
+    let leader = around.status.as_ref().and_then(|status| status.leader);
+    let leader = leader.and_then(|id| Some((state.agents().get(&id)?, around.heard.get(&id)?)));
+    let Some((agent, heard)) = leader else { return Vec::new() };
+    let problems = heard.told.delivery_problems.iter().filter_map(|(channel, problem)| {
+        let (Outbox { pending, dropped, .. }, section) =
+            (state.outbox(*channel)?, crate::notify::section(*channel));
+        let message = format!(
+            "agent {} cannot deliver to `{section}.url`: {problem} (events pending: {}, dropped: {dropped})",
+            agent.name,
+            pending.len()
+        );
+        Some(warning("delivery", &message, &format!("fix the receiver, or `[{section}]` on every agent")))
+    });
+    problems.collect()
 }
 
 fn warning(kind: &str, message: &str, remedy: &str) -> Warning {

@@ -10,7 +10,7 @@ pub(crate) mod progress;
 pub(crate) mod release;
 pub(crate) mod session;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 pub(crate) mod version;
 
 use crate::leases::Leases;

@@ -16,7 +16,7 @@ use std::time::Duration;
 const NODE: NodeId = NodeId(1);
 
 /// A cluster of one node whose first step is confirmed and not executed.
-fn executing() -> State {
+pub(crate) fn executing() -> State {
     let mut state = State::default();
     let candidate = Candidate {
         agent: "shard-1".to_owned(),
@@ -71,7 +71,7 @@ fn what_a_cancelled_change_left_behind_is_a_warning() {
     assert!(left.remedy.contains("lockstep change rollback 0001"), "{}", left.remedy);
 }
 
-fn around(age_s: u64, told: NodeReport) -> Surroundings {
+pub(crate) fn around(age_s: u64, told: NodeReport) -> Surroundings {
     around_agent(age_s, AgentReport { nodes: [("shard-1".to_owned(), told)].into(), ..AgentReport::default() })
 }
 
@@ -85,7 +85,7 @@ fn around_agent(age_s: u64, told: AgentReport) -> Surroundings {
     }
 }
 
-fn working(work: Progress) -> NodeReport {
+pub(crate) fn working(work: Progress) -> NodeReport {
     NodeReport {
         work: vec![
             // What it does for another step is not shown.

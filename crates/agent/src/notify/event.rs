@@ -1,0 +1,146 @@
+//! A notice in words. Its fields are the JSON that receivers read: docs/guide/notifications.md describes them.
+
+use super::{rfc3339, stable_id};
+use crate::view::{self, Surroundings};
+use lockstep_core::change::{Change, StepStatus};
+use lockstep_core::message::Action;
+use lockstep_core::notice::{Notice, Occasion};
+use lockstep_core::{State, audit};
+use serde::Serialize;
+
+/// A step may wait for a thousand nodes.
+const BLOCKERS_MAX: usize = 20;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Event {
+    /// The same for every attempt, by any leader.
+    pub(super) id: String,
+    pub(super) event: Occasion,
+    pub(super) time: String,
+    pub(super) cluster_id: String,
+    pub(super) label: Option<String>,
+    pub(super) change: String,
+    pub(super) description: String,
+    pub(super) submitted_by: String,
+    /// The step that waits, or that was reverted or accepted.
+    pub(super) step: Option<String>,
+    /// Why the change has not settled.
+    pub(super) reason: Option<String>,
+    /// What the step waits for now; empty if it has moved on since.
+    pub(super) blockers: Vec<Blocker>,
+    pub(super) blockers_left_out: usize,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Blocker {
+    pub(super) who: String,
+    pub(super) reason: String,
+    pub(super) remedy: String,
+}
+
+impl Event {
+    pub(super) fn of(state: &State, notice: &Notice, label: Option<&str>, around: &Surroundings) -> Self {
+        let change = &state.changes()[&notice.change];
+        let cluster_id = state.cluster().map(|cluster| cluster.id.clone()).unwrap_or_default();
+        let gate = notice.occasion.is_wait().then(|| view::gate::gate_of(state, change.id, around)).flatten();
+        let gate = gate.map(|view| view.gate).filter(|gate| gate.step == notice.steps.start);
+        let blockers = gate.map(|gate| gate.blockers).unwrap_or_default();
+        let (step, reason) = step_and_reason(state, change, notice);
+        // Numbers begin again when a webhook is removed and added, or the cluster is restored from a backup.
+        let name = format!("{cluster_id}/{}/{}/{}", notice.change, notice.number, notice.at);
+        Self {
+            id: format!("evt_{}", stable_id(&name, 16)),
+            event: notice.occasion,
+            time: rfc3339(notice.at),
+            cluster_id,
+            label: label.map(str::to_owned),
+            change: change.name.clone(),
+            description: change.description.clone(),
+            submitted_by: change.submitted_by.clone(),
+            step,
+            reason,
+            blockers_left_out: blockers.len().saturating_sub(BLOCKERS_MAX),
+            blockers: Vec::from_iter(blockers.into_iter().take(BLOCKERS_MAX).map(|blocker| Blocker {
+                who: lockstep_proto::view::who(&blocker),
+                reason: blocker.reason,
+                remedy: blocker.remedy,
+            })),
+        }
+    }
+
+    /// One sentence, with the change's name between these quotes. It has no other text from outside than that name, which is
+    /// letters, digits, `_`, `-` and `.`.
+    pub(super) fn summary(&self, quote: &str) -> String {
+        let what = match self.event {
+            Occasion::NeedsApproval => "needs approval",
+            Occasion::Blocked => "is blocked",
+            Occasion::Applied => "is applied; only housekeeping is left",
+            Occasion::Settled => "has settled",
+            Occasion::Reverted => "was reverted",
+            Occasion::Cancelled => "was cancelled",
+            Occasion::RolledBack => "was rolled back",
+            Occasion::Accepted => "was accepted as it is",
+        };
+        let label = self.label.as_ref().map(|label| format!("[{label}] ")).unwrap_or_default();
+        format!("{label}Change {quote}{}{quote} {what}", self.change)
+    }
+
+    /// Lines for people, with no more than so many blockers. Not escaped.
+    pub(super) fn details(&self, blockers_max: usize) -> Vec<String> {
+        let mut lines = Vec::new();
+        lines.extend(self.description.lines().next().map(str::to_owned));
+        lines.push(format!("submitted by: {}", self.submitted_by));
+        lines.extend(self.step.as_ref().map(|step| format!("step: {step}")));
+        lines.extend(self.reason.as_ref().map(|reason| format!("reason: {reason}")));
+        for Blocker { who, reason, remedy } in self.blockers.iter().take(blockers_max) {
+            lines.extend([format!("waits for {who}: {reason}"), format!("hint: {remedy}")]);
+        }
+        let more = self.blockers.len().saturating_sub(blockers_max) + self.blockers_left_out;
+        if more > 0 {
+            lines.push(format!("and {more} more: lockstep cluster why"));
+        } else if self.event.is_wait() && self.blockers.is_empty() {
+            lines.push("it has moved on since".to_owned());
+        } else if matches!(self.event, Occasion::Reverted | Occasion::Accepted) {
+            lines.push(format!("hint: lockstep change show {}", self.change));
+        }
+        lines
+    }
+}
+
+fn step_and_reason(state: &State, change: &Change, notice: &Notice) -> (Option<String>, Option<String>) {
+    let steps = &change.steps[notice.steps.clone()];
+    match notice.occasion {
+        Occasion::NeedsApproval | Occasion::Blocked => {
+            (steps.first().map(|record| record.step.name.clone()), None)
+        }
+        Occasion::Applied | Occasion::Settled => (None, None),
+        Occasion::Cancelled | Occasion::RolledBack => (None, order(state, change, notice)),
+        Occasion::Reverted | Occasion::Accepted => {
+            let failed =
+                steps.iter().rev().find_map(|record| Some((record.step.name.clone(), failure(&record.status)?)));
+            let (step, reason) = failed.unzip();
+            (step, reason.or_else(|| order(state, change, notice)))
+        }
+    }
+}
+
+/// Why a step that had started did not settle.
+pub(super) fn failure(status: &StepStatus) -> Option<String> {
+    match status {
+        StepStatus::Reverted { reason, .. } => Some(reason.to_string()),
+        StepStatus::Accepted { by, reason, .. } => Some(format!("accepted as it is by {by}: {reason}")),
+        _ => None,
+    }
+}
+
+/// Who cancelled the change or rolled it back, and why.
+fn order(state: &State, change: &Change, notice: &Notice) -> Option<String> {
+    let is_meant = |record: &&audit::Record| match &record.action {
+        Action::Cancel { change: name } | Action::RollBack { change: name, .. } => {
+            *name == change.name && record.at <= notice.at
+        }
+        _ => false,
+    };
+    let record = state.audit().iter().rfind(is_meant)?;
+    Some(format!("ordered by {}: {}", record.actor, record.reason))
+}

@@ -1,0 +1,154 @@
+//! What is sent, and what comes of one attempt. Whole clusters are in `tests/tests/stories/notifications.rs`.
+
+use super::courier::retry_pause;
+use super::event::{Blocker, Event};
+use super::{blocked, chat, http, signature};
+use crate::config::{Template, Url, WebhookFormat};
+use crate::view::tests::{around, executing, working};
+use lockstep_core::Version;
+use lockstep_core::notice::Occasion;
+use lockstep_core::progress::{Activity, Progress};
+use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpListener;
+
+/// Mentions and links in the syntax of each chat, the end of a block of code and of a JSON string, and a placeholder.
+const HOSTILE: &str = "@channel x@everyone <!here> <@U1> [a](http://b) ```\n\", {{id}} & ann@shop";
+
+fn blocked_by(who: &str, blockers: usize) -> Event {
+    let blocker = |_| Blocker { who: who.to_owned(), reason: "slow".to_owned(), remedy: "wait".to_owned() };
+    Event {
+        id: "evt_1".to_owned(),
+        event: Occasion::Blocked,
+        time: "2026-01-02T03:04:05.000Z".to_owned(),
+        cluster_id: "c".to_owned(),
+        label: Some("production".to_owned()),
+        change: "0001_users".to_owned(),
+        description: String::new(),
+        submitted_by: "ci".to_owned(),
+        step: None,
+        reason: None,
+        blockers: (0..blockers).map(blocker).collect(),
+        blockers_left_out: 0,
+    }
+}
+
+fn body(format: WebhookFormat) -> Value {
+    chat::body(&blocked_by(HOSTILE, 1), format, None)
+}
+
+/// The details of [`blocked_by`]; `~` stands for a space of no width.
+fn details(who: &str) -> String {
+    format!("submitted by: ci\nwaits for {who}: slow\nhint: wait").replace('~', "\u{200b}")
+}
+
+const WITHOUT_MARKUP: &str = "@~channel x@~everyone ‹!here› ‹@~U1› [a] (http://b) ''' \", {{id}} & ann@shop";
+
+#[test]
+fn texts_from_outside_mention_nobody_and_stay_in_their_place() {
+    let message = |bold: &str, who: &str| {
+        format!("{bold}[production] Change `0001_users` is blocked{bold}\n```\n{}\n```", details(who))
+    };
+    let slack = "@~channel x@~everyone &lt;!here&gt; &lt;@~U1&gt; [a](http://b) ''' \", {{id}} &amp; ann@shop";
+    assert_eq!(body(WebhookFormat::Slack)["text"], message("*", slack));
+    assert_eq!(body(WebhookFormat::Mattermost)["text"], message("**", WITHOUT_MARKUP));
+
+    let discord = body(WebhookFormat::Discord);
+    let who = "@~channel x@~everyone <!here> <@~U1> [a](http://b) ''' \", {{id}} & ann@shop";
+    assert_eq!(discord["content"], message("**", who));
+    assert_eq!(discord["allowed_mentions"], json!({"parse": []}));
+
+    let teams = body(WebhookFormat::Teams);
+    let run = &teams["attachments"][0]["content"]["body"][2]["inlines"][0];
+    assert_eq!(
+        (run["type"].as_str(), run["text"].as_str()),
+        (Some("TextRun"), details(WITHOUT_MARKUP).lines().nth(1))
+    );
+
+    assert_eq!(body(WebhookFormat::Json)["data"]["blockers"][0]["who"], HOSTILE, "programs get it as it is");
+}
+
+#[test]
+fn a_template_keeps_its_structure_and_is_filled_once() {
+    let template = Template(json!({"text": "{{summary}}: {{details}}", "tags": ["{{event}}", 1]}));
+    let text = format!("[production] Change 0001_users is blocked: {}", details(WITHOUT_MARKUP));
+    let filled = chat::body(&blocked_by(HOSTILE, 1), WebhookFormat::Json, Some(&template));
+    assert_eq!(filled, json!({"text": text, "tags": ["blocked", 1]}));
+    for name in Template::PLACEHOLDERS {
+        let template = Template(format!("{{{{{name}}}}}").into());
+        assert_ne!(chat::body(&blocked_by("a", 1), WebhookFormat::Json, Some(&template)), "", "{name}");
+    }
+}
+
+#[test]
+fn a_message_fits_discord_however_long_its_texts_are() {
+    let long = "ü".repeat(5_000);
+    let event = Event { description: long.clone(), reason: Some(long.clone()), ..blocked_by(&long, 20) };
+    let body = chat::body(&event, WebhookFormat::Discord, None);
+    let content = body["content"].as_str().unwrap();
+    assert!(content.chars().count() <= 2_000 && content.ends_with("…\n```"), "{content}");
+}
+
+/// The expected value was computed by the specification's own library for Python.
+#[test]
+fn the_signature_is_that_of_standard_webhooks() {
+    let signed = signature(b"0123456789abcdefghijklmn", "evt_1", 1_700_000_000, r#"{"a":1}"#);
+    assert_eq!(signed, "v1,pd93I1PE1+Nppg2bllaPWU6BAP9l77alJ67mtfH68gQ=");
+}
+
+#[test]
+fn pauses_double_up_to_a_minute_unless_the_receiver_asks_for_more() {
+    let rows = [
+        (1, None, 500),
+        (2, None, 1_000),
+        (u32::MAX, None, 60_000),
+        (1, Some(7), 7_000),
+        (1, Some(u64::MAX), 600_000),
+    ];
+    for (failures, asked_s, pause_ms) in rows {
+        assert_eq!(retry_pause(failures, asked_s.map(Duration::from_secs)), Duration::from_millis(pause_ms));
+    }
+}
+
+#[test]
+fn a_node_that_is_at_work_blocks_nothing() {
+    let state = executing();
+    let change = state.change_named("0001").unwrap().id;
+    let is_stuck =
+        |age_s, work: &Progress| blocked::is_stuck(&state, change, &around(age_s, working(work.clone())));
+    let work = Progress { version: Some(Version(1)), activity: Activity::Executing, ..Progress::default() };
+    assert!(!is_stuck(1, &work));
+    assert!(is_stuck(60, &work), "its agent is silent");
+    assert!(is_stuck(1, &Progress { last_error: Some("lock timeout".to_owned()), ..work }));
+}
+
+/// What comes of a request to a server that reads once, writes `answer`, and keeps the connection open.
+async fn error_of(scheme: &str, answer: &'static str, timeout: Duration) -> http::Error {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = Url(format!("{scheme}://{}/T0KEN", listener.local_addr().unwrap()).parse().unwrap());
+    let serve = async {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        assert!(stream.read(&mut [0; 4_096]).await.unwrap() > 0);
+        stream.write_all(answer.as_bytes()).await.unwrap();
+        std::future::pending::<()>().await;
+    };
+    tokio::select! {
+        sent = http::Target::new(&url, &None, timeout).post(Vec::new(), "{}".to_owned()) => sent.unwrap_err(),
+        () = serve => unreachable!("it never ends"),
+    }
+}
+
+#[tokio::test]
+async fn redirects_silence_and_a_receiver_without_tls_are_failures() {
+    let patience = Duration::from_secs(60);
+    let moved = error_of("http", "HTTP/1.1 307 x\r\nlocation: /other\r\nretry-after: 7\r\n\r\n", patience).await;
+    assert_eq!(moved.to_string(), "the receiver answered 307 Temporary Redirect");
+    assert_eq!((moved.retry_after(), moved.rejects_content()), (Some(Duration::from_secs(7)), false));
+
+    let silent = error_of("http", "", Duration::from_millis(50)).await;
+    assert_eq!(silent.to_string(), "there was no answer within 50 ms");
+
+    let plain = error_of("https", "HTTP/1.1 200 OK\r\n\r\n", patience).await;
+    assert!(matches!(plain, http::Error::Connection(_)), "{plain}");
+}
