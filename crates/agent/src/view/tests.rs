@@ -85,7 +85,7 @@ fn around_agent(age_s: u64, told: AgentReport) -> Surroundings {
     }
 }
 
-fn working(work: Progress) -> NodeReport {
+pub(crate) fn working(work: Progress) -> NodeReport {
     NodeReport {
         work: vec![
             // What it does for another step is not shown.

@@ -23,6 +23,8 @@ pub enum Action {
     SetClockBack { seconds: u64 },
     #[display("report that a timer is due")]
     Wake,
+    #[display("send notifications")]
+    Notify,
 
     #[display("issue a join token")]
     IssueJoinToken,
