@@ -48,7 +48,7 @@ pub struct Agent {
     pub client_address: SocketAddr,
     /// Where it listens for peers; others reach it through a proxy.
     pub peer_address: SocketAddr,
-    /// Where it has metrics and the status page.
+    /// Where it has metrics and the dashboard.
     pub management_address: SocketAddr,
     process: Option<Child>,
     /// Where its data directory is, once it has a disk of its own.

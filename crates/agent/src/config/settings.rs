@@ -55,7 +55,7 @@ settings! {
         client: SocketAddr = "127.0.0.1:7400",
         /// Address for other agents.
         peer: SocketAddr = "127.0.0.1:7401",
-        /// Address for metrics, health checks and the status page, over HTTP.
+        /// Address for metrics, health checks and the dashboard, over HTTP.
         management: SocketAddr = "127.0.0.1:7402",
     }
 }

@@ -113,7 +113,7 @@ impl Agent {
         self.client_address
     }
 
-    /// Where it has metrics, health checks and the status page.
+    /// Where it has metrics, health checks and the dashboard.
     #[must_use]
     pub fn management_address(&self) -> SocketAddr {
         self.management_address

@@ -30,7 +30,7 @@ pub(super) struct Agent {
     pub(super) client_address: SocketAddr,
     /// Where other agents reach it.
     pub(super) peer_address: SocketAddr,
-    /// Where its status page is.
+    /// Where its dashboard is.
     pub(super) management_address: SocketAddr,
     /// Of the first agent: the administrator's token.
     pub(super) admin_token: PathBuf,

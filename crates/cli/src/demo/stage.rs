@@ -215,7 +215,7 @@ impl Stage {
             println!("  lockstep {command}");
         }
         println!(
-            "\n  http://{}/  # status page; the password is the token in that file",
+            "\n  http://{}/  # dashboard; sign in with the token in that file",
             self.agents[0].management_address
         );
         for agent in &self.agents {
