@@ -5,6 +5,7 @@ pub const LAYOUTS: &str = "
     NNNN_name.sql                          one file a change (sqlx)
     NNNN_name.up.sql, NNNN_name.down.sql   two files a change (sqlx, golang-migrate)
     NNNN_name/up.sql, NNNN_name/down.sql   a folder a change (diesel)
+    NNNN_name/migration.sql                a folder a change (Prisma)
     NNNN_name.toml                         a plan with its steps written by hand
 NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 is one too. Files that begin with a dot are left alone.";
 
@@ -23,18 +24,23 @@ pub(super) enum Part {
     Toml,
 }
 
-/// True for files that are left alone: hidden ones, and diesel's settings of a migration.
+/// True for files that are left alone: hidden ones, diesel's settings of a migration, and Prisma's lock file.
 pub(super) fn is_ignored(path: &str) -> bool {
     let is_settings =
         path.split_once('/').is_some_and(|(folder, file)| number(folder).is_some() && file == "metadata.toml");
-    is_settings || path.split('/').any(|part| part.starts_with('.'))
+    is_settings || path == "migration_lock.toml" || path.split('/').any(|part| part.starts_with('.'))
+}
+
+/// True for a file whose folder gives the change its name.
+pub(super) fn is_named_by_folder(file: &str) -> bool {
+    matches!(file, "up.sql" | "migration.sql")
 }
 
 /// The number and name of the change that a file in a folder belongs to, and its part in it; `None` when it fits no layout.
 pub(super) fn place(path: &str) -> Option<(Number, String, Part)> {
     let (name, part) = match path.split_once('/') {
         None => kind(path)?,
-        Some((folder, "up.sql")) => (folder, Part::Up),
+        Some((folder, file)) if is_named_by_folder(file) => (folder, Part::Up),
         Some((folder, "down.sql")) => (folder, Part::Down),
         Some(_) => return None,
     };

@@ -95,7 +95,8 @@ pub enum Error {
     },
 }
 
-/// The change that one file is. `parent` is the name of the folder that it lies in, which names a file called `up.sql`.
+/// The change that one file is. `parent` is the name of the folder that it lies in, which names a file called `up.sql` or
+/// `migration.sql`.
 ///
 /// # Errors
 ///
@@ -106,7 +107,7 @@ pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     if part == Part::Down {
         return Err(Error::Down { file: file.shown });
     }
-    let folder = parent.filter(|parent| name == "up.sql" && layout::number(parent).is_some());
+    let folder = parent.filter(|parent| layout::is_named_by_folder(&name) && layout::number(parent).is_some());
     if let Some(folder) = folder {
         file.path = format!("{folder}/{name}");
     }

@@ -33,6 +33,10 @@ fn every_layout_is_read() {
         &["2026-11-22-193000_users/up.sql", "2026-11-22-193000_users/down.sql"],
         &["2026-11-22-193000_users Sql 2026-11-22-193000_users/up.sql - 2026-11-22-193000_users/down.sql"],
     );
+    check(
+        &["20261122193000_email/migration.sql", "0_init/migration.sql", "migration_lock.toml"],
+        &["0_init Sql 0_init/migration.sql", "20261122193000_email Sql 20261122193000_email/migration.sql"],
+    );
     check(&["0001_users.toml"], &["0001_users Toml 0001_users.toml"]);
     check(&["0001_users.up.sql"], &["0001_users Sql 0001_users.up.sql"]);
 }
@@ -109,6 +113,7 @@ fn a_single_file_is_called_as_it_is() {
     assert_eq!(single("migration.sql", None), "migration Sql migration.sql");
     assert_eq!(single("0001_a.up.sql", Some("migrations")), "0001_a Sql 0001_a.up.sql");
     assert_eq!(single("up.sql", Some("0001_a")), "0001_a Sql 0001_a/up.sql");
+    assert_eq!(single("migration.sql", Some("0001_a")), "0001_a Sql 0001_a/migration.sql");
     assert_eq!(single("up.sql", Some("here")), "up Sql up.sql");
     assert_eq!(single("a.sqlite.toml", None), "a.sqlite Toml a.sqlite.toml");
     assert!(single("0001_a.down.sql", None).contains("undoes a change, and is none itself"));
