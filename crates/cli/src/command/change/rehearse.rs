@@ -17,6 +17,7 @@ pub(super) async fn rehearse(
     plans: &mut [Plan],
     sample_rows: u64,
 ) -> Result<(), Failure> {
+    context.output.say("rehearsing on a copy of the schema");
     tokio::select! {
         () = add_outcome(client, plans, sample_rows) => Ok(()),
         () = context.timed_out() => Err(Failure::new(Exit::NotYet, "the rehearsal did not end within --timeout; nothing was submitted")),
