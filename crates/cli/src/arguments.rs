@@ -54,6 +54,7 @@ pub(crate) struct Global {
     #[arg(
         short,
         long,
+        visible_alias = "format",
         value_name = "FORMAT",
         env = "LOCKSTEP_OUTPUT",
         global = true,
@@ -99,6 +100,8 @@ pub(crate) enum Command {
     /// Show and administer the cluster
     #[command(subcommand)]
     Cluster(command::cluster::Command),
+    /// Watch the cluster live: blockers, changes, nodes and releases
+    Top(command::top::Arguments),
     /// Create and revoke tokens
     #[command(subcommand)]
     Token(command::token::Command),
@@ -142,6 +145,7 @@ mod tests {
             ("lockstep change plan a.sql --engine oracle", "ValueValidation"),
             ("lockstep change plan a.sql --schema s.sql", "MissingRequiredArgument"),
             ("lockstep change plan", "MissingRequiredArgument"),
+            ("lockstep change plan migrations/ --format markdown --detailed-exit-code", "ok"),
             ("lockstep change apply migrations/", "ok"),
             ("lockstep change apply a.toml --name x --detach --yes", "ok"),
             ("lockstep change cancel x", "MissingRequiredArgument"),
@@ -150,6 +154,9 @@ mod tests {
             ("lockstep change accept x --reason late", "ok"),
             ("lockstep change rollback x --reason late -o json", "ok"),
             ("lockstep change wait x --for settled --timeout 5m", "ok"),
+            ("lockstep change wait --migrations migrations/", "ok"),
+            ("lockstep change wait x --migrations migrations/", "ArgumentConflict"),
+            ("lockstep change wait", "MissingRequiredArgument"),
             ("lockstep change wait x --for lunch", "InvalidValue"),
             ("lockstep change wait x --timeout 5", "ValueValidation"),
             ("lockstep change pause x --reason lunch", "ok"),
@@ -174,6 +181,7 @@ mod tests {
             ("lockstep agent --listen-cleint x", "UnknownArgument"),
             ("lockstep config print --config a.toml", "ok"),
             ("lockstep completions bash", "ok"),
+            ("lockstep top --once", "ok"),
             ("lockstep demo", "ok"),
         ] {
             check(line, expected);

@@ -22,6 +22,8 @@ pub(crate) enum Exit {
     Denied = 6,
     /// What should be made is there already.
     Conflict = 7,
+    /// A plan can be submitted, but a person should read it first.
+    NeedsDecision = 8,
 }
 
 impl Exit {
@@ -35,7 +37,8 @@ Exit codes:
   4  blocked: the output names the blockers
   5  no majority, or no agent can be reached
   6  denied
-  7  conflict: the name is already taken";
+  7  conflict: the name is already taken
+  8  the plan needs a decision (only with `change plan --detailed-exit-code`)";
 }
 
 impl From<Exit> for ExitCode {

@@ -43,6 +43,11 @@ async fn main() -> ExitCode {
 }
 
 async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
+    if context.output.is_markdown() && !matches!(command, Command::Change(command::change::Command::Plan(_))) {
+        return Err(
+            Failure::usage("only `lockstep change plan` prints markdown").hint("use --output table, json or yaml")
+        );
+    }
     match command {
         Command::Change(command) => command::change::run(command, context).await,
         Command::Node(command) => command::node::run(command, context).await,
@@ -52,6 +57,7 @@ async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
         Command::Token(command) => command::token::run(command, context).await,
         Command::Version(command) => command::version::run(command, context).await,
         Command::Cluster(command) => command::cluster::run(command, context).await,
+        Command::Top(arguments) => command::top::run(&arguments, context).await,
         Command::Agent(arguments) => command::agent::run(arguments).await,
         Command::Config(command) => command::config::run(command),
         Command::Demo(arguments) => Ok(demo::run(arguments).await?),

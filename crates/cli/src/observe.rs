@@ -13,18 +13,22 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long one agent may take to answer. Whoever looks at two in the morning waits for the slowest.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+pub(crate) const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long the cluster may take to prove that it can decide. Longer than an election.
 const PROOF_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// What all agents say together. The endpoints are asked first, then the members that they name.
 pub(crate) async fn status(context: &Context) -> Result<Status, Failure> {
-    let options = context.options()?;
-    let observation = observe(&options).await?;
+    status_at(&context.options()?).await
+}
+
+/// As [`status`], at the endpoints of these options.
+pub(crate) async fn status_at(options: &Options) -> Result<Status, Failure> {
+    let observation = observe(options).await?;
     match observation.status() {
         Some(status) => Ok(status),
-        None => Err(refusal(&options).await.unwrap_or_else(|| nobody(&observation))),
+        None => Err(refusal(options).await.unwrap_or_else(|| nobody(&observation))),
     }
 }
 

@@ -18,6 +18,8 @@ pub(crate) enum Format {
     Json,
     /// The same as YAML
     Yaml,
+    /// For a comment on a pull request. Only `change plan` has it
+    Markdown,
 }
 
 /// Prints data and talk.
@@ -42,10 +44,15 @@ impl Output {
         self.format == Format::Table
     }
 
+    /// True when data is for a comment on a pull request.
+    pub(crate) fn is_markdown(self) -> bool {
+        self.format == Format::Markdown
+    }
+
     /// Prints a result: as it serialises, or as `text` renders it.
     pub(crate) fn print<T: Serialize>(self, value: &T, text: impl FnOnce(Look) -> String) -> Result<(), Failure> {
         let printed = match self.format {
-            Format::Table => text(stdout_look()),
+            Format::Table | Format::Markdown => text(stdout_look()),
             Format::Json => serde_json::to_string_pretty(value).map_err(unprintable)?,
             Format::Yaml => yaml(value)?,
         };
@@ -59,7 +66,7 @@ impl Output {
         text: impl FnOnce(Look) -> String,
     ) -> Result<(), Failure> {
         let printed = match self.format {
-            Format::Table => text(stdout_look()),
+            Format::Table | Format::Markdown => text(stdout_look()),
             Format::Json => serde_json::to_string(value).map_err(unprintable)?,
             Format::Yaml => format!("---\n{}", yaml(value)?),
         };
@@ -109,7 +116,7 @@ pub(crate) fn talk(text: &str) {
 
 /// The text with nothing in it that does something to a terminal, but for colours. Clients have escaped the texts of answers already; this
 /// is for what else may find its way into a result, such as the names in a schema.
-fn harmless(text: &str) -> Cow<'_, str> {
+pub(crate) fn harmless(text: &str) -> Cow<'_, str> {
     let stays = |(position, character): (usize, char)| match character {
         '\n' | '\t' => true,
         '\u{1b}' => is_colour(&text[position + 1..]),

@@ -15,6 +15,20 @@ pub struct Lock {
     pub mode: &'static str,
     /// What waits while it is held: `reads and writes`, `writes`, `other schema changes`.
     pub blocks: &'static str,
+    /// What applications notice of it.
+    #[serde(skip)]
+    pub stall: Stall,
+}
+
+/// How long a lock makes applications wait.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stall {
+    /// Not at all: only schema changes wait.
+    Never,
+    /// For a moment, however long the statement takes.
+    Briefly,
+    /// For as long as the statement takes.
+    Throughout,
 }
 
 /// A kind of lock.
@@ -24,13 +38,18 @@ pub(crate) struct Mode {
     pub(crate) name: &'static str,
     /// As [`Lock::blocks`].
     pub(crate) blocks: &'static str,
+    /// As [`Lock::stall`].
+    pub(crate) stall: Stall,
 }
 
 impl Mode {
+    fn lock(self, table: impl Display) -> Lock {
+        Lock { table: table.to_string(), mode: self.name, blocks: self.blocks, stall: self.stall }
+    }
+
     /// The cost of a statement that takes this lock on a table.
     pub(crate) fn on(self, table: impl Display) -> Impact {
-        let lock = Lock { table: table.to_string(), mode: self.name, blocks: self.blocks };
-        Impact { locks: vec![lock], ..Impact::default() }
+        Impact { locks: vec![self.lock(table)], ..Impact::default() }
     }
 
     /// The same, when it reads every row under the lock.
@@ -309,15 +328,15 @@ impl Draft {
 
     /// Says which lock it takes, and on what; the table becomes a target of the step.
     #[must_use]
-    pub fn locks(mut self, table: &str, mode: &'static str, blocks: &'static str) -> Self {
-        self.step.targets.push(table.to_owned());
-        self.impact.locks.push(Lock { table: table.to_owned(), mode, blocks });
+    pub fn locks(mut self, lock: Lock) -> Self {
+        self.step.targets.push(lock.table.clone());
+        self.impact.locks.push(lock);
         self
     }
 
     /// As [`Self::locks`].
     pub(crate) fn holds(self, table: impl Display, mode: Mode) -> Self {
-        self.locks(&table.to_string(), mode.name, mode.blocks)
+        self.locks(mode.lock(table))
     }
 
     /// The same for each of several tables.

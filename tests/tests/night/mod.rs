@@ -3,3 +3,4 @@
 mod data;
 mod nodes;
 mod screens;
+mod top;

@@ -12,6 +12,7 @@ pub(crate) mod release;
 pub(crate) mod session;
 mod settings;
 pub(crate) mod token;
+pub(crate) mod top;
 pub(crate) mod version;
 
 use crate::context::Context;

@@ -205,6 +205,7 @@ impl Stage {
             self.agents[0].admin_token.display()
         );
         for command in [
+            "top",
             "cluster status",
             "cluster why",
             "node list",

@@ -44,7 +44,7 @@ fn locks(locks: &[Lock]) -> Option<String> {
 }
 
 /// What takes the longer the more rows there are; `None` when nothing does.
-fn work(impact: &Impact) -> Option<String> {
+pub(super) fn work(impact: &Impact) -> Option<String> {
     let rows = impact
         .rows_estimate
         .map_or("all rows, however many there are".to_owned(), |rows| format!("about {}", count(rows, "row")));

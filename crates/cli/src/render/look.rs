@@ -44,7 +44,6 @@ impl Tone {
 
 impl Look {
     /// As in a file or a pipe.
-    #[cfg(test)]
     pub(crate) const PLAIN: Self = Self { has_colour: false, width: None };
 
     /// The text in a tone.

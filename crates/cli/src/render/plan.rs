@@ -24,9 +24,7 @@ pub(crate) enum Detail {
 /// The plan of one change: first what can go wrong, then what would have happened without Lockstep, then what happens instead.
 pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
     let change = &plan.planned.change;
-    let engine = plan.engine_version.map_or(change.engine.to_string(), |version| {
-        format!("{} {}", change.engine, engine_version::shown(change.engine, version))
-    });
+    let engine = engine(plan);
     let mut parts = vec![format!("{} ({engine}, from {})", look.paint(Tone::Strong, &change.name), plan.file)];
     if !change.description.is_empty() {
         parts.push(change.description.clone());
@@ -52,6 +50,13 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
         None => look.paint(Tone::Faint, "checked without a cluster: engine and name may still be refused there"),
     });
     parts.join("\n")
+}
+
+/// The engine that a plan is for, with its version.
+pub(super) fn engine(plan: &Plan) -> String {
+    let engine = plan.planned.change.engine;
+    plan.engine_version
+        .map_or(engine.to_string(), |version| format!("{engine} {}", engine_version::shown(engine, version)))
 }
 
 fn as_written(statement: &Explained, look: Look) -> String {
@@ -182,7 +187,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
 }
 
 /// What came of a rehearsal, a line for each problem.
-fn rehearsed(rehearsal: &Rehearsal, look: Look) -> Vec<String> {
+pub(super) fn rehearsed(rehearsal: &Rehearsal, look: Look) -> Vec<String> {
     const WHERE: &str = "rehearsed on an empty copy of the schema";
     match rehearsal {
         Rehearsal::Impossible { reason } => {
@@ -201,7 +206,7 @@ fn rehearsed(rehearsal: &Rehearsal, look: Look) -> Vec<String> {
 }
 
 /// Limits of its own.
-fn limits(limits: &Limits) -> Vec<String> {
+pub(super) fn limits(limits: &Limits) -> Vec<String> {
     let of = |what: &str, table: &Table| {
         let shown: Vec<String> =
             table.iter().map(|(kind, value)| format!("{kind} {}", kind.write(*value))).collect();
@@ -228,7 +233,7 @@ fn footprint(footprint: Option<&Footprint>) -> String {
 }
 
 /// What was known of the database.
-fn basis(basis: &Basis) -> Option<String> {
+pub(super) fn basis(basis: &Basis) -> Option<String> {
     match basis {
         Basis::ByHand => None,
         Basis::Nothing => Some(

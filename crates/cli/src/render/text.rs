@@ -16,6 +16,11 @@ pub(super) fn cut_lines(text: &str, chars_max: usize) -> String {
 
 /// So many of something: `1 step`, `1,200,000 rows`.
 pub(super) fn count(number: u64, what: &str) -> String {
+    format!("{} {what}{}", grouped(number), if number == 1 { "" } else { "s" })
+}
+
+/// A number with commas between its thousands.
+pub(super) fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let grouped: Vec<&str> = digits
         .as_bytes()
@@ -23,7 +28,7 @@ pub(super) fn count(number: u64, what: &str) -> String {
         .rev()
         .map(|chunk| std::str::from_utf8(chunk).expect("digits are ASCII"))
         .collect();
-    format!("{} {what}{}", grouped.join(","), if number == 1 { "" } else { "s" })
+    grouped.join(",")
 }
 
 /// So many bytes: `0 B`, `40 kB`, `1.4 GB`.

@@ -3,12 +3,16 @@
 
 mod findings;
 mod observation;
+mod overview;
 mod plan;
+mod review;
 mod why;
 
 pub(crate) use findings::schema_groups;
 pub(crate) use observation::{Answer, Freshness, Observation, Status, bare, voters_heard};
+pub(crate) use overview::Overview;
 pub(crate) use plan::{Basis, ClusterCheck, Conflict, Plan, Rehearsal};
+pub(crate) use review::{Concern, concerns};
 pub(crate) use why::Why;
 
 #[cfg(test)]

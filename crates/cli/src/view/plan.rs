@@ -1,7 +1,9 @@
 //! A change as `change plan` shows it.
 
 use lockstep_core::rehearsal::Problem;
-use lockstep_core::{Engine, Version};
+use lockstep_core::{Engine, Step, Version};
+use lockstep_planner::draft::{Lock, Stall};
+use lockstep_planner::plan::Note;
 use serde::Serialize;
 
 /// A change that can be planned.
@@ -116,9 +118,17 @@ impl Plan {
         matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
     }
 
+    /// The locks that make applications wait while a step goes through a table that is not known to be small.
+    pub(crate) fn long_locks(&self) -> impl Iterator<Item = (&Step, &Lock)> {
+        self.planned.change.steps.iter().zip(&self.planned.notes).filter_map(|(step, Note { impact, .. })| {
+            let is_long = step.is_heavy && (impact.scans || impact.rewrites);
+            Some((step, impact.locks.iter().find(|lock| is_long && lock.stall == Stall::Throughout)?))
+        })
+    }
+
     /// The view of what a file holds.
     pub(crate) fn of(file: String, planned: lockstep_planner::Plan) -> Self {
-        let named = |wanted: fn(&lockstep_core::Step) -> bool| {
+        let named = |wanted: fn(&Step) -> bool| {
             planned.change.steps.iter().filter(|step| wanted(step)).map(|step| step.name.clone()).collect()
         };
         Self {

@@ -6,8 +6,9 @@ use super::{files, known};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::output;
 use crate::render::{self, Detail};
-use crate::view::Plan;
+use crate::view::{Plan, concerns};
 use lockstep_client::{Client, Options};
 use lockstep_core::Engine;
 use lockstep_planner::source::{Change, Language};
@@ -43,24 +44,48 @@ pub(crate) struct Arguments {
     /// Also show what each step runs, what undoes it, and why
     #[arg(long)]
     statements: bool,
+    /// Exit with 8 instead of 0 if the plan needs a decision: it has hazards, waits for an approval, or cannot be reverted
+    #[arg(long, alias = "detailed-exitcode")]
+    detailed_exit_code: bool,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let changes = files::read(&arguments.files, None)?;
-    let plans = if arguments.offline || arguments.engine.is_some() {
-        offline(arguments, &changes)?
-    } else {
-        against_cluster(arguments, context, changes).await?
+    let plans = match plans(arguments, context).await {
+        Err(failure) if context.output.is_markdown() => {
+            output::write(&render::review(&[], Some(&failure)))?;
+            return Err(failure);
+        }
+        plans => plans?,
     };
-    if plans.is_empty() && context.output.is_table() {
+    let refusal = verdict(&plans).err();
+    if context.output.is_markdown() {
+        output::write(&render::review(&plans, refusal.as_ref()))?;
+    } else if plans.is_empty() && context.output.is_table() {
         context.output.say("nothing is left to submit");
+    } else {
+        let detail = if arguments.statements { Detail::Statements } else { Detail::Short };
+        context.output.print(&plans, |look| {
+            plans.iter().map(|plan| render::plan(plan, detail, look)).collect::<Vec<_>>().join("\n\n")
+        })?;
+    }
+    if let Some(refusal) = refusal {
+        return Err(refusal);
+    }
+    let concerns = concerns(&plans);
+    if !arguments.detailed_exit_code || concerns.is_empty() {
         return Ok(Exit::Ok);
     }
-    let detail = if arguments.statements { Detail::Statements } else { Detail::Short };
-    context.output.print(&plans, |look| {
-        plans.iter().map(|plan| render::plan(plan, detail, look)).collect::<Vec<_>>().join("\n\n")
-    })?;
-    verdict(&plans)
+    context.output.say(&format!("needs a decision: {}", render::decision(&concerns)));
+    Ok(Exit::NeedsDecision)
+}
+
+async fn plans(arguments: &Arguments, context: &Context) -> Result<Vec<Plan>, Failure> {
+    let changes = files::read(&arguments.files, None)?;
+    if arguments.offline || arguments.engine.is_some() {
+        offline(arguments, &changes)
+    } else {
+        against_cluster(arguments, context, changes).await
+    }
 }
 
 fn offline(arguments: &Arguments, changes: &[Change]) -> Result<Vec<Plan>, Failure> {

@@ -1,22 +1,43 @@
 //! `lockstep change wait`
 
+use super::files;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::follow::{Follow, Shows, Target};
+use crate::follow::{Follow, Shows, Target, Verdict};
+use std::path::PathBuf;
 
 /// Ends with 0 when it is so, 1 when it cannot become so any more, 3 when `--timeout` is over, 4 when it is over and the step is BLOCKED.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     /// Name of the change
-    #[arg(value_name = "CHANGE")]
-    name: String,
+    #[arg(value_name = "CHANGE", required_unless_present = "migrations")]
+    name: Option<String>,
+    /// Wait for every change in this folder of migrations instead
+    #[arg(long, value_name = "FOLDER", conflicts_with = "name")]
+    migrations: Vec<PathBuf>,
     /// State to wait for
     #[arg(long = "for", value_name = "STATE", value_enum, default_value_t)]
     target: Target,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { name, target } = arguments;
-    Follow { name, target: *target, is_new: false, shows: Shows::Nothing }.run(context).await
+    let target = arguments.target;
+    let wait = async |name: &str| Follow { name, target, is_new: false, shows: Shows::Nothing }.run(context).await;
+    if let Some(name) = &arguments.name {
+        return wait(name).await;
+    }
+    let changes = files::read(&arguments.migrations, None)?;
+    let client = context.watching_client().await?;
+    for change in changes {
+        // Most files of a folder are old: they need no watch, and no line of output.
+        if target.verdict(&client.change(&change.name).await?) != Verdict::Reached {
+            let exit = wait(&change.name).await?;
+            if exit != Exit::Ok {
+                return Ok(exit);
+            }
+        }
+    }
+    context.output.say(&format!("every change is {target}"));
+    Ok(Exit::Ok)
 }

@@ -1,10 +1,12 @@
 //! Fixed views for tests: a cluster of three SQLite shards in which the change `0042_users_email` is under way.
 
 mod change;
+mod overview;
 mod plan;
 
 pub(crate) use change::{change_view, reverted_view};
-pub(crate) use plan::{explained_plan, plan};
+pub(crate) use overview::{blocked_overview, calm_overview, large_overview, stale_overview};
+pub(crate) use plan::{explained_plan, plan, safe_plan};
 
 use super::{Answer, Observation, Status};
 use lockstep_core::blocker::{self, Blocker, Subject};

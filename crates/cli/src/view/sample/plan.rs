@@ -5,7 +5,7 @@ use crate::view::{Basis, ClusterCheck, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
 use lockstep_core::{Engine, Source, Version};
-use lockstep_planner::draft::{Draft, Impact, Lock};
+use lockstep_planner::draft::{Draft, Impact, Lock, Stall};
 use lockstep_planner::plan::{self, Explained, Note};
 use lockstep_planner::script::LeftOut;
 use lockstep_planner::source::{self, File};
@@ -19,6 +19,18 @@ pub(crate) fn plan() -> Plan {
     let target = Target { engine: Engine::Sqlite, version: 3 };
     let planned = plan_change(target, &change, &mut Catalog::unknown()).unwrap();
     Plan { cluster: Some(check(Engine::Sqlite)), ..Plan::of(shown, planned) }
+}
+
+/// A new index, planned by the real rules.
+pub(crate) fn safe_plan() -> Plan {
+    let shown = "migrations/0044_by_name.sql".to_owned();
+    let text = "CREATE INDEX by_name ON users (name)".to_owned();
+    let change =
+        source::file(File { path: "0044_by_name.sql".to_owned(), shown: shown.clone(), text }, None).unwrap();
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let planned = plan_change(target, &change, &mut Catalog::unknown()).unwrap();
+    let cluster = Some(ClusterCheck { queued_behind: Vec::new(), ..check(Engine::Postgres) });
+    Plan { basis: Basis::Nothing, engine_version: Some(15), cluster, ..Plan::of(shown, planned) }
 }
 
 fn check(engine: Engine) -> ClusterCheck {
@@ -36,7 +48,7 @@ fn check(engine: Engine) -> ClusterCheck {
 const EXCLUSIVE: (&str, &str) = ("ACCESS EXCLUSIVE", "reads and writes");
 
 fn lock((mode, blocks): (&'static str, &'static str)) -> Lock {
-    Lock { table: "public.users".to_owned(), mode, blocks }
+    Lock { table: "public.users".to_owned(), mode, blocks, stall: Stall::Throughout }
 }
 
 /// Steps made of DDL, planned against the database of a node: what rules could say, not what they say today.
@@ -96,26 +108,17 @@ fn drafts() -> Vec<(Vec<usize>, Draft)> {
     );
     let drop =
         Draft::statements("drop users.fax", Phase::Contract, sql("ALTER TABLE users DROP COLUMN fax"), None);
-    let weak = ("SHARE UPDATE EXCLUSIVE", "other schema changes");
+    let weak = || Lock { stall: Stall::Never, ..lock(("SHARE UPDATE EXCLUSIVE", "other schema changes")) };
     vec![
-        (
-            vec![3, 9],
-            add.locks("public.users", EXCLUSIVE.0, EXCLUSIVE.1).why("A column without a default is only noted."),
-        ),
+        (vec![3, 9], add.locks(lock(EXCLUSIVE)).why("A column without a default is only noted.")),
         (
             vec![3],
             Draft::new("fill users.team", Phase::Backfill, fill, Some(Action::Nothing))
                 .why("Rows in small batches."),
         ),
-        (
-            vec![3],
-            validate.locks("public.users", weak.0, weak.1).scans(Some(1_200_000)).why("Writes go on meanwhile."),
-        ),
-        (
-            vec![6],
-            index.locks("public.users", weak.0, weak.1).scans(Some(1_200_000)).why("Built beside the writes."),
-        ),
-        (vec![7], drop.locks("public.users", EXCLUSIVE.0, EXCLUSIVE.1).why("Only once nobody reads it.")),
+        (vec![3], validate.locks(weak()).scans(Some(1_200_000)).why("Writes go on meanwhile.")),
+        (vec![6], index.locks(weak()).scans(Some(1_200_000)).why("Built beside the writes.")),
+        (vec![7], drop.locks(lock(EXCLUSIVE)).why("Only once nobody reads it.")),
     ]
 }
 

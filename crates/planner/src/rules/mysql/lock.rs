@@ -5,17 +5,23 @@
 //! `NOCOPY` at its begin and at its end. Whoever uses the table in an open transaction makes it wait, and others wait behind it: so
 //! each waits for a short `lock_wait_timeout` only. What copies holds back writes for as long as it takes.
 
-use crate::draft::Mode;
+use crate::draft::{Mode, Stall};
 
 /// For a moment: `ALGORITHM=INSTANT`, `RENAME TABLE`, triggers, `DROP TABLE`.
-pub(crate) const EXCLUSIVE: Mode = Mode { name: "EXCLUSIVE metadata lock", blocks: "reads and writes" };
+pub(crate) const EXCLUSIVE: Mode =
+    Mode { name: "EXCLUSIVE metadata lock", blocks: "reads and writes", stall: Stall::Throughout };
 
 /// `ALGORITHM=INPLACE` or `NOCOPY` with `LOCK=NONE`: reads and writes go on in between.
-pub(crate) const ONLINE: Mode =
-    Mode { name: "EXCLUSIVE metadata lock (at begin and end only)", blocks: "reads and writes" };
+pub(crate) const ONLINE: Mode = Mode {
+    name: "EXCLUSIVE metadata lock (at begin and end only)",
+    blocks: "reads and writes",
+    stall: Stall::Briefly,
+};
 
 /// What copies the table.
-pub(crate) const COPY: Mode = Mode { name: "SHARED NO WRITE metadata lock", blocks: "writes" };
+pub(crate) const COPY: Mode =
+    Mode { name: "SHARED NO WRITE metadata lock", blocks: "writes", stall: Stall::Throughout };
 
 /// Writing rows.
-pub(crate) const ROWS: Mode = Mode { name: "row locks", blocks: "writes of the same rows" };
+pub(crate) const ROWS: Mode =
+    Mode { name: "row locks", blocks: "writes of the same rows", stall: Stall::Throughout };

@@ -2,7 +2,7 @@
 
 use crate::catalog::table::Options;
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Mode, assertion};
+use crate::draft::{Mode, Stall, assertion};
 use crate::name::{joined, quote as q};
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
@@ -17,20 +17,23 @@ use sqlparser::ast::ObjectName;
 use std::fmt::Display;
 
 /// Most forms of ALTER TABLE.
-pub(crate) const ACCESS_EXCLUSIVE: Mode = Mode { name: "ACCESS EXCLUSIVE", blocks: "reads and writes" };
+pub(crate) const ACCESS_EXCLUSIVE: Mode =
+    Mode { name: "ACCESS EXCLUSIVE", blocks: "reads and writes", stall: Stall::Throughout };
 
 /// Foreign keys and triggers.
-pub(crate) const SHARE_ROW_EXCLUSIVE: Mode = Mode { name: "SHARE ROW EXCLUSIVE", blocks: "writes" };
+pub(crate) const SHARE_ROW_EXCLUSIVE: Mode =
+    Mode { name: "SHARE ROW EXCLUSIVE", blocks: "writes", stall: Stall::Throughout };
 
 /// An index build that is not concurrent.
-pub(crate) const SHARE: Mode = Mode { name: "SHARE", blocks: "writes" };
+pub(crate) const SHARE: Mode = Mode { name: "SHARE", blocks: "writes", stall: Stall::Throughout };
 
 /// VALIDATE CONSTRAINT, concurrent index builds.
 pub(crate) const SHARE_UPDATE_EXCLUSIVE: Mode =
-    Mode { name: "SHARE UPDATE EXCLUSIVE", blocks: "other schema changes" };
+    Mode { name: "SHARE UPDATE EXCLUSIVE", blocks: "other schema changes", stall: Stall::Never };
 
 /// Writing rows.
-pub(crate) const ROW_EXCLUSIVE: Mode = Mode { name: "ROW EXCLUSIVE", blocks: "schema changes" };
+pub(crate) const ROW_EXCLUSIVE: Mode =
+    Mode { name: "ROW EXCLUSIVE", blocks: "schema changes", stall: Stall::Never };
 
 /// The dialect.
 #[derive(Clone)]

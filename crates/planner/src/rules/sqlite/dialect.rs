@@ -1,7 +1,7 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Drafts, Impact, Mode, Revert, Role, Sql, step};
+use crate::draft::{Draft, Drafts, Impact, Mode, Revert, Role, Sql, Stall, step};
 use crate::name::quote;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
@@ -15,7 +15,8 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
-pub(crate) const LOCK: Mode = Mode { name: "RESERVED", blocks: "writes to the whole file" };
+pub(crate) const LOCK: Mode =
+    Mode { name: "RESERVED", blocks: "writes to the whole file", stall: Stall::Throughout };
 
 /// The dialect.
 #[derive(Clone)]

@@ -1,0 +1,215 @@
+//! The plan of one change, in the order in which a reviewer asks.
+
+use super::escape::{block, cell, code, prose};
+use crate::render::text::{count, grouped};
+use crate::render::{Look, impact, plan as terminal, time};
+use crate::view::{Basis, Plan};
+use lockstep_core::Step;
+use lockstep_core::objects::listed;
+use lockstep_core::step::{Action, Assertion, ClientRequirement};
+use lockstep_planner::draft::Stall;
+use std::collections::BTreeMap;
+
+/// Items of a list, or rows of a table.
+const ITEMS_MAX: usize = 40;
+
+/// How much of a plan is shown. Each includes the ones before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Depth {
+    Hazards,
+    Steps,
+    Statements,
+}
+
+/// Blocks of markdown, each complete in itself.
+pub(super) fn blocks(plan: &Plan, depth: Depth) -> Vec<String> {
+    let change = &plan.planned.change;
+    let title =
+        format!("#### {}\n\nFor {}, from {}.", code(&change.name), terminal::engine(plan), code(&plan.file));
+    let mut blocks = vec![Some(title), list("Hazards", hazards(plan))];
+    if depth >= Depth::Steps {
+        blocks.extend([
+            list("Without Lockstep", as_written(plan)),
+            Some(steps(plan)),
+            list("What it waits for", waits(plan)),
+            list("What it holds up", holds_up(plan)),
+            list("How it was checked", checks(plan)),
+        ]);
+    }
+    blocks.push((depth == Depth::Statements).then(|| statements(&change.steps)));
+    blocks.into_iter().flatten().collect()
+}
+
+fn list(title: &str, items: Vec<String>) -> Option<String> {
+    let shown = items.iter().take(ITEMS_MAX).map(|item| format!("\n- {item}")).collect::<String>();
+    (!items.is_empty()).then(|| format!("**{title}**\n{shown}{}", left_out(items.len())))
+}
+
+fn left_out(items: usize) -> String {
+    match items.saturating_sub(ITEMS_MAX) {
+        0 => String::new(),
+        more => format!("\n\nand {} more", grouped(more as u64)),
+    }
+}
+
+fn hazards(plan: &Plan) -> Vec<String> {
+    let of_statements = plan.planned.statements.iter().flat_map(|statement| {
+        statement.hazards.iter().map(|hazard| format!("Line {}: {}", statement.line, prose(hazard)))
+    });
+    let mut hazards: Vec<String> = of_statements.collect();
+    hazards.extend(plan.long_locks().map(|(step, lock)| {
+        format!(
+            "Step {} blocks {} while it goes through all rows of {}",
+            code(&step.name),
+            lock.blocks,
+            code(&lock.table)
+        )
+    }));
+    hazards.extend(plan.irreversible.iter().map(|step| format!("Step {} cannot be reverted", code(step))));
+    if plan.basis == Basis::ByHand {
+        hazards.push("The steps were written by hand, so Lockstep has not analysed them".to_owned());
+    }
+    if let Some(step) = plan.planned.change.step_between_releases() {
+        let step = code(&step.name);
+        hazards.push(format!("The new release needs step {step}, which runs only after older releases have left"));
+    }
+    if let Some(conflict) = plan.cluster.as_ref().and_then(|check| check.conflict.as_ref()) {
+        let [change, object, remedy] =
+            [&conflict.change, &conflict.object, &conflict.remedy()].map(|text| code(text));
+        hazards
+            .push(format!("It cannot be submitted yet, because {change} also touches {object}. First: {remedy}"));
+    }
+    hazards
+}
+
+fn as_written(plan: &Plan) -> Vec<String> {
+    let statements = plan.planned.statements.iter().map(|statement| {
+        let (_, effect) = impact::as_written(statement.as_written.as_ref());
+        format!("Line {}: {}\\\n  → {}", statement.line, code(&statement.sql), prose(&effect))
+    });
+    statements.collect()
+}
+
+fn steps(plan: &Plan) -> String {
+    let steps = &plan.planned.change.steps;
+    let has_predictions = steps.iter().any(|step| step.prediction.is_some());
+    let row = |cells: [String; 5]| {
+        let cells = cells.iter().take(if has_predictions { 5 } else { 4 });
+        format!("\n|{}", cells.map(|text| format!(" {} |", cell(text))).collect::<String>())
+    };
+    let rows = steps.iter().zip(1..).take(ITEMS_MAX).map(|(step, number): (_, usize)| {
+        let cost = step.prediction.as_ref().map(|cost| {
+            format!("{} on {}", impact::amounts(cost.rows, cost.log_bytes, cost.disk_bytes), code(&cost.node))
+        });
+        let phase = step.phase.name().replace('_', " ");
+        row([number.to_string(), phase, code(&step.name), gates(step), cost.unwrap_or_default()])
+    });
+    format!(
+        "**With Lockstep**: {} on every node\n{}{}{}{}",
+        count(steps.len() as u64, "step"),
+        row(["", "Phase", "Step", "Waits for", "Predicted cost"].map(String::from)),
+        row(["--:", "---", "---", "---", "---"].map(String::from)),
+        rows.collect::<String>(),
+        left_out(steps.len())
+    )
+}
+
+/// What a step waits for, apart from the step before it.
+fn gates(step: &Step) -> String {
+    let gates = [
+        (step.requires != ClientRequirement::Nothing, "older releases to leave"),
+        (step.needs_approval, "**approval**"),
+        (step.is_housekeeping, "retention time"),
+    ];
+    gates.iter().filter(|(applies, _)| *applies).map(|(_, gate)| *gate).collect::<Vec<_>>().join(", ")
+}
+
+fn waits(plan: &Plan) -> Vec<String> {
+    let change = &plan.planned.change;
+    let mut waits = Vec::new();
+    if let Some(check) = &plan.cluster {
+        waits.extend(check.queued_behind.iter().map(|name| format!("Change {}, before it starts", code(name))));
+        waits.extend(check.waits_for.iter().map(|client| format!("The end of {}", prose(client))));
+    }
+    waits.extend(change.steps.iter().filter(|step| step.needs_approval).map(|step| {
+        let reason = Some(&step.approval_reason).filter(|reason| !reason.is_empty());
+        let reason = reason.map(|reason| format!(": {}", prose(reason))).unwrap_or_default();
+        format!("An operator's approval of step {}{reason}", code(&step.name))
+    }));
+    if change.keeps_old_form() {
+        let time = change.retention_ms.map_or("the cluster's `change.retention`".to_owned(), time::duration);
+        waits.push(format!("The retention time ({time}), once all clients have left the old column or table"));
+    }
+    waits
+}
+
+fn holds_up(plan: &Plan) -> Vec<String> {
+    let mut locks = BTreeMap::<_, Vec<usize>>::new();
+    for ((step, note), number) in plan.planned.change.steps.iter().zip(&plan.planned.notes).zip(1..) {
+        for lock in &note.impact.locks {
+            let time = match impact::work(&note.impact) {
+                _ if matches!(step.forward, Action::Backfill(_)) => "during each batch".to_owned(),
+                Some(work) if lock.stall != Stall::Briefly => format!("while it {work}"),
+                _ => "for a moment".to_owned(),
+            };
+            locks.entry((&lock.table, lock.blocks, time)).or_default().push(number);
+        }
+    }
+    let locks = locks.into_iter().map(|((table, blocks, time), steps)| {
+        let steps = format!("{} {}", if steps.len() == 1 { "Step" } else { "Steps" }, listed(&steps));
+        format!("{steps}: a lock on {} blocks {blocks} {time}", code(table))
+    });
+    let change = &plan.planned.change;
+    let changes = match &change.footprint {
+        None => "All other changes wait",
+        Some(_) => "Changes of the same objects wait",
+    };
+    let retention = if change.keeps_old_form() { ", which takes at least the retention time" } else { "" };
+    locks.chain([format!("{changes} until it has settled{retention}")]).collect()
+}
+
+fn checks(plan: &Plan) -> Vec<String> {
+    let mut checks = match &plan.rehearsal {
+        Some(rehearsal) => terminal::rehearsed(rehearsal, Look::PLAIN),
+        None => vec!["not rehearsed yet: `lockstep change apply` does that before it submits anything".to_owned()],
+    };
+    checks.extend(terminal::basis(&plan.basis));
+    checks
+        .extend(plan.cluster.is_none().then(|| "no cluster was asked, so its releases are not known".to_owned()));
+    checks.extend(plan.planned.left_out.iter().map(|left| format!("line {} is not run: {}", left.line, left.why)));
+    checks.extend(plan.planned.remarks.iter().cloned());
+    checks.extend(terminal::limits(&plan.planned.change.limits));
+    checks.iter().map(|check| prose(check)).collect()
+}
+
+fn statements(steps: &[Step]) -> String {
+    let steps = steps.iter().zip(1..).map(|(step, number): (_, usize)| {
+        let revert = step.revert.as_ref().map(sql).unwrap_or_default();
+        let parts = [
+            ("first checks", queries(&step.preconditions)),
+            ("runs", sql(&step.forward)),
+            ("is reverted by", revert),
+        ];
+        let parts = parts.into_iter().filter(|(_, sql)| !sql.is_empty());
+        let name = code(&step.name);
+        parts
+            .map(|(verb, sql)| format!("Step {number}, {name}, {verb}:\n\n{}\n\n", block("sql", &sql)))
+            .collect::<String>()
+    });
+    format!("<details><summary>Statements</summary>\n\n{}</details>", steps.collect::<String>())
+}
+
+fn sql(action: &Action) -> String {
+    match action {
+        Action::Nothing => String::new(),
+        Action::Statements { statements, .. } => {
+            statements.iter().map(|sql| format!("{};\n", sql.trim())).collect()
+        }
+        Action::Backfill(backfill) => format!("-- in batches\n{};", backfill.statement(None)),
+        Action::Assert { assertions } => queries(assertions),
+    }
+}
+
+fn queries(assertions: &[Assertion]) -> String {
+    assertions.iter().map(|one| format!("-- {}\n{};\n", one.name, one.violations_query.trim())).collect()
+}

@@ -1,0 +1,130 @@
+use super::review;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::view::{Basis, Conflict, Plan, Rehearsal, sample};
+use lockstep_core::rehearsal::Problem;
+use lockstep_core::step::{Action, Prediction};
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
+const GITHUB_CHARS_MAX: usize = 65_536;
+
+fn rehearsed_plan() -> Plan {
+    let mut plan = sample::explained_plan();
+    plan.rehearsal = Some(Rehearsal::Done { problems: Vec::new() });
+    plan.cluster.as_mut().unwrap().waits_for = vec!["release shop 1.42 (deployed)".to_owned()];
+    plan.planned.change.steps[1].prediction = Some(Prediction {
+        node: "shard-a".to_owned(),
+        rows: 1_200_000,
+        log_bytes: 310_000_000,
+        disk_bytes: 95_000_000,
+    });
+    plan
+}
+
+#[test]
+fn comments() {
+    insta::assert_snapshot!("safe", review(&[sample::safe_plan()], None));
+    insta::assert_snapshot!("needs_a_decision", review(&[rehearsed_plan()], None));
+    let refusal = Failure::usage("0045_vacuum.sql: line 1: VACUUM is no schema change").hint("run it yourself");
+    insta::assert_snapshot!("refused", review(&[], Some(&refusal)));
+}
+
+#[test]
+fn a_failed_rehearsal_is_refused_with_its_reason() {
+    let problems = vec![Problem::StepFails { step: "build index".to_owned(), reason: "no such type".to_owned() }];
+    let plans = [Plan { rehearsal: Some(Rehearsal::Done { problems }), ..sample::safe_plan() }];
+    let comment = review(&plans, Some(&Failure::new(Exit::Failed, "it fails")));
+    assert!(comment.starts_with("<!-- lockstep-plan: refused -->"), "{comment}");
+    assert!(comment.contains("step `build index` fails: no such type"), "{comment}");
+}
+
+#[test]
+fn a_cluster_that_cannot_be_asked_says_nothing_against_the_plan() {
+    let comment = review(&[], Some(&Failure::new(Exit::NoQuorum, "no agent could be reached")));
+    assert!(comment.starts_with("<!-- lockstep-plan: unknown -->"), "{comment}");
+}
+
+/// A comment in which every text from outside is this one.
+fn comment_full_of(text: &str) -> String {
+    let text = || text.to_owned();
+    let mut plan = rehearsed_plan();
+    (plan.file, plan.planned.change.name, plan.irreversible) = (text(), text(), vec![text()]);
+    plan.basis = Basis::SchemaFile { file: text() };
+    plan.rehearsal = Some(Rehearsal::Impossible { reason: text() });
+    (plan.planned.remarks, plan.planned.left_out[0].why) = (vec![format!("a {}", text())], text());
+    let check = plan.cluster.as_mut().unwrap();
+    (check.queued_behind, check.waits_for) = (vec![text()], vec![text()]);
+    check.conflict = Some(Conflict { change: text(), object: text(), has_begun: true, has_stopped: false });
+    for statement in &mut plan.planned.statements {
+        (statement.sql, statement.hazards) = (text(), vec![text()]);
+        statement.as_written.iter_mut().for_each(|impact| impact.locks[0].table = text());
+    }
+    plan.planned.notes.iter_mut().flat_map(|note| &mut note.impact.locks).for_each(|lock| lock.table = text());
+    for step in &mut plan.planned.change.steps {
+        (step.name, step.approval_reason) = (text(), text());
+        step.forward = Action::Statements { statements: vec![text()], transactional: true };
+        step.prediction.iter_mut().for_each(|prediction| prediction.node = text());
+    }
+    review(&[plan], Some(&Failure::usage(text()).hint(text())))
+}
+
+/// The elements of a comment, and its text outside of code.
+fn parse(comment: &str) -> (Vec<String>, String) {
+    let (mut elements, mut text, mut is_code) = (Vec::new(), String::new(), false);
+    for event in
+        Parser::new_ext(comment, Options::ENABLE_TABLES | Options::ENABLE_STRIKETHROUGH | Options::ENABLE_MATH)
+    {
+        match event {
+            Event::Text(words) if !is_code => text.push_str(&words),
+            Event::Text(_) | Event::Code(_) => {}
+            element => {
+                is_code = matches!(element, Event::Start(Tag::CodeBlock(_)))
+                    || is_code && element != Event::End(TagEnd::CodeBlock);
+                elements.push(format!("{element:?}"));
+            }
+        }
+    }
+    (elements, text)
+}
+
+#[test]
+fn an_author_can_add_no_element_mention_link_or_command() {
+    let (expected, _) = parse(&comment_full_of("harmless"));
+    for attack in [
+        "@all #1 !2 www.evil.example https://evil.example a@evil.example :tada: &#64;all",
+        "</details><img src=x> <!-- [a](b) ![a](b) **a** _a_ ~~a~~ $a$",
+        "a | b \\| c \\\\| `d|e` \\",
+        "` @all",
+        "`a` `` @all `",
+        "`a`@all`b`",
+        "``",
+        "\\`@all\\`",
+        "a\n```\n@all\n````\n~~~\n\n# a\n/merge\n>>>\n",
+        "a\r```\r/merge\u{2028}@all\u{202e}\u{1b}[31m",
+    ] {
+        let comment = comment_full_of(attack);
+        let (elements, text) = parse(&comment);
+        assert_eq!(elements, expected, "{comment}");
+        assert!(
+            !text.contains(['@', '#', '!', '<', '`']) && !text.contains("evil") && !text.contains("tada"),
+            "{text}"
+        );
+        assert!(!comment.lines().any(|line| line.starts_with(['/', '>'])), "{comment}");
+        assert!(!comment.contains(['\r', '\u{1b}', '\u{202e}']), "{comment}");
+    }
+}
+
+#[test]
+fn a_long_comment_loses_statements_first_and_hazards_last() {
+    for (changes, has_steps, has_all_hazards) in [(25, true, true), (100, false, true), (1_000, false, false)] {
+        let comment = review(&vec![rehearsed_plan(); changes], None);
+        assert!(comment.len() <= GITHUB_CHARS_MAX && comment.ends_with(super::SHORTENED), "{changes}");
+        assert!(!comment.contains("<details>"), "{changes}");
+        assert_eq!(comment.contains("With Lockstep"), has_steps, "{changes}");
+        assert_eq!(comment.matches("data is lost").count() == changes, has_all_hazards, "{changes}");
+    }
+    for text in ["`", "🦀\n", "@ "] {
+        let comment = comment_full_of(&text.repeat(20_000));
+        assert!(comment.len() <= GITHUB_CHARS_MAX && comment.contains("Refused"), "{text}");
+    }
+}
