@@ -1,6 +1,8 @@
 //! What is in `deploy/` starts agents as it stands, as an ordinary user: without systemd, Docker and Kubernetes, only with other addresses
 //! and directories.
 
+mod pipelines;
+
 use lockstep_database::local_postgres::{LocalPostgres, find_programs};
 use lockstep_database::local_server::Settings;
 use lockstep_tests::agent::{free_address, program};

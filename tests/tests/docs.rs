@@ -25,7 +25,7 @@ use tempfile::TempDir;
 const ADOPT: &str = "docs/guide/adopt.md";
 
 /// What only looks is repeated until it shows what the page shows, as a reader would.
-const LOOKS: [&str; 5] = [" status", " why", " list", " show ", " repair "];
+const LOOKS: [&str; 6] = [" top ", " status", " why", " list", " show ", " repair "];
 
 /// What a command line starts with, wherever it stands.
 const PROGRAMS: [&str; 5] = ["$ ", "lockstep ", "systemctl ", "cargo ", "psql "];
@@ -51,6 +51,7 @@ pages! {
     frameworks: "docs/guide/frameworks.md",
     nodes: "docs/guide/nodes.md",
     pgbouncer: "docs/guide/pgbouncer.md",
+    pipelines: "docs/guide/pipelines.md",
     prepared: "docs/guide/prepared.md",
     releases: "docs/guide/releases.md",
     tenants: "docs/guide/tenants.md",

@@ -1,0 +1,41 @@
+# Shows in each pull request what its migrations will do. See docs/guide/pipelines.md.
+name: Schema plan
+
+# Never `pull_request_target`: it would hand the secrets to the code of forks.
+on: pull_request
+
+permissions:
+  contents: read
+  pull-requests: write
+
+concurrency:
+  group: lockstep-plan-${{ github.event.pull_request.number }}
+  cancel-in-progress: true
+
+jobs:
+  plan:
+    # Forks and Dependabot get no secrets.
+    if: github.event.pull_request.head.repo.full_name == github.repository && github.actor != 'dependabot[bot]'
+    runs-on: self-hosted
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - name: Plan
+        env:
+          LOCKSTEP_ENDPOINTS: ${{ vars.LOCKSTEP_ENDPOINTS }}
+          LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_VIEWER_TOKEN }}
+        # Keep only the `lockstep` command, and a plan that needs a decision (8) fails the check too.
+        run: |
+          lockstep change plan migrations/ --format markdown --detailed-exit-code --timeout 30s > "$RUNNER_TEMP/plan.md" || {
+            code=$?
+            [ "$code" = 8 ] || exit "$code"
+            echo "::warning::The schema plan needs a decision: read its comment."
+          }
+      - name: Comment
+        if: ${{ !cancelled() }}
+        env:
+          COMMENT_TOKEN: ${{ github.token }}
+          NUMBER: ${{ github.event.pull_request.number }}
+        run: sh ci/lockstep-comment.sh github "$NUMBER" "$RUNNER_TEMP/plan.md"

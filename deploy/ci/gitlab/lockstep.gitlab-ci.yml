@@ -1,0 +1,58 @@
+# Plans in merge requests, applies and deploys after a merge. See docs/guide/pipelines.md.
+
+.lockstep:
+  # A runner that reaches the agents, and has lockstep, curl and jq.
+  tags: [lockstep]
+
+lockstep-plan:
+  extends: .lockstep
+  stage: test
+  interruptible: true
+  rules:
+    # Not for forks: their code must not see the tokens.
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID
+  variables:
+    LOCKSTEP_TOKEN: $LOCKSTEP_VIEWER_TOKEN
+  script:
+    - code=0
+    - lockstep change plan migrations/ --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
+    - sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" plan.md
+    - exit "$code"
+  # A plan that needs a decision is a warning. Remove this, and it fails the pipeline.
+  allow_failure:
+    exit_codes: [8]
+
+lockstep-deploy:
+  extends: .lockstep
+  stage: deploy
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  # The operator's token is a protected variable of this environment.
+  environment: production
+  resource_group: production
+  timeout: 6h
+  variables:
+    APP: shop
+    LOCKSTEP_TOKEN: $LOCKSTEP_OPERATOR_TOKEN
+  script:
+    - lockstep release add "$APP" "$CI_COMMIT_SHA" --migrations migrations/
+    - lockstep change apply migrations/ --until-usable --yes --timeout 5h
+    - lockstep release check "$APP" "$CI_COMMIT_SHA" --wait --hold 30m --timeout 10m
+    # Your own deployment. It must return only when the rollout is complete.
+    - env -u LOCKSTEP_TOKEN -u LOCKSTEP_OPERATOR_TOKEN ./deploy.sh
+    - lockstep release deployed "$APP" "$CI_COMMIT_SHA"
+
+# Optional: red until every migration has settled. A rename takes days, so no job waits for it: retry this one, or add a schedule.
+lockstep-settled:
+  extends: .lockstep
+  stage: deploy
+  needs:
+    - job: lockstep-deploy
+      optional: true
+  rules:
+    - if: $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  variables:
+    LOCKSTEP_TOKEN: $LOCKSTEP_VIEWER_TOKEN
+    LOCKSTEP_TIMEOUT: 1m
+  script:
+    - lockstep change wait --migrations migrations/
