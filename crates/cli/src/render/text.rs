@@ -1,6 +1,6 @@
 //! Lines of text: numbers as people write them, and paragraphs with a hanging indent.
 
-pub(super) use lockstep_proto::view::{bytes, count};
+pub(super) use lockstep_proto::view::{bytes, count, grouped};
 
 /// The text with all white space as single spaces.
 pub(super) fn one_line(text: &str) -> String {
