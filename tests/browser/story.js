@@ -79,7 +79,8 @@ async function story() {
   assert(await summary.evaluate((summary) => summary === document.activeElement && summary.parentElement.open));
   await inspect("change");
   await act("Pause", ORDERS);
-  await sees("paused");
+  await sees("paused", "#title");
+  await act("Resume", ORDERS);
 
   await visit("/history", "history", "Probe latency");
   assert.equal(await page.locator("figure", { hasText: /Rows written|waiting for locks|Probe latency/ }).locator("svg").count(), 3);

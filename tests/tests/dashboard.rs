@@ -52,7 +52,7 @@ fn add_total(table: &str, name: &str) -> Spec {
         key: vec!["id".to_owned()],
         write,
         only_where: None,
-        batch_rows_max: 2,
+        batch_rows_max: 1,
     };
     let steps = vec![
         ("add total", Phase::Expand, alter("ADD total numeric"), alter("DROP total")),
@@ -70,7 +70,7 @@ async fn an_operator_unblocks_a_cluster_in_a_browser() {
     let client = cluster.client().await;
     let [new, old] =
         [("web-1", Release::New), ("web-2", Release::Old)].map(|(name, release)| cluster.traffic(name, release));
-    for (table, name, rows) in [("orders", "0000_orders", 400_000), ("invoices", "0000_invoices", 10)] {
+    for (table, name, rows) in [("orders", "0000_orders", 100_000), ("invoices", "0000_invoices", 10)] {
         cluster.submit(create(table, name, rows)).await;
         cluster.wait_for(name, Status::Settled).await;
     }

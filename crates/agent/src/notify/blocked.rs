@@ -3,11 +3,9 @@
 
 use super::Leader;
 use crate::view::Surroundings;
-use crate::view::member::{SILENT_AFTER, silence};
-use lockstep_core::blocker::{Blocker, Gate, Subject};
-use lockstep_core::node::Node;
+use crate::view::gate::advancing;
+use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::notice::{Channel, Occasion};
-use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{ChangeId, Command, State};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -59,13 +57,9 @@ fn stuck(leader: &Leader<'_>) -> Vec<(ChangeId, Duration)> {
 /// True when the change waits for something that a person has to look at.
 pub(super) fn is_stuck(state: &State, change: ChangeId, around: &Surroundings) -> bool {
     let Some(gate) = state.gate_of(change) else { return false };
-    let works = |node| is_working(&state.nodes()[&node], &gate, around);
-    let some_node_works =
-        gate.blockers.iter().any(|blocker| matches!(blocker.subject, Subject::Node(node) if works(node)));
+    let is_advancing = advancing(state, &gate, around);
     let needs_a_person = |blocker: &Blocker| match blocker.subject {
-        // It cannot have the step before its primary.
-        Subject::Node(node) if !state.nodes()[&node].is_primary() => !some_node_works,
-        Subject::Node(node) => !works(node),
+        Subject::Node(node) => !is_advancing(node),
         // An approval has its own event.
         Subject::Operator(_) => state.changes()[&change].is_held(),
         // If the other change is stuck, that is reported.
@@ -73,18 +67,4 @@ pub(super) fn is_stuck(state: &State, change: ChangeId, around: &Surroundings) -
         Subject::Session(_) | Subject::Release | Subject::Connection | Subject::Cluster => true,
     };
     gate.blockers.iter().any(needs_a_person)
-}
-
-/// A backfill may take hours without being blocked.
-fn is_working(node: &Node, gate: &Gate, around: &Surroundings) -> bool {
-    let goes_on = |work: &Progress| {
-        let is_busy = matches!(
-            work.activity,
-            Activity::Executing | Activity::Reverting | Activity::AwaitingItsTurn | Activity::Soaking
-        );
-        let is_hindered = work.last_error.is_some() || !work.blockers.is_empty() || !work.stop_reasons.is_empty();
-        work.version == gate.version && is_busy && !is_hindered
-    };
-    silence(node.agent_id, around).is_some_and(|age| age <= SILENT_AFTER)
-        && around.told_of(node).is_some_and(|told| told.work.iter().any(goes_on))
 }

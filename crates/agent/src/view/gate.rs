@@ -8,7 +8,7 @@ use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::limits::Stop;
 use lockstep_core::node::Node;
 use lockstep_core::progress::{Activity, Progress};
-use lockstep_core::{ChangeId, SessionId, State, Version};
+use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
 use lockstep_proto::view::{Gate, NodeProgress};
 use std::time::Duration;
 
@@ -35,7 +35,49 @@ fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gat
             | Subject::Cluster => {}
         }
     }
-    Gate::at(gate, around.now)
+    let mut view = Gate::at(gate, around.now);
+    // A backfill may take hours without being blocked.
+    view.is_blocked = view.is_blocked && {
+        let is_advancing = advancing(state, &view.gate, around);
+        !view
+            .gate
+            .blockers
+            .iter()
+            .all(|blocker| matches!(blocker.subject, Subject::Node(node) if is_advancing(node)))
+    };
+    view
+}
+
+/// Tells whether a node that the gate waits for gets on with the step.
+pub(crate) fn advancing<'a>(
+    state: &'a State,
+    gate: &'a blocker::Gate,
+    around: &'a Surroundings,
+) -> impl Fn(NodeId) -> bool + 'a {
+    let works = |node: NodeId| is_working(&state.nodes()[&node], gate.version, around);
+    let some_node_works =
+        gate.blockers.iter().any(|blocker| matches!(blocker.subject, Subject::Node(node) if works(node)));
+    // A replica cannot have the step before its primary.
+    move |node| if state.nodes()[&node].is_primary() { works(node) } else { some_node_works }
+}
+
+fn is_working(node: &Node, version: Option<Version>, around: &Surroundings) -> bool {
+    let goes_on = |work: &Progress| {
+        let is_busy = matches!(
+            work.activity,
+            Activity::Executing | Activity::Reverting | Activity::AwaitingItsTurn | Activity::Soaking
+        );
+        work.version == version && is_busy && !is_hindered(work)
+    };
+    silence(node.agent_id, around).is_some_and(|age| age <= SILENT_AFTER)
+        && around
+            .told_of(node)
+            .is_some_and(|told| told.database_problem.is_none() && told.work.iter().any(goes_on))
+}
+
+/// True when work is throttled, fails, or waits for a lock.
+pub(crate) fn is_hindered(work: &Progress) -> bool {
+    work.last_error.is_some() || !work.blockers.is_empty() || !work.stop_reasons.is_empty()
 }
 
 fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, around: &Surroundings) {

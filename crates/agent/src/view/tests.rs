@@ -277,3 +277,14 @@ fn a_node_that_fails_to_catch_up_is_a_warning() {
     let stuck = status.warnings.iter().find(|warning| warning.kind == "catching_up").unwrap();
     assert_eq!(stuck.message, "shard-1 cannot run version 1: two rows are equal");
 }
+
+#[test]
+fn a_long_step_is_blocked_only_while_it_does_not_advance() {
+    let is_blocked = |age_s, work| {
+        let late = Surroundings { now: Timestamp(86_400_000), ..around(age_s, working(work)) };
+        super::gate::gates(&executing(), &late)[0].is_blocked
+    };
+    assert!(!is_blocked(0, Progress::default()));
+    assert!(is_blocked(0, Progress { last_error: Some("no space".to_owned()), ..Progress::default() }));
+    assert!(is_blocked(60, Progress::default()), "its agent is silent");
+}

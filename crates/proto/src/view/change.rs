@@ -43,7 +43,7 @@ pub struct Gate {
     /// From the replicated state.
     #[serde(flatten)]
     pub gate: blocker::Gate,
-    /// True when it waits for longer than its change allows.
+    /// True when it has waited beyond its change's deadline, and not just for nodes that are making progress.
     pub is_blocked: bool,
     /// The cluster's time when this was so: ages are counted from here, not by the clock of whoever reads them.
     pub now: Timestamp,

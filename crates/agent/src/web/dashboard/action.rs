@@ -233,6 +233,7 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
             (Action::Cancel, _) => p { "The step in flight is reverted on every node, and no further step starts. Steps that have settled stay in effect until you roll the change back." },
             (Action::Rollback, _) => {
                 p { "Every step that has settled is reverted on every node, newest first. Columns and tables that the change has added are dropped with their values." }
+                @if change.is_held() { p.notice.care { "The change is paused. Its rollback starts when you resume it." } }
                 @if let Some(refusal) = scene.state.rollback_problem(change) { p.notice.care { (text::remedy(&refusal.to_string())) } }
             }
             (Action::Evict, _) => {}

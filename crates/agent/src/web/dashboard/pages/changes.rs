@@ -31,7 +31,8 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
 pub(super) fn table<'a>(scene: &Scene<'_>, changes: impl IntoIterator<Item = &'a Change>) -> Markup {
     let row = |change: &Change| {
         let summary = view::change::summary(scene.state, change);
-        let is_blocked = scene.state.gate_of(change.id).is_some_and(|gate| scene.around.now >= gate.blocked_at);
+        let is_blocked =
+            view::gate::gate_of(scene.state, change.id, scene.around).is_some_and(|gate| gate.is_blocked);
         let description: String = change.description.chars().take(CHARS_MAX).collect();
         [
             html! { (text::change_link(&change.name)) @if !description.is_empty() { div.faint { (description) } } },

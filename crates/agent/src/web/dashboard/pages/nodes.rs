@@ -3,7 +3,7 @@
 use crate::view;
 use crate::web::dashboard::Scene;
 use crate::web::dashboard::parts::layout::{Page, Tab};
-use crate::web::dashboard::parts::table::{self, Listing, PAGE_ROWS};
+use crate::web::dashboard::parts::table::{self, Listing};
 use crate::web::dashboard::parts::{chart, node, text};
 use lockstep_proto::view::{Member, RaftRole};
 use maud::html;
@@ -16,7 +16,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let Listing { items, pager } = Listing::of(scene, members.iter().copied(), searched);
     let contents = html! {
         header #title { h1 { "Nodes" } (table::search(scene, "Name, agent or state")) }
-        div #list .card { (node::map(&members)) (node::table(&items)) }
+        div #list .card { (node::map(&members)) (node::table(scene, &items)) }
         (pager)
     };
     Page::new(Tab::Nodes, "Nodes", contents)
@@ -45,7 +45,7 @@ pub(crate) fn one(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let contents = html! {
         header #title { h1 { (name) } (text::badge(tone, condition)) }
         div #about .card { dl.facts { @for (name, value) in facts.into_iter().chain(readings) { div { dt { (name) } dd { (value) } } } } }
-        section #doing { h2 { "Now" } div.card { (node::doing(member, PAGE_ROWS)) } }
+        section #doing { h2 { "Now" } div.card { (node::doing(scene, member, true)) } }
         @if member.node.drift.is_some() { section #drift { h2 { "Drift" } (super::drift::card(scene, &[&member.node])) } }
     };
     Some(Page::new(Tab::Nodes, format!("{name}: {condition}"), contents))

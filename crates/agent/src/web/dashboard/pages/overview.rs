@@ -48,7 +48,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
             h2 { "Nodes" }
             div.card {
                 @if members.len() > ROWS_MAX { (node::map(&members)) }
-                (node::table(&members[..members.len().min(ROWS_MAX)]))
+                (node::table(scene, &members[..members.len().min(ROWS_MAX)]))
             }
             (more(members.len(), ROWS_MAX, "/nodes"))
         }

@@ -1,6 +1,7 @@
 //! What a change waits for: who, since when, and the remedy.
 
 use super::text::{self, Tone};
+use crate::view::gate::advancing;
 use crate::web::dashboard::Scene;
 use crate::web::dashboard::action::Action;
 use lockstep_core::blocker::{Blocker, Subject};
@@ -10,16 +11,20 @@ use maud::{Markup, html};
 /// Every step waits a moment for its clients. That is no news.
 const MOMENT_MS: u64 = 2_000;
 
-/// True for a wait that does not end by itself as things are.
-fn is_trouble(scene: &Scene<'_>, blocker: &Blocker) -> bool {
-    let has_lasted = scene.around.now.since_ms(blocker.since) >= MOMENT_MS;
-    match blocker.subject {
-        Subject::Time(_) | Subject::Change(_) => false,
-        Subject::Operator(_) => true,
-        Subject::Node(id) if blocker.is_at_work => {
-            has_lasted && scene.state.nodes().get(&id).is_some_and(|node| super::node::is_stuck(scene, node))
+/// Tells which waits of a gate do not end by themselves as things are.
+fn troubled<'a>(scene: &'a Scene<'_>, view: &'a Gate) -> impl Fn(&Blocker) -> bool + 'a {
+    let is_advancing = advancing(scene.state, &view.gate, scene.around);
+    move |blocker| {
+        let has_lasted = view.now.since_ms(blocker.since) >= MOMENT_MS;
+        match blocker.subject {
+            Subject::Time(_) | Subject::Change(_) => false,
+            Subject::Operator(_) => true,
+            Subject::Node(id) => {
+                let is_stuck = || !blocker.is_at_work || super::node::is_stuck(scene, &scene.state.nodes()[&id]);
+                has_lasted && !is_advancing(id) && is_stuck()
+            }
+            _ => has_lasted,
         }
-        _ => has_lasted,
     }
 }
 
@@ -27,7 +32,7 @@ fn is_trouble(scene: &Scene<'_>, blocker: &Blocker) -> bool {
 pub(crate) fn tone(scene: &Scene<'_>, gate: &Gate) -> Tone {
     match gate.is_blocked {
         true => Tone::Bad,
-        false if gate.gate.blockers.iter().any(|blocker| is_trouble(scene, blocker)) => Tone::Care,
+        false if gate.gate.blockers.iter().any(troubled(scene, gate)) => Tone::Care,
         false => Tone::Busy,
     }
 }
@@ -41,7 +46,8 @@ pub(crate) fn is_queued(gate: &Gate) -> bool {
 pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Markup {
     let (gate, tone) = (&view.gate, tone(scene, view));
     let mut blockers: Vec<&Blocker> = gate.blockers.iter().collect();
-    blockers.sort_by_cached_key(|blocker| !is_trouble(scene, blocker));
+    let is_troubled = troubled(scene, view);
+    blockers.sort_by_cached_key(|blocker| !is_troubled(blocker));
     html! {
         article id={ "gate-" (gate.change) } class={ "card gate " (tone) } {
             header {

@@ -21,7 +21,8 @@ pub(crate) fn lane(scene: &Scene<'_>, change: &Change, gate: &Gate, nodes_max: u
         article.card.lane id={ "lane-" (change.id) } {
             header {
                 h3 { (text::change_link(&change.name)) }
-                (text::status(view::change::status(scene.state, change), change.is_held()))
+                @if gate.is_blocked { (text::badge(Tone::Bad, "blocked")) }
+                @else { (text::status(view::change::status(scene.state, change), change.is_held())) }
                 (action::buttons(scene, change))
             }
             (phases(change))
@@ -38,7 +39,7 @@ fn standing(change: &Change, view: &Gate) -> Markup {
             "Step " (gate.step + 1) " of " (change.steps.len()) ", " strong { (gate.step_name) } ": "
             (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now)) "."
             @if let Some(blocker) = gate.blockers.iter().find(|blocker| !blocker.is_at_work) {
-                " Waits for " (who(blocker)) ": " (blocker.reason) "."
+                " Waits for " (who(blocker)) " (" (blocker.reason) ")."
             }
         }
     }
@@ -79,7 +80,7 @@ fn phase_state(statuses: &[&StepStatus]) -> (Tone, String) {
     }
 }
 
-/// The nodes that have yet to execute or revert the step in flight: the canary, those that wait, then the slowest.
+/// The nodes that have yet to execute or revert the step in flight: the canary, or those that wait and the slowest.
 pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> Markup {
     let Some(flight) = scene.state.flight_of(change.id) else { return html! {} };
     let is_done = |node: &Node| match &flight.stage {
@@ -95,13 +96,17 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
     let (left_count, all_count) = (left.len(), active().count());
     left.retain(|(node, _)| trial.is_none() || is_canary(node));
     left.sort_by_key(|(_, work)| Reverse(work.map(|work| (!waits(work).is_empty(), work.remaining_ms()))));
-    let rows = left.iter().take(nodes_max).map(|(node, work)| row(node, *work, is_canary(node)));
+    let is_cut = left.len() > nodes_max;
+    left.truncate(nodes_max);
+    // Rows keep their places from one update to the next.
+    left.sort_by_key(|(node, _)| &node.name);
+    let rows = left.iter().map(|(node, work)| row(node, *work, is_canary(node)));
     html! {
         @if left_count > 0 {
             (table(["Node", "Progress", "Rate", "Time left", "Waits for"], rows, ""))
             p.faint {
                 (all_count - left_count) " of " (count(all_count as u64, "node")) " done."
-                @if left.len() > nodes_max { " The " (nodes_max) " slowest are shown." }
+                @if is_cut { " The " (nodes_max) " slowest are shown." }
             }
             @if let Some(trial) = trial { (canary(scene, trial)) }
         }

@@ -2,16 +2,19 @@
 
 use super::table;
 use super::text::{self, Tone};
+use crate::view::gate::is_hindered;
 use crate::view::member::{SILENT_AFTER, silence};
 use crate::web::dashboard::Scene;
 use lockstep_core::node::{Node, Status};
-use lockstep_core::progress::Progress;
+use lockstep_core::progress::Activity;
 use lockstep_proto::view::{Health, Member, duration};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
 
 /// Squares in the map of nodes.
 const SQUARES_MAX: usize = 1_200;
+/// Steps in a row of the table.
+const STEPS_MAX: usize = 2;
 
 pub(crate) fn is_silent(scene: &Scene<'_>, node: &Node) -> bool {
     silence(node.agent_id, scene.around).is_none_or(|age| age > SILENT_AFTER)
@@ -19,11 +22,9 @@ pub(crate) fn is_silent(scene: &Scene<'_>, node: &Node) -> bool {
 
 /// True when its work does not advance.
 pub(crate) fn is_stuck(scene: &Scene<'_>, node: &Node) -> bool {
-    let waits =
-        |work: &Progress| !work.stop_reasons.is_empty() || !work.blockers.is_empty() || work.last_error.is_some();
     let told = scene.around.told_of(node);
     is_silent(scene, node)
-        || told.is_none_or(|told| told.database_problem.is_some() || told.work.iter().any(waits))
+        || told.is_none_or(|told| told.database_problem.is_some() || told.work.iter().any(is_hindered))
 }
 
 /// The most alarming thing about a node.
@@ -58,7 +59,7 @@ pub(crate) fn map(members: &[&Member]) -> Markup {
     }
 }
 
-pub(crate) fn table(members: &[&Member]) -> Markup {
+pub(crate) fn table(scene: &Scene<'_>, members: &[&Member]) -> Markup {
     let row = |member: &&Member| {
         let (tone, name) = condition(member);
         [
@@ -66,21 +67,30 @@ pub(crate) fn table(members: &[&Member]) -> Markup {
             text::badge(tone, name),
             html! { (member.node.position) },
             html! { (member.agent.name) @if member.is_leader { span.faint { " leader" } } },
-            doing(member, 2),
+            doing(scene, member, false),
         ]
     };
     table::table(["Node", "State", "Holds version", "Agent", "Now"], members.iter().map(row), "No node matches.")
 }
 
-/// What is wrong with it, and what it does for at most so many steps.
-pub(crate) fn doing(member: &Member, steps_max: usize) -> Markup {
-    // What an agent has reported before it fell silent is not what it does now.
-    let progress = if member.health == Health::Unreachable { &[][..] } else { &member.progress };
+/// What is wrong with it, and what it does: for every step with all numbers, or briefly for the first few.
+pub(crate) fn doing(scene: &Scene<'_>, member: &Member, in_full: bool) -> Markup {
+    // A node repeats its preflight while a step waits for others. What a silent agent has reported is not what it does now.
+    let works = member.progress.iter().filter(|progress| progress.work.activity != Activity::Preflight);
+    let works: Vec<_> = works.filter(|_| member.health != Health::Unreachable).collect();
+    let shown = if in_full { works.len() } else { STEPS_MAX };
     html! {
         @if !member.health_message.is_empty() { div { (text::sentence(&member.health_message)) } }
-        @else if progress.is_empty() { span.faint { "idle" } }
-        @for progress in progress.iter().take(steps_max) { div { (progress) } }
-        @if progress.len() > steps_max { div.faint { "and " (progress.len() - steps_max) " more" } }
+        @else if works.is_empty() { span.faint { "idle" } }
+        @for progress in works.iter().take(shown) {
+            div {
+                @if let Some(entry) = progress.work.version.and_then(|version| scene.state.entry(version)) {
+                    (text::change_link(&scene.state.changes()[&entry.change].name)) " "
+                }
+                span.faint { @if in_full { (progress) } @else { (progress.work.activity.name()) } }
+            }
+        }
+        @if works.len() > shown { div.faint { "and " (works.len() - shown) " more" } }
         @if let Some(lag_ms) = member.replication_lag_ms { div.faint { (duration(lag_ms)) " behind its primary" } }
     }
 }

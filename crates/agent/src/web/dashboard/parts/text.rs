@@ -83,7 +83,7 @@ pub(crate) fn sentence(message: &str) -> String {
 pub(crate) fn remedy(text: &str) -> Markup {
     html! {
         @for (prose, command) in split_commands(text) {
-            (prose)
+            @for (index, part) in prose.split('`').enumerate() { @if index % 2 == 1 { code { (part) } } @else { (part) } }
             @if !command.is_empty() {
                 span.command { code { (command) } button.copy type="button" aria-label={ "Copy " (command) } { "Copy" } }
             }
