@@ -16,7 +16,7 @@ struct Server {
     is_there: fn() -> bool,
 }
 
-const SERVERS: [Server; 9] = [
+const SERVERS: [Server; 10] = [
     Server {
         name: "PostgreSQL",
         packages: "postgresql",
@@ -34,6 +34,14 @@ const SERVERS: [Server; 9] = [
         packages: "sqlite3",
         remedy: "install it, so that `sqlite3` is on the PATH",
         is_there: || succeeds("sqlite3", [":memory:", "SELECT 1"]),
+    },
+    Server {
+        name: "curl, jq or script",
+        packages: "curl jq bsdutils",
+        remedy: "install curl, jq, and `script` of util-linux",
+        is_there: || {
+            ["curl", "jq", "script"].iter().all(|program| Command::new(program).arg("--version").output().is_ok())
+        },
     },
     Server {
         name: "PgBouncer",

@@ -30,6 +30,8 @@ pub(crate) fn deadline(gate: &Gate, now: Timestamp) -> String {
     let blocked_at = gate.gate.blocked_at;
     if gate.is_blocked {
         format!("past its deadline by {}; it is never forced", time::age(blocked_at, now))
+    } else if blocked_at <= now {
+        "shown BLOCKED as soon as a node stops making progress".to_owned()
     } else {
         format!("shown BLOCKED in {} if nothing moves", time::age(now, blocked_at))
     }
