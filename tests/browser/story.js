@@ -6,7 +6,7 @@ import { chromium } from "playwright-core";
 
 const { CHROMIUM, DASHBOARD, DATABASE, LOCKSTEP_PROGRAM, LOCKSTEP_SCREENSHOTS, LOCKSTEP_TOKEN, OLD_SESSION } = process.env;
 const [EMAIL, ORDERS, INVOICES] = ["0001_users_email", "0002_order_totals", "0003_invoice_totals"];
-const DESKTOP = { width: 1200, height: 760 };
+const DESKTOP = { width: 1200, height: 1060 };
 const PHONE = { width: 360, height: 740 };
 
 const lockstep = (command) => execFileSync(LOCKSTEP_PROGRAM, command.split(" "));
@@ -33,7 +33,7 @@ async function inspect(name) {
     const { violations } = await page.evaluate(() => axe.run({ resultTypes: ["violations"] }));
     problems.push(...violations.map(({ help, nodes }) => `${name}${device}: ${help}: ${nodes[0].html}`));
     if (await page.evaluate(() => document.documentElement.scrollWidth > innerWidth)) problems.push(`${name}${device} is too wide`);
-    if (LOCKSTEP_SCREENSHOTS) await page.screenshot({ path: `${LOCKSTEP_SCREENSHOTS}/dashboard-${name}${device}.png`, fullPage: true });
+    if (LOCKSTEP_SCREENSHOTS) await page.screenshot({ path: `${LOCKSTEP_SCREENSHOTS}/dashboard-${name}${device}.png`, fullPage: viewport === PHONE });
   }
 }
 

@@ -7,6 +7,7 @@ use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use std::fmt::Debug;
 use std::io;
 use std::ops::RangeBounds;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -21,6 +22,8 @@ const COMMITTED: &str = "raft_committed";
 pub(crate) struct LogStore {
     store: Store,
     committed: Arc<Mutex<Committed>>,
+    /// Since this process started.
+    appended_bytes: Arc<AtomicU64>,
 }
 
 #[derive(Default)]
@@ -32,7 +35,11 @@ struct Committed {
 
 impl LogStore {
     pub(crate) fn new(store: Store) -> Self {
-        Self { store, committed: Arc::default() }
+        Self { store, committed: Arc::default(), appended_bytes: Arc::default() }
+    }
+
+    pub(crate) fn appended_bytes(&self) -> u64 {
+        self.appended_bytes.load(Ordering::Relaxed)
     }
 
     /// Writes the commit point down, so that the next start replays up to it at once.
@@ -135,6 +142,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     {
         let encode = |entry: Entry| format::encode_entry(&entry).map(|bytes| (entry.log_id.index, bytes));
         let encoded: Vec<(u64, Vec<u8>)> = entries.into_iter().map(encode).collect::<io::Result<_>>()?;
+        self.appended_bytes
+            .fetch_add(encoded.iter().map(|(_, bytes)| bytes.len() as u64).sum(), Ordering::Relaxed);
         let pending = self.store.submit_append(encoded).map_err(io::Error::other)?;
         // Readable now, durable when the barrier has passed: openraft goes on meanwhile.
         tokio::spawn(async move { callback.io_completed(pending.await.map_err(io::Error::other)) });

@@ -2,11 +2,14 @@
 //! bounded part of what it took to apply the entries.
 
 use crate::consensus::{Inner, Running};
+use lockstep_core::LogIndex;
 use std::sync::Arc;
 use std::time::Duration;
 
 /// How many bytes of a snapshot each entry since the one before pays for. A large state is written less often.
 const BYTES_AN_ENTRY: u64 = 512;
+/// Entries that are larger than this on average bring the next snapshot forward: a caller must not fill the disk with them.
+const ENTRY_BYTES_MAX: u64 = 4_096;
 /// Pause after a snapshot was asked for; it is made beside all other work.
 const PAUSE: Duration = Duration::from_millis(100);
 
@@ -15,8 +18,11 @@ pub(crate) async fn run(inner: Arc<Inner>, running: Arc<Running>) {
     let mut applied = inner.replica.applied();
     loop {
         let (index, bytes) = newest(&inner, &running);
-        let due = index + interval_entries(inner.config.snapshot_every_entries, bytes);
-        if applied.wait_for(|applied| applied.0 >= due).await.is_err() {
+        let entries = interval_entries(inner.config.snapshot_every_entries, bytes);
+        let due_bytes = running.log.appended_bytes().saturating_add(entries.saturating_mul(ENTRY_BYTES_MAX));
+        let is_due =
+            |applied: &LogIndex| applied.0 >= index + entries || running.log.appended_bytes() >= due_bytes;
+        if applied.wait_for(is_due).await.is_err() {
             return;
         }
         if let Err(error) = running.raft.trigger().snapshot().await {

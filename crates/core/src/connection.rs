@@ -32,7 +32,7 @@ impl Login {
 
     /// As options of `lockstep connection`.
     pub(crate) fn options(&self) -> String {
-        let option = |name, value: &str| format!("--{name}='{}'", value.replace('\'', r"'\''"));
+        let option = |name, value: &str| format!("--{name}={}", crate::message::quoted(value));
         match self.application.as_str() {
             "" => option("user", &self.user),
             application => format!("{} {}", option("user", &self.user), option("application", application)),

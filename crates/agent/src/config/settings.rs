@@ -166,7 +166,7 @@ settings! {
         election_timeout_max: Duration = "800ms",
         /// A learner replaces a voter that has been silent for this long.
         dead_voter_after: Duration = "60s",
-        /// Number of log entries between two snapshots; more if the last snapshot was large.
+        /// Number of log entries between two snapshots; more if the last snapshot was large, fewer if the entries are.
         snapshot_every_entries: u64 = "50000",
         /// How long a request waits for a majority. Keep it below the timeouts of clients, so that they learn the reason.
         request_timeout: Duration = "4s",

@@ -1,13 +1,15 @@
 //! The body of a webhook in each format. Names of steps, clients and database users, reasons and errors come from outside: in a chat
 //! they must neither mention anybody, nor become a link with a false title, nor leave the place that is meant for them.
 
-use super::event::Event;
+use super::event::{Blocker, Event};
 use crate::config::{Template, WebhookFormat};
 use lockstep_core::text;
 use serde_json::{Value, json};
 
 const BLOCKERS_MAX: usize = 3;
 const LINE_CHARACTERS_MAX: usize = 400;
+/// Leaves room for its label.
+const HINT_CHARACTERS_MAX: usize = LINE_CHARACTERS_MAX - 10;
 
 /// Discord takes 2,000 characters in all.
 const DETAILS_CHARACTERS_MAX: usize = 1_500;
@@ -82,12 +84,26 @@ fn placeholder(name: &str, event: &Event) -> String {
 
 /// Lines that are safe in a block of code: they cannot end it, and mention nobody.
 fn details(event: &Event) -> String {
-    let safe = |line: String| {
-        let line = text::escape(&line, false).unwrap_or(line);
+    let safe = |line: &str| {
+        let line = text::escape(line, false).unwrap_or_else(|| line.to_owned());
         shortened(without_mentions(&line.replace('`', "'")), LINE_CHARACTERS_MAX)
     };
-    let lines: Vec<String> = event.details(BLOCKERS_MAX).into_iter().map(safe).collect();
-    shortened(lines.join("\n"), DETAILS_CHARACTERS_MAX)
+    // People paste hints into a shell, and any edit could break their quoting.
+    let mut event = event.clone();
+    for Blocker { remedy, .. } in &mut event.blockers {
+        if remedy.chars().count() > HINT_CHARACTERS_MAX || without_markup(&safe(remedy)) != *remedy {
+            "lockstep cluster why".clone_into(remedy);
+        }
+    }
+    let mut room = DETAILS_CHARACTERS_MAX;
+    let lines = event.details(BLOCKERS_MAX).into_iter().map(|line| safe(&line));
+    let fitting = lines.map_while(|line| {
+        let left = room.checked_sub(line.chars().count() + 1);
+        let shown = (room > 0).then(|| if left.is_some() { line } else { "…".to_owned() });
+        room = left.unwrap_or(0);
+        shown
+    });
+    fitting.collect::<Vec<_>>().join("\n")
 }
 
 /// Puts a space of no width behind each `@` that could be a mention. One within a word stays, so that addresses can be copied.

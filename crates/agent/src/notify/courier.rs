@@ -96,7 +96,10 @@ impl<'a> Courier<'a> {
             failures = failures.saturating_add(1);
             if failures >= FAILURES_TOLERATED {
                 if error.rejects_content() {
-                    return self.warn(&format!("{error}, so an event was skipped"));
+                    let change =
+                        self.leader.consensus.with_state(|state| state.changes()[&notice.change].name.clone());
+                    let event = notice.occasion.name();
+                    return self.warn(&format!("{error}, so an event was skipped: {event}, of change {change}"));
                 }
                 self.warn(&error.to_string());
             }

@@ -11,7 +11,7 @@ use serde::Serialize;
 /// A step may wait for a thousand nodes.
 const BLOCKERS_MAX: usize = 20;
 
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(super) struct Event {
     /// The same for every attempt, by any leader.
     pub(super) id: String,
@@ -31,7 +31,7 @@ pub(super) struct Event {
     pub(super) blockers_left_out: usize,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(super) struct Blocker {
     pub(super) who: String,
     pub(super) reason: String,

@@ -70,6 +70,20 @@ fn texts_from_outside_mention_nobody_and_stay_in_their_place() {
 }
 
 #[test]
+fn a_hint_arrives_unchanged_or_not_at_all() {
+    let hint = |application: &str| {
+        let mut event = blocked_by("a", 1);
+        event.blockers[0].remedy = format!("lockstep connection ignore --application='{application}'");
+        let body = chat::body(&event, WebhookFormat::Json, Some(&Template("{{details}}".into())));
+        body.as_str().unwrap().lines().last().unwrap().to_owned()
+    };
+    assert_eq!(hint("a; b"), "hint: lockstep connection ignore --application='a; b'");
+    for edited in ["a`; touch b; #", "<a>", "@here", &"a".repeat(400)] {
+        assert_eq!(hint(edited), "hint: lockstep cluster why");
+    }
+}
+
+#[test]
 fn a_template_keeps_its_structure_and_is_filled_once() {
     let template = Template(json!({"text": "{{summary}}: {{details}}", "tags": ["{{event}}", 1]}));
     let text = format!("[production] Change 0001_users is blocked: {}", details(WITHOUT_MARKUP));

@@ -143,7 +143,13 @@ async fn a_cookie_ends_with_signing_out_or_with_its_token() {
     let (leaves, stays) = (Browser::sign_in(&agent, &token).await, Browser::sign_in(&agent, &token).await);
     assert!(is_status(&leaves.post("/sign-out", "").await, 303));
     assert!(is_status(&leaves.get("/").await, 401) && is_status(&stays.get("/").await, 200));
-    client.revoke_token("eye").await.unwrap();
+    // However it is spelled, a token has a limited number of logins.
+    let mut newest = leaves;
+    for number in 0..50 {
+        newest = Browser::sign_in(&agent, &format!("{token}.{number}")).await;
+    }
     assert!(is_status(&stays.get("/").await, 401));
+    client.revoke_token("eye").await.unwrap();
+    assert!(is_status(&newest.get("/").await, 401));
     agent.shutdown().await;
 }

@@ -1,4 +1,5 @@
-use super::harness::{Cluster, open_session};
+use super::harness::{Cluster, config, eventually, open_session};
+use crate::{Config, Proposal};
 use std::time::{Duration, Instant};
 
 #[tokio::test]
@@ -93,4 +94,15 @@ async fn a_dead_member_is_called_a_few_times_a_second() {
     cluster.agents[dead].restart().await;
     cluster.settled(3).await;
     cluster.equal_digests().await;
+}
+
+#[tokio::test]
+async fn large_refused_entries_bring_a_snapshot_forward() {
+    let cluster = Cluster::with(1, Config { snapshot_every_entries: 100, ..config() }).await;
+    let agent = &cluster.agents[0];
+    for _ in 0..5 {
+        let refused = agent.propose(Proposal { request: None, ..open_session(&"x".repeat(100_000)) }).await;
+        assert!(refused.expect("committed").result.is_err());
+    }
+    eventually("there is a snapshot", || agent.status().snapshot.0 > 0).await;
 }

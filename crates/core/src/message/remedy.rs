@@ -6,14 +6,14 @@ use crate::ids::SessionId;
 use crate::release::{Liveness, ReleaseName};
 use derive_more::Display;
 
-/// Ends with a command that can be pasted, where there is one.
+/// Ends with a command that can be pasted, where there is one. A name that a client has chosen may appear only as a quoted argument.
 #[derive(Clone, Debug, Display, PartialEq, Eq)]
 pub enum Remedy<'a> {
     #[display("lockstep change approve {change}")]
     Approve { change: &'a str },
     #[display("wait, or: lockstep change approve {change} --now --reason ...")]
     EndRetention { change: &'a str },
-    #[display("wait, or: lockstep change approve {change} --step '{}' --now --reason ...", step.replace('\'', r"'\''"))]
+    #[display("wait, or: lockstep change approve {change} --step {} --now --reason ...", quoted(step))]
     EndSoak { change: &'a str, step: &'a str },
     #[display("lockstep change resume {change}{}", hold_option(hold))]
     Resume { change: &'a str, hold: &'a str },
@@ -56,14 +56,14 @@ pub enum Remedy<'a> {
     )]
     DeployWith { change: &'a str, session: SessionId },
     #[display(
-        "see the log of {client}; if it will not move, an administrator can: lockstep session evict {session} --reason ..."
+        "see its log; if it will not move, an administrator can: lockstep session evict {session} --reason ..."
     )]
-    CheckClient { client: String, session: SessionId },
+    CheckClient { session: SessionId },
     #[display(
-        "restore the connection of {client}, or start it again under the same name; if it is gone for good, an administrator \
+        "restore its connection, or start it again under the same name; if it is gone for good, an administrator \
          can: lockstep session evict {session} --force --reason ..."
     )]
-    Reconnect { client: String, session: SessionId },
+    Reconnect { session: SessionId },
 
     #[display("{}lockstep release retire {release} --reason ...", before_retiring(*liveness))]
     EndRelease { release: &'a ReleaseName, liveness: Liveness },
@@ -104,7 +104,17 @@ fn before_retiring(liveness: Liveness) -> &'static str {
 }
 
 fn hold_option(hold: &str) -> String {
-    if hold == Hold::NAME_DEFAULT { String::new() } else { format!(" --hold {hold}") }
+    if hold == Hold::NAME_DEFAULT { String::new() } else { format!(" --hold {}", word(hold)) }
+}
+
+/// Quoted only if a shell needs that.
+pub(super) fn word(text: &str) -> String {
+    if crate::node::is_name(text) { text.to_owned() } else { quoted(text) }
+}
+
+/// As one word of a shell.
+pub(crate) fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
 }
 
 /// An object can only be adopted while no step is changing it.
@@ -118,4 +128,15 @@ pub enum BeforeAdopting<'a> {
     AwaitRevert,
     #[display("lockstep change cancel {change} --reason ..., wait until it is reverted, then: ")]
     Cancel { change: &'a str },
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Remedy;
+
+    #[test]
+    fn the_name_of_a_hold_cannot_add_a_command() {
+        let remedy = Remedy::Resume { change: "users", hold: "a'; touch b" };
+        assert_eq!(remedy.to_string(), r"lockstep change resume users --hold 'a'\''; touch b'");
+    }
 }

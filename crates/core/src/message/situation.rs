@@ -120,7 +120,7 @@ pub enum Situation {
 
 fn by_whom(change: &str, holds: &BTreeMap<String, Hold>) -> String {
     let of = |(name, Hold { by, reason, .. }): (&String, &Hold)| {
-        format!("by {by} ({name}: lockstep change resume {change} --hold {name}): {reason}")
+        format!("by {by} ({name}: lockstep change resume {change} --hold {}): {reason}", super::remedy::word(name))
     };
     holds.iter().map(of).collect::<Vec<_>>().join("; ")
 }

@@ -339,12 +339,7 @@ impl State {
                 None if matches!(flight.stage, Stage::Settling { .. }) => Cause::NotAcknowledged { version },
                 None => Cause::NotSteppedBack { version },
             };
-            self.of_session(
-                session,
-                cause,
-                Remedy::CheckClient { client: session.title(), session: session.id },
-                since,
-            )
+            self.of_session(session, cause, Remedy::CheckClient { session: session.id }, since)
         })
     }
 
@@ -354,7 +349,7 @@ impl State {
         let Some(since) = self.silent_since(session.id) else {
             return Wait { subject, name, cause, remedy, since };
         };
-        let remedy = Remedy::Reconnect { client: name.clone(), session: session.id };
+        let remedy = Remedy::Reconnect { session: session.id };
         Wait { subject, name, cause: Cause::Silent { cause: cause.into() }, remedy, since }
     }
 }

@@ -25,10 +25,10 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         remedies                      | users/expand executing: shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         all executed v1               | ok; v1 -> settling; clients are told v1
         why                           | users/expand settling: shop/a: has not acknowledged version 1
-        remedies                      | users/expand settling: shop/a: see the log of shop/a; if it will not move, an administrator can: lockstep session evict 5 --reason ...
+        remedies                      | users/expand settling: shop/a: see its log; if it will not move, an administrator can: lockstep session evict 5 --reason ...
         cancel users                  | ok; v1 -> reverting; clients are told v0
         why                           | users/expand reverting: shop/a: has not stepped back from version 1; shard-1: has not reverted yet; shard-2: has not reverted yet
-        remedies                      | users/expand reverting: shop/a: see the log of shop/a; if it will not move, an administrator can: lockstep session evict 5 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
+        remedies                      | users/expand reverting: shop/a: see its log; if it will not move, an administrator can: lockstep session evict 5 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         evict shop/a                  | ok
         why                           | users/expand reverting: shop/a: being evicted by admin; gone when its lease has expired; shard-1: has not reverted yet; shard-2: has not reverted yet
         expire shop/a                 | ok; session gone

@@ -83,6 +83,10 @@ impl Running {
                     let reached = seen.borrow_and_update().clone();
                     self.show_reached(job, &reached, rate.observe(reached.rows_done, Instant::now()));
                 }
+                () = rate.outdated() => {
+                    let reached = seen.borrow().clone();
+                    self.show_reached(job, &reached, rate.observe(reached.rows_done, Instant::now()));
+                }
             }
         }
     }
@@ -128,6 +132,10 @@ impl Running {
                 last_error,
                 stop_reasons,
                 rows_per_second,
+                // Old statistics can be off by any factor.
+                rows_total: reached
+                    .rows_total
+                    .filter(|total| reached.rows_done <= total.saturating_add(total / 10)),
                 ..reached.clone()
             };
         });

@@ -26,6 +26,16 @@ impl Rate {
         }
         self.per_second
     }
+
+    /// Returns when the rate has to be observed again although no batch has ended: a backfill that stands still has none.
+    pub(super) async fn outdated(&self) {
+        match self.since {
+            Some((since, _)) => {
+                tokio::time::sleep_until(since + 2 * Self::WINDOW).await;
+            }
+            None => std::future::pending().await,
+        }
+    }
 }
 
 #[cfg(test)]
@@ -39,5 +49,15 @@ mod tests {
         assert_eq!(rate.observe(1_000, start + Duration::from_secs(1)), 1_000);
         assert_eq!(rate.observe(6_000, start + Duration::from_secs(3)), 2_000);
         assert_eq!(rate.observe(6_000, start + Duration::from_secs(4)), 2_000);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_backfill_that_stands_still_loses_its_rate() {
+        let mut rate = Rate::default();
+        rate.observe(0, Instant::now());
+        rate.outdated().await;
+        assert_eq!(rate.observe(6_000, Instant::now()), 1_000);
+        rate.outdated().await;
+        assert_eq!(rate.observe(6_000, Instant::now()), 0);
     }
 }

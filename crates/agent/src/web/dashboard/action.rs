@@ -49,11 +49,11 @@ impl Action {
         may_call(actor.role, method).then_some(()).ok_or_else(denied)
     }
 
-    /// Leads to its form. Nothing for a visitor who lacks the right.
+    /// Leads to its form. Nothing for a visitor who lacks the right, or on an agent that is cut off.
     pub(super) fn button(self, scene: &Scene<'_>, subject: &str) -> Markup {
         let (name, label, _) = self.facts();
         html! {
-            @if self.check_right(scene.visitor).is_ok() {
+            @if scene.is_current && self.check_right(scene.visitor).is_ok() {
                 a.button href={ "/actions/" (name) "/" (subject) } aria-label={ (label) " " (subject) } { (label) "…" }
             }
         }
@@ -213,9 +213,8 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
                 p { "You approve the step " strong { (record.step.name) } ", submitted by " (change.submitted_by) "." }
                 @if !record.step.approval_reason.is_empty() { p.notice.care { (text::sentence(&record.step.approval_reason)) } }
                 p { "These steps have yet to run:" }
-                @for record in change.steps.iter().filter(|record| record.is_unfinished()) {
-                    h2 { (record.step.name) }
-                    (step::sql(&record.step))
+                @for other in change.steps.iter().filter(|other| other.is_unfinished()) {
+                    details open[other.step.name == record.step.name] { summary { (other.step.name) } (step::sql(&other.step)) }
                 }
             }
             (Action::Approve, None) => p { "No step needs an approval." },

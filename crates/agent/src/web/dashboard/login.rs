@@ -15,6 +15,7 @@ use axum::http::{HeaderMap, Method, header};
 use axum::response::{IntoResponse, Redirect, Response};
 use lockstep_core::command::Role;
 use lockstep_core::token;
+use lockstep_proto::metadata;
 use lockstep_tls::ConnectInfo;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -163,7 +164,10 @@ pub(super) async fn sign_in(
 ) -> Result<Response, Response> {
     check_origin(&headers).map_err(|refused| layout::refusal(&refused, "/"))?;
     let form = Fields::read(body).await.map_err(|refused| layout::refusal(&refused, "/"))?;
-    let (authorization, next) = (format!("Bearer {}", form.get("token").trim()), local_path(form.get("next")));
+    // Only the secret is kept, so that one token has one spelling.
+    let typed = format!("Bearer {}", form.get("token").trim());
+    let authorization = format!("Bearer {}", metadata::bearer(&typed).unwrap_or_default());
+    let next = local_path(form.get("next"));
     let admitted =
         admission::admit_with(&dashboard.context, &connection, Some(&authorization), &[Role::Viewer]).await;
     admitted.map_err(|refused| layout::refusal(&refused, next))?;

@@ -146,4 +146,14 @@ async fn a_thousand_nodes_and_three_hundred_changes_make_small_pages_that_show_t
     check("", pages::history::page, &["in flight"]).await;
     let change = |scene: &Scene<'_>| pages::change::page(scene, "0000_change").unwrap();
     check("", change, &["tenant-0700", "The 50 slowest", "SELECT '\\u{202e}&lt;b&gt;'"]).await;
+
+    let overview = |is_current| {
+        let query = &Fields::default();
+        let scene =
+            Scene { state: &state, around: &around, samples: &samples, visitor: &visitor, query, is_current };
+        layout::document(&scene, &pages::overview::page(&scene)).0
+    };
+    let advises = |page: &str| page.contains("class=\"remedy\"") || page.contains("/actions/");
+    let cut_off = overview(false);
+    assert!(advises(&overview(true)) && !advises(&cut_off) && cut_off.contains("No contact with the cluster"));
 }

@@ -3,7 +3,7 @@
 use crate::web::dashboard::Scene;
 use crate::web::dashboard::parts::layout::{Page, Tab};
 use crate::web::dashboard::parts::table::table;
-use crate::web::dashboard::parts::{release, text};
+use crate::web::dashboard::parts::{gate, release, text};
 use lockstep_core::drift::Difference;
 use lockstep_core::node::Node;
 use lockstep_core::objects::listed;
@@ -49,7 +49,7 @@ pub(super) fn card(scene: &Scene<'_>, nodes: &[&Node]) -> Markup {
             (table(["Object", "Found", "Expected"], drift.differences.iter().map(row), ""))
             @if drift.left_out > 0 { p.faint { "And " (drift.left_out) " more." } }
             @if !blocked.is_empty() { p { "It holds up:" } (release::changes(&blocked)) }
-            p.remedy { (text::remedy(&scene.state.repair(node).to_string())) }
+            (gate::remedy(scene, &scene.state.repair(node).to_string()))
         }
     }
 }

@@ -42,7 +42,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
                 (more(waiting.len(), GATES_MAX, "/changes"))
             }
         }
-        @if !status.warnings.is_empty() { (warnings(&status.warnings)) }
+        @if !status.warnings.is_empty() { (warnings(scene, &status.warnings)) }
         @if !status.gates.is_empty() { (lanes(scene, &status.gates)) }
         section #nodes {
             h2 { "Nodes" }
@@ -111,14 +111,14 @@ fn facts(status: &ClusterStatus) -> Markup {
     html! { dl.facts { @for (name, value) in facts { div { dt { (name) } dd { (value) } } } } }
 }
 
-fn warnings(warnings: &[Warning]) -> Markup {
+fn warnings(scene: &Scene<'_>, warnings: &[Warning]) -> Markup {
     html! {
         section #warnings {
             h2 { "Warnings" }
             div.card.gate.care {
                 ul {
                     @for warning in warnings.iter().take(WARNINGS_MAX) {
-                        li { div { p { (warning.message) } p.remedy { (text::remedy(&warning.remedy)) } } }
+                        li { div { p { (warning.message) } (gate::remedy(scene, &warning.remedy)) } }
                     }
                 }
                 @if warnings.len() > WARNINGS_MAX {

@@ -64,7 +64,7 @@ pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Mark
                             strong { (subject(blocker)) }
                             span.faint { " for " (text::age(blocker.since, view.now)) }
                             p { (text::sentence(&blocker.reason)) }
-                            @if !blocker.remedy.is_empty() { p.remedy { (text::remedy(&blocker.remedy)) } }
+                            (remedy(scene, &blocker.remedy))
                         }
                         (button(scene, blocker))
                     }
@@ -77,6 +77,11 @@ pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Mark
             }
         }
     }
+}
+
+/// An agent that is cut off takes the others for dead, so it gives no advice.
+pub(crate) fn remedy(scene: &Scene<'_>, remedy: &str) -> Markup {
+    html! { @if scene.is_current && !remedy.is_empty() { p.remedy { (text::remedy(remedy)) } } }
 }
 
 fn subject(blocker: &Blocker) -> Markup {

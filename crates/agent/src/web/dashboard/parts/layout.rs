@@ -114,7 +114,7 @@ pub(crate) fn document(scene: &Scene<'_>, page: &Page) -> Markup {
             @if !scene.is_current {
                 p #cut-off .notice.bad {
                     strong { "This agent cannot reach a majority." }
-                    " What you see may be out of date, and actions will fail. Try the dashboard of another agent."
+                    " The others may be fine, and what you see may be out of date, so no remedies are shown. Try the dashboard of another agent."
                 }
             }
             (page.contents)

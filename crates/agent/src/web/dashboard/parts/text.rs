@@ -6,6 +6,8 @@ use lockstep_proto::view::duration;
 use maud::{Markup, Render, html};
 use std::time::{Duration, UNIX_EPOCH};
 
+const TERMINATE: &str = "SELECT pg_terminate_backend(";
+
 /// How something is going; the most alarming first. Each is a class of the style sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Tone {
@@ -84,16 +86,36 @@ pub(crate) fn remedy(text: &str) -> Markup {
     html! {
         @for (prose, command) in split_commands(text) {
             @for (index, part) in prose.split('`').enumerate() { @if index % 2 == 1 { code { (part) } } @else { (part) } }
-            @if !command.is_empty() {
+            @if !is_one_command(command) {
+                (command)
+            } @else {
                 span.command { code { (command) } button.copy type="button" aria-label={ "Copy " (command) } { "Copy" } }
             }
         }
     }
 }
 
+/// False when a shell would find anything but plain words and quoted texts in it.
+fn is_one_command(command: &str) -> bool {
+    let is_plain = |text: &str| {
+        text.chars().all(|character| character.is_ascii_alphanumeric() || " _-.+=/".contains(character))
+    };
+    let process = command.strip_prefix(TERMINATE).and_then(|rest| rest.strip_suffix(')'));
+    let mut rest = process.unwrap_or(command);
+    while let Some((outside, quoted)) = rest.split_once('\'') {
+        match (outside, quoted.split_once('\'')) {
+            // A quotation mark between two quoted texts.
+            ("\\", _) => rest = quoted,
+            (_, Some((_, after))) if is_plain(outside) => rest = after,
+            _ => return false,
+        }
+    }
+    !command.is_empty() && is_plain(rest)
+}
+
 /// Each command with the prose before it, then the prose at the end. Only the typesetting depends on this.
 fn split_commands(mut text: &str) -> Vec<(&str, &str)> {
-    const STARTS: [&str; 3] = ["lockstep ", "SELECT pg_terminate_backend(", "KILL "];
+    const STARTS: [&str; 3] = ["lockstep ", TERMINATE, "KILL "];
     let mut parts = Vec::new();
     while let Some(start) = STARTS.iter().filter_map(|start| text.find(start)).min() {
         let (prose, rest) = text.split_at(start);
@@ -147,7 +169,24 @@ fn word_length(text: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::split_commands;
+    use super::{remedy, split_commands};
+
+    #[test]
+    fn only_one_plain_command_can_be_copied() {
+        let is_copied = |text: &str| remedy(text).0.contains("<button");
+        assert!(
+            is_copied(r"lockstep change resume a --hold 'b'\''&&c'")
+                && is_copied("SELECT pg_terminate_backend(7)")
+        );
+        for more in [
+            "lockstep cluster why&&touch${IFS}b",
+            "lockstep node show 'a",
+            r"lockstep node show 'a'\'&&b",
+            "KILL $b",
+        ] {
+            assert!(!is_copied(more), "{more}");
+        }
+    }
 
     #[test]
     fn commands_are_told_from_the_prose_around_them() {
