@@ -232,6 +232,9 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
             (Action::Cancel, _) => p { "The step in flight is reverted on every node, and no further step starts. Steps that have settled stay in effect until you roll the change back." },
             (Action::Rollback, _) => {
                 p { "Every step that has settled is reverted on every node, newest first. Columns and tables that the change has added are dropped with their values." }
+                @for index in change.planned().collect::<Vec<_>>().into_iter().rev().filter(|index| change.settled_version(*index).is_some()) {
+                    details { summary { (change.steps[index].step.name) } (step::sql(&change.steps[index].step)) }
+                }
                 @if change.is_held() { p.notice.care { "The change is paused. Its rollback starts when you resume it." } }
                 @if let Some(refusal) = scene.state.rollback_problem(change) { p.notice.care { (text::remedy(&refusal.to_string())) } }
             }

@@ -58,7 +58,7 @@ fn large_state() -> State {
         );
     }
     let submit = |state: &mut State, number: usize| {
-        let sql = json!({"kind": "statements", "statements": ["SELECT '\u{202e}<b>'"], "transactional": true});
+        let sql = json!({"kind": "statements", "statements": ["SELECT '\u{202e}\r<b>'"], "transactional": true});
         let step = json!({"name": "fill", "phase": "backfill", "forward": sql, "revert": sql, "needs_approval": number > 0});
         let footprint = Footprint::of([Object::whole("table", &format!("t{number}"))].into(), [].into());
         let spec = json!({"name": format!("{number:04}_change"), "engine": "sqlite", "steps": [step], "footprint": footprint});
@@ -145,7 +145,7 @@ async fn a_thousand_nodes_and_three_hundred_changes_make_small_pages_that_show_t
     check("q=0123_", pages::audit::page, &["0123_change"]).await;
     check("", pages::history::page, &["in flight"]).await;
     let change = |scene: &Scene<'_>| pages::change::page(scene, "0000_change").unwrap();
-    check("", change, &["tenant-0700", "The 50 slowest", "SELECT '\\u{202e}&lt;b&gt;'"]).await;
+    check("", change, &["tenant-0700", "The 50 slowest", "SELECT '\\u{202e}\\u{d}&lt;b&gt;'"]).await;
 
     let overview = |is_current| {
         let query = &Fields::default();

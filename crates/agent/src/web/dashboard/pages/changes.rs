@@ -8,9 +8,6 @@ use crate::web::dashboard::parts::text::{self, Tone};
 use lockstep_core::change::Change;
 use maud::{Markup, html};
 
-/// Of a description.
-const CHARS_MAX: usize = 120;
-
 pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let status = |change| view::change::status(scene.state, change);
     let mut changes: Vec<&Change> = scene.state.changes().values().rev().collect();
@@ -33,7 +30,7 @@ pub(super) fn table<'a>(scene: &Scene<'_>, changes: impl IntoIterator<Item = &'a
         let summary = view::change::summary(scene.state, change);
         let is_blocked =
             view::gate::gate_of(scene.state, change.id, scene.around).is_some_and(|gate| gate.is_blocked);
-        let description: String = change.description.chars().take(CHARS_MAX).collect();
+        let description = text::brief(&change.description);
         [
             html! { (text::change_link(&change.name)) @if !description.is_empty() { div.faint { (description) } } },
             html! { (text::status(summary.status, summary.is_held)) @if is_blocked { " " (text::badge(Tone::Bad, "blocked")) } },

@@ -30,7 +30,7 @@ pub(crate) fn one(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let raft_role =
         if member.is_leader { "leader" } else { member.raft_role.map_or("role unknown", RaftRole::name) };
     let facts = [
-        ("Holds version", member.node.position.to_string()),
+        ("Holds version", node::position(&member.node)),
         ("Settled version", scene.state.settled().to_string()),
         ("Database", if member.node.is_primary() { "primary" } else { "replica" }.to_owned()),
         ("Schema fingerprint", member.node.fingerprint.to_string()),

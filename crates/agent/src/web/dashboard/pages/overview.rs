@@ -91,7 +91,7 @@ fn verdict(
         (Tone::Care, status.warnings.len(), "warning", ["needs attention", "need attention"]),
         (Tone::Busy, running.count(), "change", ["is in progress", "are in progress"]),
     ];
-    match findings.into_iter().find(|(_, number, ..)| *number > 0) {
+    match findings.into_iter().filter(|(_, number, ..)| *number > 0).min_by_key(|(tone, ..)| *tone) {
         _ if !scene.is_current => (Tone::Bad, "No contact with the cluster".to_owned()),
         Some((tone, number, what, verbs)) => {
             (tone, format!("{} {}", count(number as u64, what), verbs[usize::from(number > 1)]))
@@ -118,7 +118,7 @@ fn warnings(scene: &Scene<'_>, warnings: &[Warning]) -> Markup {
             div.card.gate.care {
                 ul {
                     @for warning in warnings.iter().take(WARNINGS_MAX) {
-                        li { div { p { (warning.message) } (gate::remedy(scene, &warning.remedy)) } }
+                        li { div { p { (text::brief(&warning.message)) } (gate::remedy(scene, &warning.remedy)) } }
                     }
                 }
                 @if warnings.len() > WARNINGS_MAX {

@@ -54,11 +54,11 @@ pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Mark
                 h3 { (text::change_link(&gate.change_name)) }
                 (text::badge(tone, if view.is_blocked { "blocked" } else { "waiting" }))
                 span.faint {
-                    "step " (gate.step + 1) ", " (gate.step_name) ": " (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now))
+                    "step " strong { (gate.step_name) } ": " (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now))
                 }
             }
             ul {
-                @for blocker in blockers.iter().take(blockers_max) {
+                @for (index, blocker) in blockers.iter().enumerate().take(blockers_max) {
                     li {
                         div {
                             strong { (subject(blocker)) }
@@ -66,7 +66,7 @@ pub(crate) fn panel(scene: &Scene<'_>, view: &Gate, blockers_max: usize) -> Mark
                             p { (text::sentence(&blocker.reason)) }
                             (remedy(scene, &blocker.remedy))
                         }
-                        (button(scene, blocker))
+                        (button(scene, blocker, &blockers[..index]))
                     }
                 }
             }
@@ -94,12 +94,14 @@ fn subject(blocker: &Blocker) -> Markup {
     }
 }
 
-fn button(scene: &Scene<'_>, blocker: &Blocker) -> Markup {
+/// `earlier` are the blockers above it: holds come before an approval.
+fn button(scene: &Scene<'_>, blocker: &Blocker, earlier: &[&Blocker]) -> Markup {
     html! {
         @match blocker.subject {
             Subject::Session(id) => (Action::Evict.button(scene, &id.to_string())),
             Subject::Operator(id) => @if let Some(change) = scene.state.changes().get(&id) {
-                @let action = if change.is_held() { Action::Resume } else { Action::Approve };
+                @let is_hold = earlier.iter().filter(|other| other.subject == blocker.subject).count() < change.holds.len();
+                @let action = if is_hold { Action::Resume } else { Action::Approve };
                 (action.button(scene, &change.name))
             },
             _ => {}

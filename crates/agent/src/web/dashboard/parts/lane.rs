@@ -36,10 +36,14 @@ fn standing(change: &Change, view: &Gate) -> Markup {
     let gate = &view.gate;
     html! {
         p.faint {
-            "Step " (gate.step + 1) " of " (change.steps.len()) ", " strong { (gate.step_name) } ": "
+            @match change.planned().position(|index| index == gate.step) {
+                Some(position) => { "Step " (position + 1) " of " (change.planned().count()) }
+                None => "Rollback",
+            }
+            ", " strong { (gate.step_name) } ": "
             (gate.stage.replace('_', " ")) " for " (text::age(gate.since, view.now)) "."
             @if let Some(blocker) = gate.blockers.iter().find(|blocker| !blocker.is_at_work) {
-                " Waits for " (who(blocker)) " (" (blocker.reason) ")."
+                " Waits for " (who(blocker)) " (" (text::brief(&blocker.reason)) ")."
             }
         }
     }

@@ -57,11 +57,11 @@ pub(crate) fn respond(document: &Markup) -> Response {
     (headers, visible(&document.0)).into_response()
 }
 
-/// Spells out the characters that could make a statement read as another one.
+/// Spells out the characters that could make a statement read as another one. A carriage return is one: it does not end a comment.
 fn visible(document: &str) -> String {
     let mut shown = String::with_capacity(document.len());
     for character in document.chars() {
-        if is_hidden(character) && !character.is_ascii_whitespace() {
+        if is_hidden(character) && !matches!(character, '\n' | '\t') {
             shown.extend(character.escape_unicode());
         } else {
             shown.push(character);

@@ -40,6 +40,14 @@ pub(crate) fn condition(member: &Member) -> (Tone, &'static str) {
     }
 }
 
+/// The versions that its database holds.
+pub(crate) fn position(node: &Node) -> String {
+    match node.status {
+        Status::Quarantined { .. } => format!("in doubt (was {})", node.position),
+        Status::Active | Status::CatchingUp { .. } => node.position.to_string(),
+    }
+}
+
 /// The troubled ones first.
 pub(crate) fn by_urgency(members: &[Member]) -> Vec<&Member> {
     let mut sorted: Vec<&Member> = members.iter().collect();
@@ -65,7 +73,7 @@ pub(crate) fn table(scene: &Scene<'_>, members: &[&Member]) -> Markup {
         [
             html! { (text::node_link(&member.node.name)) @if !member.node.is_primary() { span.faint { " replica" } } },
             text::badge(tone, name),
-            html! { (member.node.position) },
+            html! { (position(&member.node)) },
             html! { (member.agent.name) @if member.is_leader { span.faint { " leader" } } },
             doing(scene, member, false),
         ]
@@ -80,7 +88,8 @@ pub(crate) fn doing(scene: &Scene<'_>, member: &Member, in_full: bool) -> Markup
     let works: Vec<_> = works.filter(|_| member.health != Health::Unreachable).collect();
     let shown = if in_full { works.len() } else { STEPS_MAX };
     html! {
-        @if !member.health_message.is_empty() { div { (text::sentence(&member.health_message)) } }
+        @let message = text::sentence(&member.health_message);
+        @if !message.is_empty() { div { @if in_full { (message) } @else { (text::brief(&message)) } } }
         @else if works.is_empty() { span.faint { "idle" } }
         @for progress in works.iter().take(shown) {
             div {

@@ -4,14 +4,14 @@ use super::text::{self, Tone};
 use lockstep_core::Step;
 use lockstep_core::change::{StepRecord, StepStatus};
 use lockstep_core::in_flight::Measurement;
-use lockstep_proto::view::{StepSql, bytes, count, duration};
+use lockstep_proto::view::{StepSql, bytes, count, duration, grouped};
 use maud::{Markup, html};
 
-/// All of it.
+/// All of it. Lines are numbered, so that the rest of a long comment cannot pass for a line of its own.
 pub(crate) fn sql(step: &Step) -> Markup {
     let StepSql { checks, forward, revert } = step.into();
     let part = |title: &str, texts: &[String]| {
-        html! { @if !texts.is_empty() { p.faint { (title) } @for text in texts { pre { (text.trim()) } } } }
+        html! { @if !texts.is_empty() { p.faint { (title) } @for text in texts { pre { @for line in text.trim().lines() { span { (line) "\n" } } } } } }
     };
     html! {
         (part("Checks first", &checks))
@@ -74,8 +74,8 @@ pub(crate) fn rows(record: &StepRecord) -> Markup {
 pub(crate) fn prediction(record: &StepRecord) -> Option<Markup> {
     let predicted = record.step.prediction.as_ref()?;
     let observed = record.measurements.get(&predicted.node);
-    let amounts: [(_, _, _, fn(u64) -> String); 3] = [
-        ("Rows", predicted.rows, observed.map(|observed| observed.rows), |rows| count(rows, "row")),
+    let amounts = [
+        ("Rows", predicted.rows, observed.map(|observed| observed.rows), grouped as fn(u64) -> String),
         ("Log", predicted.log_bytes, observed.map(|observed| observed.log_bytes), bytes),
         ("Disk", predicted.disk_bytes, observed.map(|observed| observed.disk_bytes), bytes),
     ];

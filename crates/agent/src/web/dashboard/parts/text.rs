@@ -81,6 +81,14 @@ pub(crate) fn sentence(message: &str) -> String {
     characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
 }
 
+/// For pages that show many things: the beginning of a text that may be long.
+pub(crate) fn brief(text: &str) -> String {
+    const CHARACTERS_MAX: usize = 240;
+    text.char_indices()
+        .nth(CHARACTERS_MAX)
+        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+}
+
 /// A remedy, with a button to copy each command in it.
 pub(crate) fn remedy(text: &str) -> Markup {
     html! {
@@ -140,7 +148,7 @@ fn command_length(text: &str) -> usize {
     for number in 0.. {
         let start = if number == 0 { 0 } else { end + 1 };
         let word = &text[start..start + word_length(&text[start..])];
-        let is_option = word.starts_with("--");
+        let is_option = word.starts_with('-');
         if word.is_empty() || number >= plain_words && !is_option && !after_option {
             break;
         }
@@ -196,7 +204,7 @@ mod tests {
             "undo it ([lockstep node repair a] shows it), then: [lockstep node accept a --reason ...]",
             "[lockstep connection map APP VERSION --user='a; lockstep b'] or [lockstep connection ignore --user='a' --reason ...]",
             "[lockstep release retire shop 1.4 --reason ...] if it is gone",
-            "see [lockstep node list] for more, or [lockstep cluster why] then",
+            "see [lockstep node list] for more, or [lockstep cluster why -o json] then",
             "end it: [SELECT pg_terminate_backend(4711)] or [KILL 12] now",
             "[lockstep] ",
             "no command",
