@@ -46,9 +46,9 @@ async fn ask(database: &Mysql) -> Result<Health, Error> {
     let sql = sessions(database.server.engine, &database.server.own_connections());
     let sessions: Option<(u32, u32, u32)> =
         connection.query_first(&sql).await.map_err(|error| meaning(&database.server.place, &sql, &error))?;
-    let row_waits: Option<u32> = optional(connection.query_first(ROW_WAITS).await);
-    let oldest: Option<Option<u64>> = optional(connection.query_first(open_transactions::OLDEST).await);
-    open_transactions::note_read();
+    let row_waits: Option<u32> = optional(open_transactions::read(connection.query_first(ROW_WAITS)).await);
+    let oldest: Option<Option<u64>> =
+        optional(open_transactions::read(connection.query_first(open_transactions::OLDEST)).await);
     let (lag_ms, replication_problem) = replication(&database.server, &mut connection).await;
     let volume = volume(database, &mut connection).await;
     *kept = Some(connection);

@@ -9,6 +9,7 @@ use super::preflight::{holds, not_seen};
 use super::transaction::Run;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
+use crate::job::Job;
 use lockstep_core::Engine;
 use lockstep_core::progress::LockHolder;
 use mysql_async::Conn;
@@ -27,12 +28,16 @@ pub(super) struct TableHolders<'a> {
     pub(super) connection: &'a mut Conn,
     pub(super) targets: &'a [String],
     holds: Option<String>,
+    /// How old the server's list of transactions may be. It lacks only younger ones.
+    list_age_max: Duration,
 }
 
 impl<'a> TableHolders<'a> {
-    pub(super) async fn new(server: &'a super::Server, connection: &'a mut Conn, targets: &'a [String]) -> Self {
-        let holds = holds(server.engine, connection, targets).await;
-        Self { server, connection, targets, holds }
+    async fn new(server: &'a super::Server, connection: &'a mut Conn, job: &'a Job) -> Self {
+        let holds = holds(server.engine, connection, &job.targets).await;
+        // A transaction that is younger than the lock timeout is not waited for anyway.
+        let list_age_max = job.patience.lock_timeout.min(open_transactions::UNREAD);
+        Self { server, connection, targets: &job.targets, holds, list_age_max }
     }
 
     /// A transaction's beginning is told in whole seconds, so it may be younger by one. MariaDB tells exactly for how long a session has been
@@ -61,10 +66,9 @@ const TRANSACTIONS: &str = "LEFT JOIN performance_schema.threads h ON h.PROCESSL
 #[async_trait::async_trait]
 impl Lookout for TableHolders<'_> {
     async fn holders(&mut self) -> Result<Vec<Holder>, Error> {
-        open_transactions::await_refresh().await;
         let sql = self.sql();
-        let rows: Vec<Found> = self.connection.query(&sql).await.map_err(|error| not_seen(self.server, &error))?;
-        open_transactions::note_read();
+        let rows = open_transactions::read_within(self.list_age_max, self.connection.query(&sql)).await;
+        let rows: Vec<Found> = rows.map_err(|error| not_seen(self.server, &error))?;
         let (holds, is_certain) = (self.targets.join(", "), self.holds.is_some());
         Ok(rows.into_iter().map(|found| holder(found, &holds, is_certain)).collect())
     }
@@ -108,7 +112,7 @@ impl Run<'_> {
             return Ok(());
         }
         let (server, job) = (self.server, self.job);
-        let mut lookout = TableHolders::new(server, &mut self.connection, &job.targets).await;
+        let mut lookout = TableHolders::new(server, &mut self.connection, job).await;
         let (place, what) = (server.place.as_str(), job.step_name.as_str());
         crate::holders::wait_out(&mut self.attempts, &job.patience, place, what, &mut lookout).await?;
         self.free_at = Some(Instant::now());

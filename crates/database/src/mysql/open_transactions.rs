@@ -1,6 +1,6 @@
 //! When to read `INNODB_TRX`. The server refreshes that list only if nobody has read it for 100 ms.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -12,17 +12,68 @@ pub(super) const OLDEST: &str = "SELECT TIMESTAMPDIFF(MICROSECOND, MIN(t.trx_sta
     WHERE p.DB = DATABASE() AND p.ID <> CONNECTION_ID()";
 
 /// Of the whole process: its databases may all be on one server.
-static READ_AT: Mutex<Option<Instant>> = Mutex::new(None);
+static READS: Mutex<Reads> = Mutex::new(Reads { ended: None, refreshed: None });
 
-/// To be called after each query that may have read the list.
-pub(super) fn note_read() {
-    *READ_AT.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+#[derive(Clone, Copy)]
+struct Reads {
+    /// When the newest one ended.
+    ended: Option<Instant>,
+    /// When the newest one began that came after a pause of [`UNREAD`]. No later read sees an older list.
+    refreshed: Option<Instant>,
 }
 
-/// Waits until the newest read of this agent no longer keeps the server from refreshing the list.
-pub(super) async fn await_refresh() {
-    let read_at = *READ_AT.lock().unwrap_or_else(PoisonError::into_inner);
-    if let Some(read_at) = read_at {
-        tokio::time::sleep_until(read_at + UNREAD).await;
+impl Reads {
+    fn note(&mut self, began: Instant, ended: Instant) {
+        if self.ended.is_none_or(|before| began >= before + UNREAD) {
+            self.refreshed = Some(began);
+        }
+        self.ended = Some(ended);
+    }
+
+    /// From when on a read sees the list as it was at `moment`, or later. `None`: at once.
+    fn ready_at(self, moment: Instant) -> Option<Instant> {
+        self.ended.filter(|_| self.refreshed.is_none_or(|at| at < moment)).map(|ended| ended + UNREAD)
+    }
+}
+
+fn reads() -> MutexGuard<'static, Reads> {
+    READS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Runs a query that reads the list, however old that is.
+pub(super) async fn read<T>(query: impl Future<Output = T>) -> T {
+    let began = Instant::now();
+    let result = query.await;
+    reads().note(began, Instant::now());
+    result
+}
+
+/// Runs a query that reads the list, once this agent's own reads no longer keep the list older than `age_max`.
+pub(super) async fn read_within<T>(age_max: Duration, query: impl Future<Output = T>) -> T {
+    let now = Instant::now();
+    let ready_at = reads().ready_at(now.checked_sub(age_max).unwrap_or(now));
+    if let Some(ready_at) = ready_at.filter(|ready_at| *ready_at > now) {
+        tokio::time::sleep_until(ready_at).await;
+    }
+    read(query).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_list_that_is_too_old_is_waited_for() {
+        let start = Instant::now();
+        let at = |ms| start + Duration::from_millis(ms);
+        let mut reads = Reads { ended: None, refreshed: None };
+        assert_eq!(reads.ready_at(at(0)), None);
+        reads.note(at(10), at(12));
+        assert_eq!(reads.ready_at(at(10)), None);
+        // Too soon to refresh the list, and it puts the next refresh off.
+        reads.note(at(100), at(102));
+        assert_eq!(reads.ready_at(at(11)), Some(at(102) + UNREAD));
+        reads.note(at(102) + UNREAD, at(300));
+        assert_eq!(reads.ready_at(at(200)), None);
     }
 }

@@ -28,6 +28,7 @@ pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> 
 }
 
 async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obstacle>, Error> {
+    let began = Instant::now();
     let (mut connection, release) = server.connect().await?;
     let mut obstacles = Vec::new();
     for statements in statements_of(step) {
@@ -37,10 +38,6 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
     obstacles.extend(definers(server, &mut connection, &step.forward).await);
     obstacles.extend(read_only(server, &mut connection).await?);
     let Rights { missing, sees_others } = rights::read(server, &mut connection).await?;
-    // A precondition may read the list of transactions, too.
-    if !step.preconditions.is_empty() {
-        open_transactions::await_refresh().await;
-    }
     if sees_others {
         obstacles.extend(old_transactions(server, &mut connection, release.engine, &step.targets, limits).await?);
     }
@@ -49,8 +46,10 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         let query = &assertion.violations_query;
         check_query(&server.place, query)?;
         run_read_only(server, &mut connection, assertion).await?;
-        let rows: Result<Vec<mysql_async::Row>, _> = connection.query(query).await;
-        open_transactions::note_read();
+        let rows: Result<Vec<mysql_async::Row>, _> = match query.to_uppercase().contains("INNODB_TRX") {
+            true => open_transactions::read_within(began.elapsed(), connection.query(query)).await,
+            false => connection.query(query).await,
+        };
         let ended = connection.query_drop("ROLLBACK").await;
         let rows = rows.map_err(|error| meaning(&server.place, query, &error))?;
         ended.map_err(|error| meaning(&server.place, "ROLLBACK", &error))?;
@@ -88,6 +87,7 @@ async fn old_transactions(
     targets: &[String],
     limits: &Limits,
 ) -> Result<Vec<Obstacle>, Error> {
+    let began = Instant::now();
     if targets.is_empty() || are_all_young(server, connection, limits.transaction_age_max).await? {
         return Ok(Vec::new());
     }
@@ -103,7 +103,9 @@ async fn old_transactions(
         milliseconds(limits.transaction_age_max).saturating_mul(1_000)
     );
     let rows: Vec<(u64, String, String, i64, Option<String>)> =
-        connection.query(&sql).await.map_err(|error| not_seen(server, &error))?;
+        open_transactions::read_within(began.elapsed(), connection.query(&sql))
+            .await
+            .map_err(|error| not_seen(server, &error))?;
     let describe = |(id, user, host, age_ms, query): (u64, String, String, i64, Option<String>)| Obstacle {
         kind: ObstacleKind::LockHeld,
         message: format!(
@@ -124,11 +126,10 @@ async fn are_all_young(server: &Server, connection: &mut Conn, age: Duration) ->
     if oldest.is_some_and(is_young) {
         return Ok(true);
     }
-    open_transactions::await_refresh().await;
     let at = Instant::now();
-    let age_ms: Option<Option<i64>> =
-        connection.query_first(open_transactions::OLDEST).await.map_err(|error| not_seen(server, &error))?;
-    open_transactions::note_read();
+    let query = connection.query_first(open_transactions::OLDEST);
+    let age_ms = open_transactions::read_within(open_transactions::UNREAD, query).await;
+    let age_ms: Option<Option<i64>> = age_ms.map_err(|error| not_seen(server, &error))?;
     // A transaction that began a moment ago may be missing from the list.
     let listed = Duration::from_millis(age_ms.flatten().unwrap_or(0).unsigned_abs());
     Ok(is_young(*oldest.insert((at, listed.max(open_transactions::UNREAD)))))

@@ -196,8 +196,7 @@ impl RowWaits {
             return Ok(false);
         }
         self.looked = Some(now);
-        let pairs = row_waits(shared.server.engine, connection).await?;
-        open_transactions::note_read();
+        let pairs = open_transactions::read(row_waits(shared.server.engine, connection)).await?;
         let behind = pairs.iter().filter(|(_, holder)| *holder == shared.id).count();
         shared.blocked_sessions_max.fetch_max(u32::try_from(behind).unwrap_or(u32::MAX), Ordering::Relaxed);
         Ok(pairs.iter().any(|(waiter, holder)| [waiter, holder].contains(&&shared.id)))
