@@ -128,6 +128,28 @@ async fn a_step_has_time_zone_and_mode_of_the_server() {
     assert_eq!(one_integer(&plain, others).await, 0);
 }
 
+/// Such settings belong to the whole server, so this test has its own.
+#[tokio::test]
+async fn mysql_shows_generated_keys_and_takes_the_zero_dates_that_its_mode_allows() {
+    if chosen() != Engine::Mysql {
+        return;
+    }
+    let server = tokio::task::spawn_blocking(start_server).await.unwrap();
+    server.create_database("lax").await.unwrap();
+    let stand = stand_on(&server, "lax");
+    let setup = "SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF;
+        SET sql_mode = '', sql_generate_invisible_primary_key = ON; CREATE TABLE posts (at datetime NOT NULL DEFAULT 0)";
+    let plain = stand.plain().await;
+    plain.batch(setup).await.unwrap();
+    let database = stand.claimed().await;
+    assert_eq!(database.schema().await.unwrap().tables["posts"].columns[0].name, "my_row_id");
+    let job = forward(1, statements(&["ALTER TABLE posts ADD title text", "CREATE INDEX by_time ON posts (at)"]));
+    let refused = execute(&database, &job).await.unwrap_err().to_string();
+    assert!(refused.contains("Invalid default value"), "{refused}");
+    plain.batch("SET GLOBAL sql_mode = ''").await.unwrap();
+    execute(&database, &job).await.unwrap();
+}
+
 #[tokio::test]
 async fn a_statement_that_failed_is_run_again_when_somebody_has_mended_the_schema() {
     let stand = stand().await;

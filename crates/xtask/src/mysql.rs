@@ -28,7 +28,8 @@ exec "$lib/ld-linux-x86-64.so.2" --library-path "$lib" "$root/usr/sbin/mysqld" "
 pub(crate) fn compatibility() -> Result<Vec<String>> {
     let version = fetch()?;
     eprintln!("{version}");
-    let suites: [&[&str]; 4] = [
+    let suites: [&[&str]; 5] = [
+        &["--package", "lockstep-tests", "--test", "cases", "--", "--exact", "mariadb_or_mysql"],
         &["--package", "lockstep-tests", "--test", "goldens", "--", "--exact", "mariadb_or_mysql"],
         &["--package", "lockstep-tests", "--test", "executor_goldens", "--", "--exact", "mariadb_or_mysql"],
         &["--package", "lockstep-tests", "--test", "hostile", "--", "--exact", "mariadb_or_mysql"],

@@ -209,7 +209,8 @@ fn settings(engine: Engine) -> String {
     let own = match engine {
         Engine::Mariadb => "max_statement_time = 0, innodb_strict_mode = 1",
         // There the strict mode is a right of administrators, and on unless one of them has turned it off.
-        _ => "max_execution_time = 0",
+        // A generated primary key that the catalogue hides would get other values in a copy.
+        _ => "max_execution_time = 0 /*!80030 , show_gipk_in_create_table_and_information_schema = ON */",
     };
     format!(
         "SET NAMES utf8mb4;

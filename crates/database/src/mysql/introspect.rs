@@ -144,10 +144,13 @@ impl Catalogue<'_> {
 
     async fn columns(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let checks = self.column_checks().await?;
-        let sql = "SELECT TABLE_NAME, COLUMN_NAME, COLUMN_TYPE, IS_NULLABLE, COLUMN_DEFAULT, EXTRA, GENERATION_EXPRESSION,
-                COLLATION_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE()
-             ORDER BY TABLE_NAME, ORDINAL_POSITION";
-        for mut row in self.rows(sql).await? {
+        let srid = if self.release.engine == Engine::Mysql { ", SRS_ID" } else { "" };
+        let sql = format!(
+            "SELECT TABLE_NAME, COLUMN_NAME, COLUMN_TYPE, IS_NULLABLE, COLUMN_DEFAULT, EXTRA, GENERATION_EXPRESSION,
+                COLLATION_NAME{srid} FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE()
+             ORDER BY TABLE_NAME, ORDINAL_POSITION"
+        );
+        for mut row in self.rows(&sql).await? {
             let Some(table) = schema.tables.get_mut(row.get("table_name").unwrap_or_default()) else { continue };
             let name = row.text("column_name");
             self.fix(&mut row, "generation_expression", Place::Generated(&name)).await?;
@@ -167,14 +170,15 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    /// MariaDB's catalogue prints `?` for some characters and bytes. `None` where it has printed the default as it is.
+    /// The catalogue prints `?` for some characters and bytes, and MySQL's cuts bytes off at a zero. `None` where it has printed the
+    /// default as it is.
     async fn exact_default(&mut self, table: &str, column: &Column) -> Result<Option<String>, Error> {
         let (name, printed) = (quote(&column.name), column.default.as_deref().unwrap_or_default());
-        if self.release.engine != Engine::Mariadb || !printed.starts_with('\'') || !printed.contains('?') {
+        let may_be_cut = self.release.engine == Engine::Mysql && printed.starts_with("0x");
+        if !(may_be_cut || printed.starts_with('\'') && printed.contains('?')) {
             return Ok(None);
         }
-        let kind = column.data_type.split('(').next().unwrap_or_default();
-        let is_bytes = kind.ends_with("binary") || kind.ends_with("blob");
+        let is_bytes = is_bytes(&column.data_type);
         let value = if is_bytes { format!("HEX(DEFAULT(one.{name}))") } else { format!("DEFAULT(one.{name})") };
         // One row, also of an empty table.
         let row = format!(
@@ -219,6 +223,10 @@ impl Catalogue<'_> {
             let (name, position) =
                 (row.text("index_name"), row.text("seq_in_index").parse().unwrap_or(1_usize) - 1);
             self.fix(row, "expression", Place::IndexPart(&name, position)).await?;
+            if row.get("index_type") == Some("FULLTEXT") {
+                let parser = printed::parser(self.create_table(row.text("table_name")).await?, &name);
+                row.0.insert("parser".to_owned(), parser.map(str::to_owned));
+            }
         }
         for parts in rows.chunk_by(|one, other| {
             one.get("table_name") == other.get("table_name") && one.get("index_name") == other.get("index_name")
@@ -282,20 +290,26 @@ impl Catalogue<'_> {
 
     /// Puts an expression in the place of what the information schema makes of it. See [`printed`].
     async fn fix(&mut self, row: &mut Texts, column: &str, place: Place<'_>) -> Result<(), Error> {
-        let sign_of_damage = if self.release.engine == Engine::Mysql { '\\' } else { '?' };
-        if !row.get(column).is_some_and(|text| text.contains(sign_of_damage)) {
-            return Ok(());
+        let is_mysql = self.release.engine == Engine::Mysql;
+        let listed = row.text(column);
+        let may_be_garbled =
+            if is_mysql { listed.contains('\\') || !listed.is_ascii() } else { listed.contains('?') };
+        if may_be_garbled
+            && let Some(exact) = printed::expression(self.create_table(row.text("table_name")).await?, place)
+        {
+            let restored = printed::with_four_byte_characters(exact, &listed).filter(|_| is_mysql);
+            row.0.insert(column.to_owned(), restored.or_else(|| Some(exact.to_owned())));
         }
-        let table = row.text("table_name");
+        Ok(())
+    }
+
+    async fn create_table(&mut self, table: String) -> Result<&str, Error> {
         if !self.definitions.contains_key(&table) {
             let sql = format!("SHOW CREATE TABLE {}", quote(&table));
             let definition = self.rows(&sql).await?.first().map(|row| row.text("create table"));
             self.definitions.insert(table.clone(), definition.unwrap_or_default());
         }
-        if let Some(exact) = printed::expression(&self.definitions[&table], place) {
-            row.0.insert(column.to_owned(), Some(exact.to_owned()));
-        }
-        Ok(())
+        Ok(&self.definitions[&table])
     }
 
     async fn triggers(&mut self, schema: &mut Schema) -> Result<(), Error> {
@@ -481,6 +495,7 @@ fn column(engine: Engine, row: &Texts, table_collation: Option<&str>) -> Column 
             options.push(word.to_lowercase());
         }
     }
+    options.extend(row.get("srs_id").map(|srid| format!("srid {srid}")));
     Column {
         name: row.text("column_name"),
         data_type: row.text("column_type"),
@@ -504,14 +519,19 @@ fn default(engine: Engine, data_type: &str, text: Option<&str>, extra: &str) -> 
     if engine == Engine::Mariadb {
         return (text != "NULL").then(|| text.to_owned());
     }
-    let is_bytes = data_type.starts_with("bit") || data_type.contains("binary");
+    let is_unquoted = data_type.starts_with("bit") || is_bytes(data_type) && !text.is_empty();
     Some(match extra.contains(EXPRESSION) {
         // The only one that stands without parentheses, and then means the type's own precision.
         true if text.starts_with("CURRENT_TIMESTAMP") => text.to_owned(),
         true => format!("({text})"),
-        false if is_bytes => text.to_owned(),
+        false if is_unquoted => text.to_owned(),
         false => literal(text),
     })
+}
+
+fn is_bytes(data_type: &str) -> bool {
+    let kind = data_type.split('(').next().unwrap_or_default();
+    kind.ends_with("binary") || kind.ends_with("blob")
 }
 
 fn add_index(table: &mut Table, engine: Engine, name: String, parts: &[Texts]) {
@@ -535,7 +555,8 @@ fn add_index(table: &mut Table, engine: Engine, name: String, parts: &[Texts]) {
         (Some("YES"), _) => " INVISIBLE",
         _ => "",
     };
-    let definition = format!("{kind} {} ({keys}){using}{hidden}", quote(&name));
+    let parser = parts[0].get("parser").map(|parser| format!(" WITH PARSER {parser}")).unwrap_or_default();
+    let definition = format!("{kind} {} ({keys}){using}{parser}{hidden}", quote(&name));
     table.indexes.insert(name, Index { unique, valid: true, definition });
 }
 

@@ -42,6 +42,7 @@ mod statement;
 mod tls;
 mod transaction;
 mod watchdog;
+mod zero_dates;
 
 use crate::blueprint::Blueprint;
 use crate::census::Census;

@@ -13,6 +13,7 @@ use super::introspect;
 use super::ledger;
 use super::statement;
 use super::transaction::{Here, Run, Work};
+use super::zero_dates;
 use crate::decision::Begin;
 use crate::error::Error;
 use crate::job::Kind;
@@ -148,6 +149,15 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
 /// While a statement waits for a table, the server rolls back each transaction that has read the table and now wants to write it. So
 /// MariaDB is first asked not to wait, in the hope of a moment when nobody uses the table. MySQL waits for a second at least.
 async fn attempt(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
+    if run.server.engine == Engine::Mysql
+        && let Some(mode) = zero_dates::mode_for(sql)
+    {
+        run.alone(&format!("SET @lockstep_dates = @@sql_mode, SESSION sql_mode = {mode}")).await?;
+        let result = run.alone(sql).await;
+        // When that fails, the connection is gone, and so is the mode.
+        let _ = run.connection.query_drop("SET SESSION sql_mode = @lockstep_dates").await;
+        return result;
+    }
     if run.server.engine == Engine::Mariadb && statement::is_instant(sql) {
         // A setting of the statement itself would reach the replicas.
         run.alone("SET @lockstep_wait = @@lock_wait_timeout, SESSION lock_wait_timeout = 0").await?;

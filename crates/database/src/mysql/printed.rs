@@ -70,6 +70,28 @@ pub(super) fn expression<'a>(definition: &'a str, place: Place<'_>) -> Option<&'
     }
 }
 
+/// The quoted name of a full-text index's parser, unless it has the built-in one.
+pub(super) fn parser<'a>(definition: &'a str, index: &str) -> Option<&'a str> {
+    let start = format!("FULLTEXT KEY {} ", quote(index));
+    let tokens = tokens(definition.lines().find_map(|line| line.trim_start().strip_prefix(&start))?);
+    tokens.windows(2).find(|pair| pair[0].is_word("parser")).map(|pair| pair[1].text())
+}
+
+/// Restores the characters for which MySQL prints `????` in an expression, such as emoji. `listed` is what the information schema has:
+/// each byte as a character. `None` when the two do not match.
+pub(super) fn with_four_byte_characters(printed: &str, listed: &str) -> Option<String> {
+    let bytes: Option<Vec<u8>> = listed.chars().map(|character| u8::try_from(character).ok()).collect();
+    let listed = String::from_utf8(bytes?).ok()?;
+    let (mut restored, mut rest) = (String::new(), printed);
+    for character in listed.chars().filter(|character| *character == '?' || character.len_utf8() == 4) {
+        let (before, after) = rest.split_once(&"?".repeat(character.len_utf8()))?;
+        restored.push_str(before);
+        restored.push(character);
+        rest = after;
+    }
+    Some(restored + rest)
+}
+
 /// What stands in parentheses after a word.
 fn after<'a>(line: &'a str, word: &str) -> Option<&'a str> {
     let mut rest = line;

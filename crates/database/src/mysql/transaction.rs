@@ -4,6 +4,7 @@ use super::claim;
 use super::connect::{Server, commit_meaning, meaning};
 use super::statement::is_transactional;
 use super::watchdog::{KillOnDrop, Watchdog};
+use super::zero_dates;
 use crate::batches::Around;
 use crate::control::Control;
 use crate::error::Error;
@@ -245,9 +246,13 @@ fn settings(job: &Job, locks_gaps: bool) -> String {
         action if writes_rows(action) => OWN_MODE,
         _ => "",
     };
+    let dates = match &job.action {
+        Action::Backfill(Backfill { write: RowWrite::Set(set), .. }) => zero_dates::for_backfill(set),
+        _ => String::new(),
+    };
     format!(
         "SET SESSION lock_wait_timeout = {seconds}, innodb_lock_wait_timeout = {seconds};
-         SET SESSION TRANSACTION ISOLATION LEVEL {isolation}{mode}"
+         SET SESSION TRANSACTION ISOLATION LEVEL {isolation}{mode}{dates}"
     )
 }
 

@@ -22,6 +22,8 @@ pub(crate) struct Attributes<'a> {
     pub(crate) check: Option<&'a str>,
     /// MariaDB and MySQL: `SELECT *` leaves it out.
     pub(crate) invisible: bool,
+    /// MySQL: the spatial reference system of all its values.
+    pub(crate) srid: Option<&'a str>,
 }
 
 impl<'a> Attributes<'a> {
@@ -37,6 +39,7 @@ impl<'a> Attributes<'a> {
             on_update: option("on update"),
             check: option("check"),
             invisible: option("invisible").is_some(),
+            srid: option("srid"),
         }
     }
 }

@@ -329,6 +329,8 @@ messages! {
     CopyChangesReferenced(table, key, child, column):
         "{table} would have to be copied, and foreign key {key} of {child} needs {column} as it is",
         "{DROP_KEY_FIRST}";
+    CopyByComputedKey(table, column): "{table} would have to be copied by its key, and {column} of that key is computed",
+        "do it {IN_A_WINDOW}";
     CopyLosesKey(table, columns): "{table} would have no key on {columns} any more, by which its rows are copied",
         "keep that key in this statement, and drop it in one after it";
     CopyMergesKeys(column): "{column} is of a unique key, and other texts would be the same in the new form",
@@ -392,6 +394,8 @@ messages! {
     LabelsInOtherCharset(column): "the server does not find the values of {column} again in another character set",
         "make it a varchar before";
     Limit: "which rows a LIMIT leaves out is not known", "say in WHERE which rows are meant";
+    ChangesSrid(column): "the statement changes the SRID of {column}, which the server does while writes wait",
+        "repeat the column's SRID in the statement, or do it {IN_A_WINDOW}";
     LosesAutoIncrement(column):
         "the statement takes AUTO_INCREMENT away from {column}: rows that are written without it would be refused",
         "write AUTO_INCREMENT as well";

@@ -47,6 +47,9 @@ pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &
     if Attributes::of(there).auto_increment && !Attributes::of(&made).auto_increment {
         return Err(refusal!(LosesAutoIncrement(shown)));
     }
+    if Attributes::of(there).srid != Attributes::of(&made).srid {
+        return Err(refusal!(ChangesSrid(shown)));
+    }
     match &there.default {
         Some(default) if made.default.is_none() && !made.nullable && !Attributes::of(&made).auto_increment => {
             Err(refusal!(LosesDefault(shown, default, found.sql(), q(from))))

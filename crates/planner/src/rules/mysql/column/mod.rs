@@ -58,6 +58,7 @@ pub(crate) struct New {
     pub(crate) check: Option<String>,
     pub(crate) references: Option<ForeignKey>,
     pub(crate) invisible: bool,
+    pub(crate) srid: Option<String>,
     pub(crate) position: Option<Position>,
     pub(crate) is_json: bool,
     /// `BINARY`: the binary collation of its character set.
@@ -127,6 +128,8 @@ fn rarer(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
         new.references = Some(key::references(reader, None, vec![new.name.clone()])?);
     } else if reader.word("invisible") {
         new.invisible = true;
+    } else if reader.word("srid") {
+        new.srid = Some(value(reader)?);
     } else if reader.word("first") {
         new.position = Some(Position::First);
     } else if reader.word("after") {
@@ -185,6 +188,7 @@ impl New {
             generated: attributes.generated.map(|(expression, stored)| (expression.to_owned(), stored)),
             check: attributes.check.filter(|_| !is_json).map(inner),
             invisible: attributes.invisible,
+            srid: attributes.srid.map(str::to_owned),
             ..Self::default()
         }
     }
@@ -199,6 +203,7 @@ impl New {
             self.collation.as_ref().map(|collation| format!("COLLATE {collation}")),
             self.generated.clone().map(generated_clause),
             null.map(str::to_owned),
+            self.srid.as_ref().map(|srid| format!("SRID {srid}")),
             self.default.as_ref().map(|default| format!("DEFAULT {default}")),
             self.on_update.as_ref().map(|value| format!("ON UPDATE {value}")),
             self.auto_increment.then(|| "AUTO_INCREMENT".to_owned()),
@@ -248,6 +253,7 @@ impl New {
             on_update.map(|value| format!("on update {value}")),
             collation.filter(|name| Some(name.as_str()) != table_collation).map(|name| format!("collate {name}")),
             self.invisible.then(|| "invisible".to_owned()),
+            self.srid.as_ref().map(|srid| format!("srid {srid}")),
             check.map(|check| format!("check ({check})")),
         ];
         let kept = |stored: bool| if stored { "stored" } else { "virtual" };

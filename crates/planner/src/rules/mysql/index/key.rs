@@ -2,6 +2,7 @@
 
 use crate::name::{self, backquote as q};
 use crate::rules::mysql::text::{self, Reader, q_list};
+use crate::rules::reader::Lexeme;
 use sqlparser::ast::ReferentialAction;
 
 /// What kind of key it is.
@@ -137,9 +138,24 @@ impl Key {
 
     /// As the catalog has it.
     pub(crate) fn definition(&self, name: &str) -> String {
+        if self.kind == KeyKind::Primary {
+            return self.without_options(name);
+        }
+        let tokens = text::tokens(&self.options);
+        let after = |word| tokens.windows(2).find(|pair| pair[0].is_word(word)).map(|pair| &pair[1]);
+        let using = if after("using").is_some_and(|kind| kind.is_word("hash")) { " USING HASH" } else { "" };
+        let parser = after("parser").map(|name| format!(" WITH PARSER {}", q(&name.value))).unwrap_or_default();
+        let hidden = if tokens.iter().any(|token| token.is_word("invisible")) { " INVISIBLE" } else { "" };
+        format!("{}{using}{parser}{hidden}", self.without_options(name))
+    }
+
+    /// As a statement says it, with all that was written.
+    pub(crate) fn written(&self, name: &str) -> String {
+        format!("{} {}", self.without_options(name), self.options).trim_end().to_owned()
+    }
+
+    fn without_options(&self, name: &str) -> String {
         let parts = self.parts.join(", ");
-        let using = if self.options.to_lowercase().contains("using hash") { " USING HASH" } else { "" };
-        let hidden = if self.options.to_lowercase().contains("invisible") { " INVISIBLE" } else { "" };
         let kind = match self.kind {
             KeyKind::Primary => return format!("PRIMARY KEY ({parts})"),
             KeyKind::Unique => "UNIQUE KEY",
@@ -147,15 +163,7 @@ impl Key {
             KeyKind::Fulltext => "FULLTEXT KEY",
             KeyKind::Spatial => "SPATIAL KEY",
         };
-        format!("{kind} {} ({parts}){using}{hidden}", q(name))
-    }
-
-    /// As a statement says it, with all that was written.
-    pub(crate) fn written(&self, name: &str) -> String {
-        let plain = self.definition(name);
-        let plain = plain.strip_suffix(" INVISIBLE").unwrap_or(&plain);
-        let plain = plain.strip_suffix(" USING HASH").unwrap_or(plain);
-        if self.options.is_empty() { plain.to_owned() } else { format!("{plain} {}", self.options) }
+        format!("{kind} {} ({parts})", q(name))
     }
 
     /// The columns, where all parts are plain ones.

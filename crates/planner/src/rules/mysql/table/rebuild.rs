@@ -286,6 +286,10 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
     let is_same = |one: &[String], other: &[String]| {
         one.len() == other.len() && one.iter().zip(other).all(|(one, other)| same(one, other))
     };
+    let is_computed = |name: &&String| schema::column(becomes, name).is_some_and(|made| made.generated.is_some());
+    if let Some(column) = key.iter().find(is_computed) {
+        return Err(refusal!(CopyByComputedKey(found, column)));
+    }
     let (old, new) = (unique(&found.table), unique(becomes));
     if !new.iter().any(|columns| is_same(columns, key)) {
         return Err(refusal!(CopyLosesKey(found, key.join(", "))));
