@@ -5,6 +5,7 @@
 
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
+use lockstep_database::Limits;
 use lockstep_database::local_mysql::chosen;
 use lockstep_database::plain::{Connection, Value};
 use lockstep_planner::Target;
@@ -60,4 +61,45 @@ async fn names(client: &Connection) -> Vec<Vec<Value>> {
                UNION ALL SELECT attrelid::regclass::text, attname::text, format_type(atttypid, atttypmod) FROM pg_attribute
                WHERE attrelid = 'public.users'::regclass AND attnum > 0 ORDER BY 1, 2, 3";
     client.query(sql, &[]).await.unwrap()
+}
+
+/// With `BYPASSRLS` for the agent, nothing of the agent's may begin to act as its owner.
+#[tokio::test(flavor = "multi_thread")]
+async fn views_and_routines_do_not_bypass_row_security() {
+    const BEFORE: &str = "CREATE TABLE users (id int PRIMARY KEY); ALTER TABLE users ENABLE ROW LEVEL SECURITY;
+        CREATE FUNCTION own() RETURNS int LANGUAGE sql AS 'SELECT 1'; CREATE FUNCTION other() RETURNS int LANGUAGE sql AS 'SELECT 1';
+        CREATE PROCEDURE job() LANGUAGE sql AS 'SELECT 1'; CREATE VIEW ids AS SELECT id FROM users;";
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.unwrap();
+    let has_invoker = ground.newest().await.unwrap().version >= 15;
+    let opaque = |sql: &str| format!("-- lockstep: opaque\n-- lockstep: irreversible\n{sql}");
+    let changes = [
+        ("CREATE VIEW new AS SELECT id FROM users;", true),
+        ("CREATE VIEW new AS SELECT id FROM users; ALTER VIEW new OWNER TO shop_owner;", false),
+        ("CREATE FUNCTION new() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1';", true),
+        ("CREATE OR REPLACE FUNCTION own() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 2';", true),
+        (&opaque("ALTER FUNCTION own() SECURITY DEFINER;"), true),
+        (&opaque("ALTER FUNCTION other() SECURITY DEFINER;"), false),
+        (&opaque("ALTER ROUTINE job SECURITY DEFINER;"), true),
+        ("CREATE OR REPLACE VIEW ids AS SELECT id FROM users;", has_invoker),
+        ("-- lockstep: irreversible\nALTER VIEW ids RESET (security_invoker);", has_invoker),
+        ("-- lockstep: irreversible\nALTER VIEW ids SET (security_invoker = true);", false),
+    ];
+    for (number, (change, is_blocked)) in changes.into_iter().enumerate() {
+        let database = format!("definer_{number}");
+        let (stand, plan) = Golden::of("change", BEFORE, change).stand(&ground, &database).await.unwrap();
+        let client = stand.client(&ground, &database).await.unwrap();
+        let hand_over = "ALTER FUNCTION own OWNER TO lockstep; ALTER PROCEDURE job OWNER TO lockstep; ALTER VIEW ids OWNER TO lockstep";
+        client.batch(hand_over).await.unwrap();
+        if has_invoker {
+            client.batch("ALTER VIEW ids SET (security_invoker)").await.unwrap();
+        }
+        for (right, is_blocked) in [("NOBYPASSRLS", false), ("BYPASSRLS", is_blocked)] {
+            client.batch(&format!("ALTER ROLE lockstep {right}")).await.unwrap();
+            let obstacles = stand.database().preflight(&plan.change.steps[0], &Limits::default()).await;
+            let expected = Vec::from_iter(is_blocked.then_some(true));
+            let found = Vec::from_iter(obstacles.iter().map(|one| one.message.contains("bypasses row policies")));
+            assert_eq!(found, expected, "{change} with {right}: {obstacles:?}");
+        }
+    }
 }

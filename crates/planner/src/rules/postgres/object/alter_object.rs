@@ -66,12 +66,6 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     match kind {
         "domain" => alter_user_type::domain(rule, &name, words),
         "type" => alter_user_type::composite(rule, &name, words),
-        "function" => {
-            let again = rule.object(kind, &format!("{key}{arguments}")).filter(|text| text.starts_with("CREATE"));
-            let why =
-                "The server notes it in its catalog. A rollback puts the function in its place that was there.";
-            one_step(format!("function {key}"), forward, again.ok_or(Unreadable)?, why)
-        }
         "view" => of_view(rule, &key, forward, words),
         "sequence" => sequence::alter(rule, &name, &words.text()),
         _ => Err(Unreadable),

@@ -111,53 +111,56 @@ pub(crate) fn of_new(rule: &Rule<'_>) -> Option<Drafts> {
     })
 }
 
-/// Keeps a new view or SECURITY DEFINER routine from bypassing row security. It gets the owner that the file names in the transaction
-/// that creates it; without one, the agent's role must not bypass any policy.
+/// Keeps a view or routine that begins to act as its owner from bypassing row security. A new one gets the owner that the file names in
+/// the same transaction. Otherwise, if it belongs to the agent's role, that role must not bypass any policy.
 pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
-    let (Some(created), Some(draft)) = (acting_as_owner(rule), drafts.steps.last_mut()) else { return };
+    let (Some((acting, exists)), Some(draft)) = (acting_as_owner(rule), drafts.steps.last_mut()) else { return };
     let is_agent =
         |role: &Token| ["CURRENT_USER", "CURRENT_ROLE", "SESSION_USER"].iter().any(|word| role.is_word(word));
     let mut later = rule.later.iter().filter_map(|statement| Owned::handed_over(rule, &statement.sql));
-    match (later.rfind(|(owned, _)| owned.key == created.key), &mut draft.step.forward) {
+    match (later.rfind(|(owned, _)| !exists && owned.key == acting.key), &mut draft.step.forward) {
         (Some((owned, role)), Action::Statements { statements, transactional: true }) if !is_agent(&role) => {
-            let fill = statements.last_mut().filter(|_| created.kind == "table").and_then(without_data);
+            let fill = statements.last_mut().filter(|_| acting.kind == "table").and_then(without_data);
             statements.push(owned.owner_to(&role));
             // A refresh reads as the owner.
-            statements.extend(fill.map(|()| format!("REFRESH MATERIALIZED VIEW {}", created.name.sql())));
+            statements.extend(fill.map(|()| format!("REFRESH MATERIALIZED VIEW {}", acting.name.sql())));
         }
         _ => draft.require([catalog_assertion(
-            format!("{} does not bypass row security", created.key),
-            bypassing(rule, &created),
+            format!("{} does not bypass row security", acting.key),
+            bypassing(rule, &acting, exists),
         )]),
     }
 }
 
-/// The object that the statement creates, if it is new and acts with its owner's rights.
-fn acting_as_owner(rule: &Rule<'_>) -> Option<Owned> {
+/// The object that the statement lets act with its owner's rights, and true if it existed before this change.
+fn acting_as_owner(rule: &Rule<'_>) -> Option<(Owned, bool)> {
     let tokens = significant(&rule.statement.sql);
     let mut words = Words::new(&tokens);
-    words.expect(&["CREATE"]).ok()?;
+    let alters = words.one_of(&["CREATE", "ALTER"])? == "ALTER";
     let replaces = words.words(&["OR", "REPLACE"]);
     words.word("RECURSIVE");
-    let created = Owned::read(rule, &mut words)?;
-    let acts_as_owner = match created.keywords {
-        "MATERIALIZED VIEW" => true,
-        "VIEW" => !is_invoker(words.take_until(&["AS"])),
-        "FUNCTION" | "PROCEDURE" => {
+    let acting = Owned::read(rule, &mut words)?;
+    let acts_as_owner = match acting.keywords {
+        "MATERIALIZED VIEW" => !alters,
+        "VIEW" if alters => {
+            words::plain(&words.text()).iter().any(|word| word == "security_invoker") && !is_invoker(words, "SET")
+        }
+        "VIEW" => !is_invoker(words.take_until(&["AS"]), "WITH"),
+        "FUNCTION" | "PROCEDURE" | "ROUTINE" => {
             words.rest.windows(2).any(|pair| pair[0].is_word("SECURITY") && pair[1].is_word("DEFINER"))
         }
         _ => false,
     };
-    let is_known = rule.catalog.is_complete && rule.object(created.kind, &created.key).is_some();
-    let keeps_owner = replaces && is_known && !created.is_new(rule);
-    (acts_as_owner && !keeps_owner).then_some(created)
+    let is_known = rule.catalog.is_complete && rule.object(acting.kind, &acting.key).is_some();
+    let exists = (alters || (replaces && is_known)) && !acting.is_new(rule);
+    acts_as_owner.then_some((acting, exists))
 }
 
-/// True when what stands between a view's name and its query switches `security_invoker` on.
-fn is_invoker(mut head: Words) -> bool {
+/// True when the options of a view, which follow `keyword`, switch `security_invoker` on.
+fn is_invoker(mut head: Words, keyword: &str) -> bool {
     let is_on =
         |value: &Token| name::is_listed("true on yes 1", value.to_string().to_lowercase().trim_matches('\''));
-    head.skip_past("WITH")
+    head.skip_past(keyword)
         && head.skip_past("security_invoker")
         && (!head.symbol("=") || head.rest.first().is_some_and(is_on))
 }
@@ -176,22 +179,40 @@ fn without_data(create: &mut String) -> Option<()> {
 }
 
 /// The query that finds an agent whose role bypasses row security, in a database that has some or is about to.
-fn bypassing(rule: &Rule<'_>, created: &Owned) -> String {
+fn bypassing(rule: &Rule<'_>, acting: &Owned, exists: bool) -> String {
     let is_planned = rule.catalog.schema.tables.values().any(|table| Options::of(table).has_row_security)
         || rule.later.iter().any(|later| words::plain(&later.sql).join(" ").contains("enable row level security"));
     let in_use =
         if is_planned { "" } else { " AND EXISTS (SELECT FROM pg_catalog.pg_class WHERE relrowsecurity)" };
-    let invoker = if created.kind == "view" && rule.target.version >= 15 {
+    let invoker = if acting.kind == "view" && rule.target.version >= 15 {
         ", or create it WITH (security_invoker)"
     } else {
         ""
     };
-    let Owned { keywords, key, .. } = created;
-    let remedy =
-        format!("add `ALTER {keywords} {key} OWNER TO ...` with the owner of your tables to the file{invoker}");
+    let Owned { keywords, key, .. } = acting;
+    let alter = format!("`ALTER {keywords} {key} OWNER TO ...` with the owner of your tables");
+    let (remedy, switches) = match exists {
+        true => (format!("apply {alter} in an earlier change"), format!(" AND EXISTS ({})", as_invoker(acting))),
+        false => (format!("add {alter} to the file{invoker}"), String::new()),
+    };
     format!(
         "SELECT 'it would belong to ' || rolname || ', which bypasses row policies' AS problem, {} AS remedy \
-         FROM pg_catalog.pg_roles WHERE rolname = current_user AND (rolbypassrls OR rolsuper){in_use}",
+         FROM pg_catalog.pg_roles WHERE rolname = current_user AND (rolbypassrls OR rolsuper){in_use}{switches}",
         literal(&remedy)
     )
+}
+
+/// A query for the object, if it belongs to the role of the outer query and still acts as its caller. Every overload counts.
+fn as_invoker(Owned { kind, name, .. }: &Owned) -> String {
+    let (schema, name) = (format!("to_regnamespace({})", literal(&q(&name.schema))), literal(&name.name));
+    match *kind {
+        "view" => format!(
+            "SELECT FROM pg_catalog.pg_class WHERE relnamespace = {schema} AND relname = {name} AND relowner = pg_roles.oid \
+             AND reloptions::text ~* 'security_invoker=(t|y|on|1)'"
+        ),
+        _ => format!(
+            "SELECT FROM pg_catalog.pg_proc WHERE pronamespace = {schema} AND proname = {name} AND proowner = pg_roles.oid \
+             AND NOT prosecdef"
+        ),
+    }
 }
