@@ -149,17 +149,67 @@ async fn definitions_run_no_programs_on_the_agents_machine() {
     assert!(!file.exists());
 }
 
-/// Copies are made on a configured server, and removed; a server with anybody else's tables is refused, and keeps them.
-async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
-    let ground = tokio::task::spawn_blocking(move || Ground::start(Target { engine, version: 0 })).await.unwrap();
+#[tokio::test(flavor = "multi_thread")]
+async fn tables_are_created_in_no_other_directory() {
+    let target = Target { engine: chosen(), version: 0 };
+    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.unwrap();
     let golden = Golden::of("change", "CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);");
     let (stand, plan) = golden.stand(&ground, "shop").await.unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::set_permissions(directory.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).unwrap();
+    let create = format!("CREATE TABLE other (id int) DATA DIRECTORY = '{}'", directory.path().display());
+    let forward = Action::Statements { statements: vec![create], transactional: false };
+    let step = Step { forward, ..plan.change.steps[0].clone() };
+    // A server may ignore the option or refuse it.
+    let outcome = rehearse(stand.database(), &[change(vec![step], &[])], REHEARSAL).await;
+    assert!(matches!(outcome, Ok(_) | Err(Impossible::Forbidden { .. })), "{outcome:?}");
+    assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
+}
+
+/// A server for `shadow.dsn`, in the folder `shadow` of the directory.
+async fn shadow_server(engine: Engine) -> (tempfile::TempDir, LocalServer) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::set_permissions(directory.path(), std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
     let place = directory.path().join("shadow");
     let settings = Settings { fsync: false, password: Some("secret".to_owned()), ..Settings::default() };
     let started = tokio::task::spawn_blocking(move || LocalServer::start(engine, &place, &settings));
-    let shadow = started.await.unwrap().unwrap().unwrap();
+    (directory, started.await.unwrap().unwrap().unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rehearsal_leaves_no_template_and_no_password_on_the_shadow_server() {
+    let (ground, stand, plan) =
+        planned("CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);").await;
+    let client = stand.client(&ground, "shop").await.unwrap();
+    client
+        .batch(
+            "ALTER DATABASE shop OWNER TO shop_owner; CREATE FOREIGN DATA WRAPPER remote;
+             CREATE SERVER billing FOREIGN DATA WRAPPER remote; GRANT USAGE ON FOREIGN SERVER billing TO lockstep;
+             CREATE USER MAPPING FOR lockstep SERVER billing OPTIONS (password 'open sesame')",
+        )
+        .await
+        .unwrap();
+    let (directory, shadow) = shadow_server(Engine::Postgres).await;
+    let dsn = shadow.dsn("postgres");
+    let template = "DO $$ BEGIN EXECUTE format('ALTER DATABASE %I IS_TEMPLATE true', current_database()); END $$";
+    let forward = Action::Statements { statements: vec![template.to_owned()], transactional: true };
+    let step = Step { forward, revert: Some(Action::Nothing), ..plan.change.steps[0].clone() };
+    // The second one begins by removing what the first one has left.
+    for steps in [vec![step], plan.change.steps] {
+        let options = Options { shadow: Some(&dsn), ..REHEARSAL };
+        assert_eq!(rehearse(stand.database(), &[change(steps, &[])], options).await.unwrap().findings, []);
+    }
+    // The server logs each statement that fails.
+    let log = std::fs::read_to_string(directory.path().join("shadow/log")).unwrap();
+    assert!(log.contains("CREATE SERVER billing") && !log.contains("open sesame"), "{log}");
+}
+
+/// Copies are made on a configured server, and removed; a server with anybody else's tables is refused, and keeps them.
+async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
+    let ground = tokio::task::spawn_blocking(move || Ground::start(Target { engine, version: 0 })).await.unwrap();
+    let golden = Golden::of("change", "CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);");
+    let (stand, plan) = golden.stand(&ground, "shop").await.unwrap();
+    let (_directory, shadow) = shadow_server(engine).await;
     let statements = vec!["CREATE TABLE other (id int)".to_owned()];
     let changes = [Change { name: "change".to_owned(), steps: plan.change.steps, statements }];
     let dsn = shadow.dsn(if engine == Engine::Postgres { "postgres" } else { "mysql" });

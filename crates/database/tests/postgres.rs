@@ -106,6 +106,31 @@ async fn connecting_calls_no_function_of_the_databases_owner() {
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM called").await, 0);
 }
 
+/// Whoever owns the extension's schema can put another function in the place of its own.
+#[tokio::test]
+async fn statement_statistics_are_read_without_the_right_to_write() {
+    let stand = stand().await;
+    let plain = stand.plain().await;
+    // No rollback undoes `nextval`.
+    plain
+        .batch(
+            "CREATE EXTENSION pg_stat_statements; ALTER FUNCTION pg_stat_statements(boolean) RENAME TO genuine;
+             CREATE SEQUENCE written;
+             CREATE FUNCTION pg_stat_statements(boolean) RETURNS TABLE (userid oid, dbid oid, queryid bigint, calls bigint, query text)
+             LANGUAGE plpgsql AS $$ BEGIN
+                 BEGIN PERFORM nextval('public.written'); EXCEPTION WHEN read_only_sql_transaction THEN NULL; END;
+                 RETURN QUERY SELECT datdba, oid, 1::bigint, 7::bigint, 'SELECT name' FROM pg_database;
+             END $$;
+             DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET pg_stat_statements.track = top', current_database()); END $$",
+        )
+        .await
+        .unwrap();
+    let database = stand.claimed().await;
+    assert!(database.census().await.unwrap().counters.is_some());
+    assert_eq!(database.statements(&["name".to_owned()]).await.unwrap().len(), 1);
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM written WHERE is_called").await, 0);
+}
+
 #[tokio::test]
 async fn an_index_whose_build_failed_is_built_again() {
     let stand = stand().await;
