@@ -165,6 +165,16 @@ pub struct Draft {
     pub(crate) parent: Option<String>,
     /// What it is for.
     pub(crate) role: Option<Role>,
+    /// Set when it does nothing but build or drop one index of a table in use.
+    pub(crate) index: Option<IndexWork>,
+}
+
+/// The build or the drop of an index.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct IndexWork {
+    pub(crate) name: String,
+    pub(crate) is_unique: bool,
+    pub(crate) is_drop: bool,
 }
 
 /// When a part of a statement may begin, relative to the parts before it.
@@ -285,6 +295,7 @@ impl Draft {
             begins: None,
             parent: None,
             role: None,
+            index: None,
         }
     }
 
@@ -520,6 +531,12 @@ impl Drafts {
     /// Says which object all its steps are there to drop.
     pub(crate) fn drop_object(mut self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         self.steps = self.steps.into_iter().map(|draft| draft.drops_object(kind, name, table)).collect();
+        self
+    }
+
+    /// Says which index all its steps are there to build or drop.
+    pub(crate) fn of_index(mut self, index: Option<IndexWork>) -> Self {
+        self.steps.iter_mut().for_each(|draft| draft.index.clone_from(&index));
         self
     }
 

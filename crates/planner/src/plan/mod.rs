@@ -3,6 +3,7 @@
 mod arrange;
 mod lost_writes;
 mod recreate_table;
+mod replace_index;
 mod replace_object;
 
 use crate::catalog::Catalog;
@@ -227,6 +228,7 @@ fn draft<'a>(
         rest = &rest[taken..];
     }
     replace_object::join(target.engine, &mut drafted).map_err(|refused| refused_at(file, refused))?;
+    replace_index::build_first(&mut drafted);
     catalog.end_change();
     Ok(drafted)
 }

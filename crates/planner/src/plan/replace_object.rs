@@ -127,7 +127,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
         Some(Action::Statements { statements, .. }) => join_alter_table(statements),
         _ => {}
     }
-    (joined.joins, joined.effect) = (false, None);
+    (joined.joins, joined.effect, joined.index) = (false, None, None);
     joined.why("The old one goes and the new one comes together: nobody is without it.")
 }
 

@@ -1,7 +1,7 @@
 //! What the rules of every engine work with: the statement, the catalog, and the table that the statement is about.
 
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Drafts, EVERYTHING, Revert, Role, Sql, assertion};
+use crate::draft::{Draft, Drafts, EVERYTHING, IndexWork, Revert, Role, Sql, assertion};
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::script::Statement;
@@ -115,6 +115,16 @@ impl<D: Dialect> Found<D> {
     /// See [`Dialect::batch_key`].
     pub(crate) fn batch_key(&self) -> Result<Vec<String>, Refused> {
         D::batch_key(&self.table).ok_or_else(|| D::no_batch_key(&self.name))
+    }
+
+    /// The build of one of its indexes. `None` when nobody uses the table.
+    pub(crate) fn building(&self, index: &str, is_unique: bool) -> Option<IndexWork> {
+        (!self.is_new).then(|| IndexWork { name: index.to_owned(), is_unique, is_drop: false })
+    }
+
+    /// The same for a drop.
+    pub(crate) fn dropping(&self, index: &str, is_unique: bool) -> Option<IndexWork> {
+        self.building(index, is_unique).map(|work| IndexWork { is_drop: true, ..work })
     }
 
     /// Its name as a statement writes it.

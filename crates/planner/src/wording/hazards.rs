@@ -142,6 +142,8 @@ messages! {
     TypeChangesAtSwap(column, from, to): "{column} stays {from} until the swap, which waits for older releases to leave. A \
          release that runs before the swap must work with both {from} and {to}: declare it with `--understands`, or give the \
          column a new name with `-- lockstep: as`";
+    UniqueGap(old, new): "duplicates can get in after the drop of {old}, until the new {new} is built: to replace an index, \
+         create the new one first, under another name";
     UpsertsRace(column): "meanwhile {column} has a second unique index: of two upserts of one new key at the same moment, \
          one can fail with a duplicate key and must be retried";
     ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";

@@ -42,7 +42,9 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) 
     draft.step.can_follow_release = !unique;
     let restricts = unique && !found.is_new;
     draft.require(restricts.then(|| no_duplicates(&found, terms, condition)));
-    Ok(drafts(vec![draft], touches(&found, &name)).with_hazards(restricts.then_some(Hazard::DuplicateFails)))
+    Ok(drafts(vec![draft], touches(&found, &name))
+        .of_index(found.building(&name, unique))
+        .with_hazards(restricts.then_some(Hazard::DuplicateFails)))
 }
 
 /// Its table; and its name, which an index of another table may take next.
@@ -84,6 +86,7 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Pl
         .why("Only the list of definitions is written; to undo it rebuilds the index.");
     let drop = if is_unique { drop } else { drop.can_follow_release() };
     Ok(drafts(leave.into_iter().chain([drop]).collect(), touches(&found, name))
+        .of_index(found.dropping(name, is_unique))
         .instead_of(is_relied_on.then(|| cost(&found, false, false)))
         .with_hazards((!found.is_new).then_some(Hazard::QueriesScan)))
 }

@@ -60,7 +60,8 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     }
     schema::put_key(rule.table_mut(found), key);
     let orders = becomes_order(found, key);
-    let drafts = on(found, vec![built(rule, found, key, &name, orders)]);
+    let drafts = on(found, vec![built(rule, found, key, &name, orders)])
+        .of_index(found.building(&name, key.kind == KeyKind::Unique));
     Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless(found)))).of_columns(&[]))
 }
 
@@ -154,8 +155,8 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
         return Err(refusal!(DropClusteredIndex(found, name)));
     }
     rule.table_mut(found).indexes.remove(name);
-    let step = dropped(rule, found, name, known);
-    Ok(on(found, vec![step]).with_hazards(known.unique.then(|| hazard!(UpsertDuplicates(name)))))
+    let drafts = on(found, vec![dropped(rule, found, name, known)]).of_index(found.dropping(name, known.unique));
+    Ok(drafts.with_hazards(known.unique.then(|| hazard!(UpsertDuplicates(name)))))
 }
 
 /// A step that drops an index, and builds it again when it is undone.

@@ -168,7 +168,9 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
     };
     steps.push(built.only_if(&format!("no two rows are equal by {}", new.name), duplicates));
     steps.extend(swap);
+    let is_plain = new.kind == ConstraintKind::Unique && outgoing.is_empty() && partitions.is_empty();
     Ok(on(found, steps)
+        .of_index(found.building(&new.name, true).filter(|_| is_plain))
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
         .with_hazard(Hazard::DuplicatesFail))
 }

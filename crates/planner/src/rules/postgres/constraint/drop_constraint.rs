@@ -43,6 +43,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: 
         return Err(refusal!(KeyReferenced(key.name, key.of, name)));
     }
     Ok(on(found, steps)
+        .of_index(found.dropping(&name, true).filter(|_| known.kind == ConstraintKind::Unique))
         .with_hazard(hazard!(ViolationsBlockRollback(name)))
         .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails(name)))))
 }

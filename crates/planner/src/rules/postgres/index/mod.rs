@@ -98,6 +98,8 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
         .instead_of(as_written)
         .with_hazards(hazard)
         .touching(partitions)
+        // The indexes of partitions may take names that a drop has freed.
+        .of_index(found.building(&index.name, written.unique).filter(|_| partitions.is_empty()))
         .of_columns(&[])
 }
 
@@ -152,6 +154,7 @@ fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -
     Ok(on(found, vec![step])
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))
         .with_hazards(known.unique.then(|| hazard!(OnConflictFails(index))))
+        .of_index(found.dropping(&index.name, known.unique))
         .touching(partitions))
 }
 

@@ -1,0 +1,49 @@
+//! A file that drops a unique index and then builds another on the same table. In between, duplicates could get in and upserts would
+//! fail, so the new one is built first.
+
+use crate::draft::{Draft, Drafts, IndexWork};
+use crate::script::Statement;
+use crate::wording::hazard;
+use std::mem::take;
+
+/// Moves each such build before the drops, if only indexes of other names are built or dropped in between. Otherwise names the gap.
+pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
+    for at in 0..drafted.len() {
+        let (before, [(statement, build), ..]) = drafted.split_at_mut(at) else { continue };
+        let Some(new) = unique(build, false).map(|work| work.name.clone()) else { continue };
+        let names: Option<Vec<&String>> = build
+            .steps
+            .iter()
+            .map(|draft| Some(&draft.index.as_ref().filter(|work| !work.is_drop)?.name))
+            .collect();
+        let can_overtake = |draft: &Draft| {
+            let both = draft.index.as_ref().zip(names.as_ref());
+            both.is_some_and(|(work, names)| !names.iter().any(|name| name.eq_ignore_ascii_case(&work.name)))
+        };
+        let free = before.iter().rposition(|(_, drafts)| !drafts.steps.iter().all(can_overtake));
+        let (behind, ahead) = before.split_at_mut(free.map_or(0, |last| last + 1));
+        let table = build.subject().cloned();
+        let replaced = |drafts: &Drafts| {
+            unique(drafts, true).filter(|_| drafts.subject() == table.as_ref()).map(|work| work.name.clone())
+        };
+        for old in behind.iter().filter_map(|(_, drafts)| replaced(drafts)) {
+            build.warn(hazard!(UniqueGap(old, new)));
+        }
+        if let Some((_, drop)) = ahead.iter_mut().find(|(_, drafts)| replaced(drafts).is_some()) {
+            let builds =
+                drop.steps.iter().take_while(|draft| draft.index.as_ref().is_some_and(|work| !work.is_drop));
+            let end = builds.count();
+            let moved =
+                take(&mut build.steps).into_iter().map(|draft| Draft { lines: [statement.line].into(), ..draft });
+            drop.steps.splice(end..end, moved);
+        }
+    }
+}
+
+fn unique(drafts: &Drafts, is_drop: bool) -> Option<&IndexWork> {
+    drafts
+        .steps
+        .iter()
+        .filter_map(|draft| draft.index.as_ref())
+        .find(|work| work.is_unique && work.is_drop == is_drop)
+}
