@@ -106,9 +106,13 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
 
     async fn end_of(&mut self, span: &Span<String>, rows: u32) -> Result<Option<End>, Error> {
         let (key, before) = (self.list(&KeyColumn::quoted), rows - 1);
-        let within = format!("SELECT {key} FROM {} WHERE {}", self.backfill.table, self.within(span)?);
-        let texts = self.list(&KeyColumn::text);
-        let sql = format!("SELECT {texts} FROM ({within} ORDER BY {key} LIMIT 1 OFFSET {before}) last");
+        let (table, texts) = (&self.backfill.table, self.list(&KeyColumn::text));
+        let last = format!("FROM {table} WHERE {} ORDER BY {key} LIMIT 1 OFFSET {before}", self.within(span)?);
+        // MySQL puts a timestamp into a derived table as local time, which moves it in the hour that repeats.
+        let sql = match self.columns.iter().any(KeyColumn::is_moment) {
+            true => format!("SELECT {texts} {last}"),
+            false => format!("SELECT {texts} FROM (SELECT {key} {last}) last"),
+        };
         Ok(self.key(&sql).await?.map(|key| End { key, rows: rows.into() }))
     }
 

@@ -47,6 +47,10 @@ impl KeyColumn {
         quote(&self.name)
     }
 
+    pub(super) fn is_moment(&self) -> bool {
+        self.form == Form::Moment
+    }
+
     /// The column's value as text.
     pub(super) fn text(&self) -> String {
         let name = self.quoted();
