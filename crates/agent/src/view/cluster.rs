@@ -2,7 +2,7 @@
 
 use super::Surroundings;
 use super::gate::gates;
-use super::member::member;
+use super::member::{LEFT_BEHIND, REJOIN, member};
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
@@ -46,10 +46,7 @@ pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
     let member = |node: &Node| match state.is_left_behind(node.agent_id) {
         true => Member {
             health: Health::Unreachable,
-            health_message:
-                "the cluster was recovered without it; let it join again with an empty data directory and \
-                             `cluster.replace = true`"
-                    .to_owned(),
+            health_message: format!("{LEFT_BEHIND}; {REJOIN}"),
             ..member(state, node, around)
         },
         false => member(state, node, around),
@@ -100,7 +97,9 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
         }
         if member.health == Health::Unreachable {
             let message = format!("{}: {}", member.agent.name, member.health_message);
-            warnings.push(warning("unreachable", &message, "start its agent, or fix the network to it"));
+            let is_left_behind = state.is_left_behind(member.agent.id);
+            let remedy = if is_left_behind { REJOIN } else { "start its agent, or fix the network to it" };
+            warnings.push(warning("unreachable", &message, remedy));
         }
     }
     warnings.extend(version_skew(around, members));

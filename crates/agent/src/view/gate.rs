@@ -2,7 +2,7 @@
 //! agents tell of themselves says what they are doing about it right now.
 
 use super::Surroundings;
-use super::member::{NOT_CONFIGURED, ONE_WAY, SILENT_AFTER, is_one_way, silence};
+use super::member::{LEFT_BEHIND, NOT_CONFIGURED, ONE_WAY, REJOIN, SILENT_AFTER, is_one_way, silence};
 use crate::soft::NodeReport;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::limits::Stop;
@@ -25,6 +25,10 @@ pub(crate) fn gate_of(state: &State, change: ChangeId, around: &Surroundings) ->
 fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gate {
     for blocker in &mut gate.blockers {
         match blocker.subject {
+            Subject::Node(node) if state.is_left_behind(state.nodes()[&node].agent_id) => {
+                add(&mut blocker.reason, LEFT_BEHIND);
+                REJOIN.clone_into(&mut blocker.remedy);
+            }
             Subject::Node(node) => explain_node(blocker, &state.nodes()[&node], gate.version, around),
             Subject::Session(session) => explain_session(blocker, session, around),
             Subject::Time(change) => explain_time(blocker, change, state, around),

@@ -14,6 +14,9 @@ pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(12);
 
 pub(super) const NOT_CONFIGURED: &str = "it is missing from its agent's configuration";
 
+pub(super) const LEFT_BEHIND: &str = "the cluster was recovered without it";
+pub(super) const REJOIN: &str = "let it join again with an empty data directory and `cluster.replace = true`";
+
 pub(super) const ONE_WAY: &str = "its agent answers calls, but its own calls do not reach this one";
 
 /// True for an agent that answers the leader, and whose reports have stopped arriving there.

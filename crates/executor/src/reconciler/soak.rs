@@ -11,7 +11,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
-use tokio::time::Instant;
 
 impl Running {
     pub(super) async fn observe(&mut self, duty: &Duty, version: Version) -> Next {
@@ -41,9 +40,11 @@ async fn sample(
     soak: Duration,
     interval: Duration,
 ) -> Observation {
-    let (begun, failures_before) = (Instant::now(), newest.borrow().probe_failures);
+    let failures_before = newest.borrow().probe_failures;
     let mut sums: BTreeMap<Kind, (u64, u64)> = BTreeMap::new();
-    while begun.elapsed() < soak {
+    // Counted, not timed: while the agent is frozen, nobody watches the canary.
+    let checks = soak.div_duration_f32(interval).ceil() as u64;
+    for _ in 0..checks {
         tokio::time::sleep(interval).await;
         for (kind, value) in &newest.borrow().means {
             let (sum, count) = sums.entry(*kind).or_default();
@@ -51,7 +52,6 @@ async fn sample(
         }
     }
     // A database that is down at the end has failed every check, whatever was counted.
-    let checks = soak.div_duration_f32(interval).ceil() as u64;
     let failures_min = if database.ledger().await.is_ok() { 0 } else { checks };
     Observation {
         means: sums.into_iter().map(|(kind, (sum, count))| (kind, sum / count)).collect(),
