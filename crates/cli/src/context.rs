@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::output::Output;
 use lockstep_client::{Client, Options, PageRequest, view};
 use lockstep_core::{RequestId, Timestamp};
+use lockstep_proto::limits::{CALL_TIMEOUT, RETRY_TIMEOUT};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
@@ -65,16 +66,19 @@ impl Context {
         self.connect(self.options()?).await
     }
 
-    /// A client for watching: `--timeout` is how long to wait, not how long to look for an agent.
+    /// A client for waiting. A short `--timeout` does not cut an agent's answer short, and a long one does not hide an outage.
     pub(crate) async fn watching_client(&self) -> Result<Client, Failure> {
-        let defaults = Options::new(Vec::<String>::new());
-        let options = self.options()?;
-        self.connect(Options {
-            retry_timeout: defaults.retry_timeout,
-            call_timeout: defaults.call_timeout,
-            ..options
-        })
-        .await
+        self.client_that_retries(self.global.timeout.map_or(RETRY_TIMEOUT, |timeout| timeout.min(RETRY_TIMEOUT)))
+            .await
+    }
+
+    /// A client for the last question after `--timeout` has passed: it asks no agent twice.
+    pub(crate) async fn last_client(&self) -> Result<Client, Failure> {
+        self.client_that_retries(Duration::ZERO).await
+    }
+
+    async fn client_that_retries(&self, retry_timeout: Duration) -> Result<Client, Failure> {
+        self.connect(Options { retry_timeout, call_timeout: CALL_TIMEOUT, ..self.options()? }).await
     }
 
     async fn connect(&self, options: Options) -> Result<Client, Failure> {

@@ -20,8 +20,10 @@ pub(crate) struct Call {
     pub(crate) request_id: Option<String>,
     /// How long one attempt may take.
     pub(crate) timeout: Duration,
-    /// No attempt begins later.
+    /// No attempt begins later, apart from the first `attempts_min`.
     pub(crate) give_up_at: Instant,
+    /// Attempts that are made however late it is, so that an agent that hangs cannot use up the time for the others.
+    pub(crate) attempts_min: usize,
 }
 
 /// A success, with the times from which a lease may be counted.
@@ -107,7 +109,7 @@ impl<'a> Attempts<'a> {
         }
         self.may_have_happened |= problem.outcome() == Outcome::Unknown;
         let pause = self.pause(agent, &problem);
-        if Instant::now() + pause >= self.call.give_up_at {
+        if self.count as usize >= self.call.attempts_min && Instant::now() + pause >= self.call.give_up_at {
             return Err(self.error(problem, self.may_have_happened));
         }
         tracing::debug!(operation = self.call.operation, agent = agent.address, %problem, ?pause, "call failed; repeating it");

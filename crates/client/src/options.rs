@@ -26,7 +26,8 @@ pub struct Options {
     pub connect_timeout: Duration,
     /// How long one attempt of a call may take.
     pub call_timeout: Duration,
-    /// How long a call with all its attempts may take, and how long a watch tries to resume.
+    /// How long a call with all its attempts may take, and how long a watch tries to resume. A call asks up to three endpoints
+    /// even if that takes longer.
     pub retry_timeout: Duration,
 }
 

@@ -59,6 +59,16 @@ async fn agent_that_hangs_is_passed_over() {
 }
 
 #[tokio::test]
+async fn agents_that_hang_cannot_use_up_the_time_for_the_others() {
+    let (first, second, agent) = (Fake::start().await, Fake::start().await, Fake::start().await);
+    first.silence("submit_change");
+    second.refuse("submit_change", status::no_quorum("cut off"));
+    let (call_timeout, retry_timeout) = (Duration::from_secs(1), Duration::ZERO);
+    let options = Options { call_timeout, retry_timeout, ..options(&[&first, &second, &agent]) };
+    Client::connect(options).await.unwrap().submit(spec()).await.unwrap();
+}
+
+#[tokio::test]
 async fn leader_hint_is_followed_and_remembered() {
     let (follower, bystander, leader) = (Fake::start().await, Fake::start().await, Fake::start().await);
     follower.refuse("submit_change", status::not_leader(Some(&leader.address())));

@@ -24,6 +24,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      # A step that needs approval before the deployment waits here; its log names the command.
       - name: Apply the migrations
         env:
           LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_OPERATOR_TOKEN }}
@@ -34,6 +35,7 @@ jobs:
       # Your own deployment. It must return only when the rollout is complete.
       - name: Deploy
         run: ./deploy.sh
+      # Unless each release has a database user of its own, a rename then waits for `lockstep release retire`: see the guide.
       - name: Record the release
         env:
           LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_OPERATOR_TOKEN }}

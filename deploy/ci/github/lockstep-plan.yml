@@ -28,7 +28,7 @@ jobs:
           LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_VIEWER_TOKEN }}
         # Keep only the `lockstep` command, and a plan that needs a decision (8) fails the check too.
         run: |
-          lockstep change plan migrations/ --format markdown --detailed-exit-code --timeout 30s > "$RUNNER_TEMP/plan.md" || {
+          lockstep change plan migrations/ --until-usable --format markdown --detailed-exit-code --timeout 30s > "$RUNNER_TEMP/plan.md" || {
             code=$?
             [ "$code" = 8 ] || exit "$code"
             echo "::warning::The schema plan needs a decision: read its comment."

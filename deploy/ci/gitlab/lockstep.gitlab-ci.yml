@@ -15,7 +15,7 @@ lockstep-plan:
     LOCKSTEP_TOKEN: $LOCKSTEP_VIEWER_TOKEN
   script:
     - code=0
-    - lockstep change plan migrations/ --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
+    - lockstep change plan migrations/ --until-usable --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
     - sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" plan.md
     - exit "$code"
   # A plan that needs a decision is a warning. Remove this, and it fails the pipeline.
@@ -36,10 +36,12 @@ lockstep-deploy:
     LOCKSTEP_TOKEN: $LOCKSTEP_OPERATOR_TOKEN
   script:
     - lockstep release add "$APP" "$CI_COMMIT_SHA" --migrations migrations/
+    # A step that needs approval before the deployment waits here; its log names the command.
     - lockstep change apply migrations/ --until-usable --yes --timeout 5h
     - lockstep release check "$APP" "$CI_COMMIT_SHA" --wait --hold 30m --timeout 10m
     # Your own deployment. It must return only when the rollout is complete.
     - env -u LOCKSTEP_TOKEN -u LOCKSTEP_OPERATOR_TOKEN ./deploy.sh
+    # Unless each release has a database user of its own, a rename then waits for `lockstep release retire`: see the guide.
     - lockstep release deployed "$APP" "$CI_COMMIT_SHA"
 
 # Optional: red until every migration has settled. A rename takes days, so no job waits for it: retry this one, or add a schedule.

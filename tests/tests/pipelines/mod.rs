@@ -5,6 +5,7 @@ mod runner;
 
 use lockstep_core::Engine;
 use lockstep_core::command::Role;
+use lockstep_tests::agent::{ADMIN_TOKEN, program};
 use lockstep_tests::cluster::{Cluster, node};
 use runner::{Outcome, Platform, Runner};
 use std::fs;
@@ -17,6 +18,44 @@ async fn github_plans_deploys_and_stays_red_until_a_rename_has_settled() {
 #[tokio::test(flavor = "multi_thread")]
 async fn gitlab_plans_deploys_and_stays_red_until_a_rename_has_settled() {
     story(Platform::GitLab).await;
+}
+
+#[tokio::test]
+async fn each_key_has_a_comment_of_its_own() {
+    let runner = Runner::new(Platform::GitHub, [].into());
+    for (key, text) in [("eu/2", "a"), ("eu", "b"), ("", "c"), ("eu", "d"), ("", "e")] {
+        assert_eq!(runner.comment(key, &format!("<!-- lockstep-plan: safe -->\n{text}")).await, 0);
+    }
+    assert_eq!(runner.comment("a --> @all", "<!-- lockstep-plan: safe -->").await, 2);
+    let endings: String = runner.forge.comments().iter().filter_map(|comment| comment.chars().last()).collect();
+    assert_eq!(endings, "ade");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn jobs_pass_over_a_frozen_agent_and_never_take_an_outage_for_a_wait() {
+    let mut cluster = Cluster::start(Engine::Sqlite, 3).await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("0001_nick.sql");
+    fs::write(&file, "ALTER TABLE users ADD COLUMN nick text;").unwrap();
+    let file = file.to_str().unwrap();
+    let (code, said) = cluster.program(&["change", "apply", file, "--yes", "--no-rehearsal"]).await;
+    assert_eq!(code, Some(0), "{said}");
+
+    // Accepts connections and never answers, like a stopped process.
+    let frozen = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let endpoints = format!("{},{}", frozen.local_addr().unwrap(), cluster.agent(&node(1)).client_address);
+    let run = async |arguments: &[&str]| {
+        let mut command = tokio::process::Command::new(program().unwrap());
+        command.env("LOCKSTEP_ENDPOINTS", &endpoints).env("LOCKSTEP_TOKEN", ADMIN_TOKEN).args(arguments);
+        command.kill_on_drop(true).status().await.unwrap().code()
+    };
+    let (wait, plan) = (["change", "wait", "0001_nick", "--timeout", "1s"], ["change", "plan", file]);
+    let unknown = ["change", "watch", "0002_unknown", "--timeout", "1s"];
+    assert_eq!(tokio::join!(run(&wait), run(&plan), run(&unknown)), (Some(0), Some(0), Some(1)));
+
+    (1..=3).for_each(|number| cluster.kill(&node(number)));
+    let (code, said) = cluster.program(&wait).await;
+    assert_eq!(code, Some(5), "{said}");
 }
 
 const MIGRATION: &str = "migrations/0002_email.sql";
@@ -48,6 +87,15 @@ async fn story(platform: Platform) {
     let deployments = fs::read_to_string(runner.path("deployments")).unwrap();
     assert_eq!(deployments, "deployed\ndeployed\n", "not after a refusal, and without Lockstep's token");
     review(&runner, rename, Outcome::Passed, "No schema changes").await;
+
+    runner.write("migrations/0003_index.sql", "CREATE INDEX by_email ON users (email);");
+    review(&runner, rename, Outcome::Failed(4), "Blocked: this cannot be submitted yet").await;
+    for file in ["migrations/0003_index.sql", MIGRATION] {
+        fs::remove_file(runner.path(file)).unwrap();
+    }
+    assert_eq!(runner.run("plan").await, Outcome::Warning, "as after `git revert`");
+    assert!(runner.forge.comments()[0].contains("lockstep change rollback 0002_email"));
+    runner.write(MIGRATION, rename);
 
     runner.timeout = Some("500ms");
     assert_eq!(runner.run("settled").await, Outcome::Failed(3));

@@ -69,6 +69,15 @@ impl Runner {
         }
     }
 
+    /// Posts a plan under a key, as a job for one of several folders would. Returns the exit code.
+    pub(super) async fn comment(&self, key: &str, plan: &str) -> i32 {
+        self.write("plan.md", plan);
+        let mut command = self.shell(r#"sh ci/lockstep-comment.sh github 7 plan.md "$KEY""#);
+        command.env("GITHUB_API_URL", &self.forge.url).env("GITHUB_REPOSITORY", "team/shop");
+        command.env("COMMENT_TOKEN", TOKEN).env("KEY", key);
+        finish(command).await.0
+    }
+
     async fn on_github(&self, job: &Value) -> Outcome {
         let mut outcome = Outcome::Passed;
         for step in job["steps"].as_array().unwrap() {

@@ -91,7 +91,7 @@ impl Follow<'_> {
                     None => return Err(self.ended()),
                 },
                 _ = redraw.tick() => newest.iter().for_each(|view| screen.show(&Snapshot::of(view, now()))),
-                () = context.timed_out() => return Ok(self.out_of_time(context, newest.as_ref(), screen)),
+                () = context.timed_out() => return self.out_of_time(context, screen).await,
                 _ = &mut interrupted => return Ok(self.detach(context, screen)),
             }
         }
@@ -123,17 +123,25 @@ impl Follow<'_> {
             Verdict::Missed => Exit::Failed,
         };
         screen.clear();
-        context.output.say(&snapshot::ending(view));
+        context.output.say(&snapshot::ending(view, self.target));
         Some(exit)
     }
 
-    fn out_of_time(&self, context: &Context, newest: Option<&Change>, screen: &mut Screen) -> Exit {
+    /// Asks once more: a silent watch may mean that nothing has happened, or that its agent cannot answer.
+    async fn out_of_time(&self, context: &Context, screen: &mut Screen) -> Result<Exit, Failure> {
         screen.clear();
-        let is_blocked = newest.is_some_and(|view| view.gate.as_ref().is_some_and(|gate| gate.is_blocked));
-        let state = newest.map(|view| format!(": {}", Snapshot::of(view, now()).dated_headline(now())));
-        talk(&format!("not yet {}: {}{}", self.target, self.name, state.unwrap_or_default()));
+        let mut view = context.last_client().await?.change(self.name).await.map_err(|error| self.lost(error))?;
+        if self.target.verdict(&view) != Verdict::Open {
+            self.print(context, &view)?;
+        }
+        view.gate = view.gate.map(|gate| gate.by_clock(now()));
+        if let Some(exit) = self.judge(context, &view, screen) {
+            return Ok(exit);
+        }
+        let snapshot = Snapshot::of(&view, now());
+        talk(&format!("not yet {}: {}: {}", self.target, self.name, snapshot.dated_headline(now())));
         context.output.say(&format!("hint: lockstep change show {} says whom it waits for", self.name));
-        if is_blocked { Exit::Blocked } else { Exit::NotYet }
+        Ok(if snapshot.is_blocked { Exit::Blocked } else { Exit::NotYet })
     }
 
     fn detach(&self, context: &Context, screen: &mut Screen) -> Exit {

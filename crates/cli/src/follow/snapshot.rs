@@ -1,5 +1,6 @@
 //! How far a change is, in the few lines that a person follows. Pure.
 
+use super::{Target, Verdict};
 use crate::render::{time, who};
 use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
@@ -169,8 +170,9 @@ fn left(view: &Change) -> String {
     }
 }
 
-/// What the end of a change means, in one line.
-pub(crate) fn ending(view: &Change) -> String {
+/// Why the wait for `target` has ended, in one line.
+pub(crate) fn ending(view: &Change, target: Target) -> String {
+    let is_reached = |state: Target| target == state && target.verdict(view) == Verdict::Reached;
     let name = &view.change.name;
     let total = view.change.planned().count();
     let reverted = view.change.steps.iter().find_map(|record| match &record.status {
@@ -179,6 +181,9 @@ pub(crate) fn ending(view: &Change) -> String {
     });
     match view.status {
         Status::Settled => format!("{name} settled: {total} of {total} steps, on every node and every client"),
+        Status::Reverted | Status::Cancelled if is_reached(Target::RolledBack) => {
+            format!("{name} has ended, and none of its steps is in effect")
+        }
         Status::Reverted => {
             let reason = reverted.unwrap_or_else(|| "a step was reverted".to_owned());
             format!("{name} failed: {reason}; {}", left(view))
@@ -196,6 +201,9 @@ pub(crate) fn ending(view: &Change) -> String {
                 lockstep_proto::view::duration(view.change.retention_ms),
                 if needs_approval { &approval } else { "" }
             )
+        }
+        _ if is_reached(Target::Usable) => {
+            format!("{name} is usable: a release that needs it can start, and its remaining steps follow later")
         }
         _ => format!("{name}: {}", view.status.name().replace('_', " ")),
     }

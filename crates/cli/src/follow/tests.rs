@@ -112,8 +112,23 @@ fn endings_say_what_became_of_it() {
              --reason ... reverts them)",
         ),
     ] {
-        assert_eq!(ending(&view), expected);
+        assert_eq!(ending(&view, Target::Settled), expected);
     }
+}
+
+#[test]
+fn an_ending_names_the_state_that_was_waited_for() {
+    let mut view = reverted_view();
+    view.change.steps[0].status = StepStatus::Cancelled;
+    assert_eq!(
+        ending(&view, Target::RolledBack),
+        "0042_users_email has ended, and none of its steps is in effect"
+    );
+    let mut view = change_view();
+    for record in &mut view.change.steps[..5] {
+        record.status = StepStatus::Settled { version: Version(7), at: sample::NOW };
+    }
+    assert!(ending(&view, Target::Usable).starts_with("0042_users_email is usable: "));
 }
 
 #[test]

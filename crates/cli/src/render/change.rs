@@ -12,6 +12,9 @@ use lockstep_proto::view::{Change, ChangeSummary};
 /// Characters of a statement that a table has room for; all of it is in `-o json`.
 const STATEMENT_CHARS_MAX: usize = 120;
 
+/// In a narrower terminal, statements and costs would be broken within words: they go below the table.
+const WIDE_COLUMNS_MIN: u16 = 180;
+
 /// One change: what it is, how far, what it waits for.
 pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
     let mut parts = vec![summary(view, look, now), String::new(), steps(view, look)];
@@ -48,6 +51,7 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
         ("id", change.id.to_string()),
         ("status", look.paint(tone(view.status), &words(view.status, change.is_held()))),
     ];
+    lines.extend(causes(view));
     if !change.description.is_empty() {
         lines.push(("what", change.description.clone()));
     }
@@ -69,14 +73,36 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
             format!("by {} ({name}), {} ago: {}", hold.by, time::age(hold.at, now), hold.reason),
         ));
     }
-    if let Some(stage @ Stage::Reverting { reason, .. }) = view.in_flight.as_ref().map(|flight| &flight.stage) {
-        lines.push((stage.name(), reason.to_string()));
-    }
     if let Some(now) = what_now(view) {
         lines.push(("what now", now));
+        if change.source.is_some() && change.left_to_undo().next().is_none() {
+            lines.push(("or", replace_file(change)));
+        }
     }
     lines.push(("as of", format!("log index {}", view.revision)));
     facts(&lines, look)
+}
+
+/// Why steps were reverted, or are being reverted; the newest first.
+fn causes(view: &Change) -> Vec<(&'static str, String)> {
+    let mut causes = Vec::new();
+    if let Some(stage @ Stage::Reverting { reason, .. }) = view.in_flight.as_ref().map(|flight| &flight.stage) {
+        causes.push((stage.name(), reason.to_string()));
+    }
+    for (index, record) in view.change.steps.iter().enumerate().rev() {
+        if let StepStatus::Reverted { reason, .. } = &record.status {
+            let is_current = causes.is_empty() && matches!(view.status, Status::Reverted | Status::Cancelled);
+            let text = format!("step {} ({}): {reason}", index + 1, record.step.name);
+            causes.push((if is_current { "cause" } else { "earlier" }, text));
+        }
+    }
+    causes
+}
+
+/// The way on from a change that failed because of its SQL: its name stays taken.
+pub(crate) fn replace_file(change: &lockstep_core::change::Change) -> String {
+    let rollback = if change.is_in_effect() { "roll it back, " } else { "" };
+    format!("if its SQL is at fault: {rollback}delete its file, and add the corrected SQL under a new name")
 }
 
 /// What can be done about a change that failed.
@@ -103,7 +129,10 @@ fn what_now(view: &Change) -> Option<String> {
 
 fn steps(view: &Change, look: Look) -> String {
     let stage = view.in_flight.as_ref().map(|flight| flight.stage.name());
-    let mut table = look.table(&["#", "PHASE", "STEP", "VERSION", "STATE", "WHAT RUNS", "COST"]);
+    let is_narrow = look.width.is_some_and(|width| width < WIDE_COLUMNS_MIN);
+    let columns = if is_narrow { 5 } else { 7 };
+    let mut table = look.table(&["#", "PHASE", "STEP", "VERSION", "STATE", "WHAT RUNS", "COST"][..columns]);
+    let mut below = String::new();
     for (index, record) in view.change.steps.iter().enumerate() {
         let (tone, state) = step::status(record, stage);
         let title = match (record.rollback_of, record.retry_of) {
@@ -111,17 +140,31 @@ fn steps(view: &Change, look: Look) -> String {
             (None, Some(failed)) => format!("{} (step {} again)", record.step.name, failed + 1),
             (None, None) => record.step.name.clone(),
         };
-        table.add_row([
+        let runs = text::cut_lines(&step::forward(&record.step), STATEMENT_CHARS_MAX);
+        if is_narrow {
+            below.push_str(&details(index + 1, &runs, record, look));
+        }
+        let cells = [
             cell(Tone::Faint, index + 1),
             cell(Tone::Plain, record.step.phase),
             cell(Tone::Strong, title),
             cell(Tone::Plain, step::version(record)),
             cell(tone, state),
-            cell(Tone::Plain, text::cut_lines(&step::forward(&record.step), STATEMENT_CHARS_MAX)),
+            cell(Tone::Plain, runs),
             cell(Tone::Faint, cost(record)),
-        ]);
+        ];
+        table.add_row(cells[..columns].to_vec());
     }
-    finish(table)
+    finish(table) + &below
+}
+
+/// What a step runs and what it cost, as a paragraph below the table.
+fn details(number: usize, runs: &str, record: &StepRecord, look: Look) -> String {
+    let has_cost = !record.measurements.is_empty() || record.step.prediction.is_some();
+    let cost = if has_cost { format!("cost: {}", cost(record)) } else { String::new() };
+    let lines = runs.lines().chain(cost.lines()).map(|line| text::hanging("   ", line, look.width));
+    let title = format!("\n\n{number}. {}", look.paint(Tone::Strong, &record.step.name));
+    std::iter::once(title).chain(lines).collect::<Vec<_>>().join("\n")
 }
 
 /// What an approval may let run, up to the end of the change, and what a rollback would: nothing of it is cut.

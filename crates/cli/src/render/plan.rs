@@ -4,7 +4,7 @@ use super::look::{Look, Tone};
 use super::text::{count, cut_lines, hanging, one_line};
 use super::{impact, step, time};
 use crate::engine_version;
-use crate::view::{Basis, ClusterCheck, Plan, Rehearsal};
+use crate::view::{Basis, ClusterCheck, Conflict, Plan, Rehearsal, is_prevented};
 use lockstep_core::Step;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::limits::{Limits, Table};
@@ -26,6 +26,10 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
     let change = &plan.planned.change;
     let engine = engine(plan);
     let mut parts = vec![format!("{} ({engine}, from {})", look.paint(Tone::Strong, &change.name), plan.file)];
+    let conflicts = plan.cluster.iter().flat_map(|check| &check.conflict);
+    parts.extend(conflicts.map(|other| look.paint(Tone::Care, &conflict(other))));
+    let unreached = plan.not_joined().iter().map(|warning| format!("a database has not joined: {warning}"));
+    parts.extend(unreached.map(|text| look.paint(Tone::Care, &text)));
     if !change.description.is_empty() {
         parts.push(change.description.clone());
     }
@@ -62,7 +66,7 @@ pub(super) fn engine(plan: &Plan) -> String {
 fn as_written(statement: &Explained, look: Look) -> String {
     let place = look.paint(Tone::Faint, &format!("line {}", statement.line));
     let sql = hanging(&format!("  {place}: "), &one_line(&statement.sql), look.width);
-    let (tone, effect) = impact::as_written(statement.as_written.as_ref());
+    let (tone, effect) = effect(statement);
     format!("{sql}\n{}", look.paint(tone, &hanging("      ", &effect, look.width)))
 }
 
@@ -124,14 +128,34 @@ fn lines(note: &Note) -> String {
 const LABEL_BLANK: &str = "                 ";
 
 fn hazards(plan: &Plan, look: Look) -> Vec<String> {
-    let of = |statement: &Explained| {
-        let line = statement.line;
-        statement.hazards.iter().map(move |hazard| (line, hazard.clone())).collect::<Vec<_>>()
-    };
-    let hazards = plan.planned.statements.iter().flat_map(of);
+    let reverts = plan
+        .reverts_by_hand
+        .iter()
+        .map(|revert| (revert.line, format!("{REVERT_BY_HAND}: {}", one_line(&revert.sql))));
+    let hazards = reverts.chain(plan.hazards().map(|(line, hazard)| (line, hazard.to_owned())));
     hazards
         .map(|(line, hazard)| look.paint(Tone::Care, &hanging(&format!("  line {line}: "), &hazard, look.width)))
         .collect()
+}
+
+pub(super) const REVERT_BY_HAND: &str =
+    "a failure or a rollback runs this revert, which Lockstep has not analysed";
+
+/// What a statement would have done without Lockstep.
+pub(super) fn effect(statement: &Explained) -> (Tone, String) {
+    let (tone, locks) = impact::as_written(statement.as_written.as_ref());
+    let prevented = statement.hazards.iter().filter(|hazard| is_prevented(hazard)).cloned();
+    (tone, std::iter::once(locks).chain(prevented).collect::<Vec<_>>().join("; "))
+}
+
+/// What another change of the same objects means for a plan.
+pub(super) fn conflict(Conflict { change, object, gives_way, .. }: &Conflict) -> String {
+    match gives_way {
+        true => {
+            format!("the hidden copy that change {change} keeps is dropped first, because both touch {object}")
+        }
+        false => format!("cannot be submitted yet: change {change} also touches {object}"),
+    }
 }
 
 fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
@@ -262,14 +286,8 @@ fn fit(plan: &Plan, check: &ClusterCheck, look: Look) -> String {
         let text = format!("does not fit: the name {} is taken in cluster {}", change.name, check.cluster_id);
         return look.paint(Tone::Bad, &text);
     }
-    if let Some(conflict) = &check.conflict {
-        let text = format!(
-            "cannot be submitted yet: change {} also touches {}, so that this plan would be outdated; first: {}",
-            conflict.change,
-            conflict.object,
-            conflict.remedy()
-        );
-        return look.paint(Tone::Care, &text);
+    if check.conflict.is_some() {
+        return look.paint(Tone::Care, "this plan may differ once the other change has ended");
     }
     let behind = match &check.queued_behind[..] {
         [] => "it would wait for no other change".to_owned(),

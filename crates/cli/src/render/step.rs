@@ -65,7 +65,7 @@ pub(crate) fn status(record: &StepRecord, stage: Option<&str>) -> (Tone, String)
         StepStatus::AwaitingApproval { .. } => (Tone::Care, "awaiting approval".to_owned()),
         StepStatus::InFlight { .. } => (Tone::Care, stage.unwrap_or("in flight").to_owned()),
         StepStatus::Settled { at, .. } => (Tone::Good, format!("settled {}", time::point(*at))),
-        StepStatus::Reverted { at, reason, .. } => (Tone::Bad, format!("reverted {}: {reason}", time::point(*at))),
+        StepStatus::Reverted { at, .. } => (Tone::Bad, format!("reverted {}", time::point(*at))),
         StepStatus::Accepted { at, by, reason, .. } => {
             (Tone::Care, format!("accepted as it is {} by {by}: {reason}", time::point(*at)))
         }

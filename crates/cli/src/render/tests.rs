@@ -333,3 +333,20 @@ fn an_audit_trail() {
     ];
     insta::assert_snapshot!("audit", audit(&records, Look::PLAIN));
 }
+
+#[test]
+fn a_failed_change_starts_with_its_cause_and_fits_a_terminal() {
+    let text = change(&reverted_view(), Look { has_colour: false, width: Some(100) }, NOW);
+    assert_eq!(text.lines().nth(3), Some("cause      step 2 (fill email): failed on shard-b: disk full"));
+    let (_, steps) = text.split_once("\n\n").unwrap();
+    assert!(steps.lines().all(|line| line.chars().count() <= 100), "{text}");
+    assert!(steps.contains("ALTER TABLE users ADD COLUMN email TEXT"), "{text}");
+}
+
+#[test]
+fn a_plan_that_cannot_be_submitted_says_so_first() {
+    let mut blocked = sample::safe_plan();
+    blocked.cluster.as_mut().unwrap().conflict = Some(sample::conflict());
+    let text = plan(&blocked, Detail::Short, Look::PLAIN);
+    assert!(text.lines().nth(1).unwrap().starts_with("cannot be submitted yet"), "{text}");
+}

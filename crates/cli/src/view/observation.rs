@@ -1,6 +1,6 @@
 //! What all agents that could be asked say about the cluster, and how far that can be trusted.
 
-use super::findings;
+use super::{findings, why};
 use lockstep_core::{LogIndex, Timestamp};
 use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, RaftRole, Warning};
 use serde::Serialize;
@@ -77,7 +77,7 @@ impl Observation {
     /// What the answers say together; `None` when nobody answered.
     pub(crate) fn status(&self) -> Option<Status> {
         let (best, status) = self.answered().max_by_key(|(_, status)| trust(status))?;
-        Some(Status {
+        let status = Status {
             asked_at: self.asked_at,
             freshness: self.freshness(status),
             quorum_problem: self.quorum_problem.clone(),
@@ -85,7 +85,8 @@ impl Observation {
             status: status.clone(),
             agents: self.answers.iter().map(Agent::of).collect(),
             findings: findings::compare(status, &self.answered().map(|(_, status)| status).collect::<Vec<_>>()),
-        })
+        };
+        Some(if status.freshness == Freshness::Stale { status.without_remedies() } else { status })
     }
 
     /// The proof that there is a quorum counts for more than what an agent says of it: that may be seconds old.
@@ -124,7 +125,21 @@ impl Agent {
     }
 }
 
+/// What a view that may be out of date advises instead of a remedy.
+const STALE_REMEDY: &str = "this may be out of date: look again once a majority answers";
+
 impl Status {
+    /// For a view that may be out of date: the nodes that it would remove may be the healthy majority. Advice on machines and networks stays.
+    pub(crate) fn without_remedies(mut self) -> Self {
+        let blockers = self.status.gates.iter_mut().flat_map(|gate| &mut gate.gate.blockers);
+        let warnings = self.status.warnings.iter_mut();
+        let warnings = warnings.filter(|warning| why::needs_attention(warning));
+        let remedies =
+            blockers.map(|blocker| &mut blocker.remedy).chain(warnings.map(|warning| &mut warning.remedy));
+        remedies.for_each(|remedy| STALE_REMEDY.clone_into(remedy));
+        self
+    }
+
     /// Name of the agent that answered.
     pub(crate) fn answered_by_agent(&self) -> &str {
         this_name(&self.status).unwrap_or("an agent that is no member any more")

@@ -4,6 +4,7 @@ use lockstep_core::rehearsal::Problem;
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::draft::{Lock, Stall};
 use lockstep_planner::plan::Note;
+use lockstep_planner::script;
 use serde::Serialize;
 
 /// A change that can be planned.
@@ -18,6 +19,9 @@ pub(crate) struct Plan {
     pub(crate) approvals: Vec<String>,
     /// Names of the steps that nothing undoes.
     pub(crate) irreversible: Vec<String>,
+    /// Reverts that the file gives for its statements.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) reverts_by_hand: Vec<RevertByHand>,
     /// What was known of the database.
     pub(crate) basis: Basis,
     /// The major version of the engine for which it is planned; `None` for steps that were written by hand.
@@ -85,6 +89,9 @@ pub(crate) struct ClusterCheck {
     pub(crate) conflict: Option<Conflict>,
     /// The releases and unknown connections that one of its steps will wait for.
     pub(crate) waits_for: Vec<String>,
+    /// Warnings about databases that are configured but have not joined: the change does not reach them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) not_joined: Vec<String>,
 }
 
 /// Two changes that have to do with one object.
@@ -98,21 +105,55 @@ pub(crate) struct Conflict {
     pub(crate) has_begun: bool,
     /// True when it was cancelled or failed half-way.
     pub(crate) has_stopped: bool,
+    /// True when it only keeps a hidden copy, which `change apply` drops to make room.
+    pub(crate) gives_way: bool,
 }
 
-impl Conflict {
-    /// What to do first.
-    pub(crate) fn remedy(&self) -> String {
-        match self.has_stopped {
-            true => {
-                format!("lockstep change rollback {0} --reason ..., or: lockstep change retry {0}", self.change)
-            }
-            false => format!("lockstep change wait {} --for settled", self.change),
-        }
+/// A `-- lockstep: revert` directive: SQL that nobody has analysed, and that a failure runs without asking.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct RevertByHand {
+    /// Of the statement that it reverts.
+    pub(crate) line: usize,
+    /// As written.
+    pub(crate) sql: String,
+}
+
+impl RevertByHand {
+    /// Those of a file that was planned, and so can be read.
+    pub(crate) fn all(engine: Engine, text: &str) -> Vec<Self> {
+        let statements = script::parse(engine, text).into_iter().flat_map(|script| script.statements);
+        statements
+            .flat_map(|statement| {
+                statement.reverts().into_iter().map(move |sql| Self { line: statement.line, sql })
+            })
+            .collect()
     }
 }
 
+/// True for a note on what a statement would have broken without Lockstep. The planner lists these among the hazards.
+pub(crate) fn is_prevented(hazard: &str) -> bool {
+    hazard.starts_with("as written ")
+}
+
 impl Plan {
+    /// What can go wrong in spite of Lockstep, each with the line of its statement.
+    pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &str)> {
+        let statements = self.planned.statements.iter();
+        statements
+            .flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard.as_str())))
+            .filter(|(_, hazard)| !is_prevented(hazard))
+    }
+
+    /// Warnings about the databases that it would not reach.
+    pub(crate) fn not_joined(&self) -> &[String] {
+        self.cluster.as_ref().map_or(&[], |check| &check.not_joined)
+    }
+
+    /// The conflict that keeps it from being submitted.
+    pub(crate) fn conflict(&self) -> Option<&Conflict> {
+        self.cluster.as_ref()?.conflict.as_ref().filter(|conflict| !conflict.gives_way)
+    }
+
     /// True when the change would stop half-way.
     pub(crate) fn fails(&self) -> bool {
         matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
@@ -134,6 +175,7 @@ impl Plan {
         Self {
             approvals: named(|step| step.needs_approval),
             irreversible: named(|step| step.revert.is_none()),
+            reverts_by_hand: Vec::new(),
             basis: Basis::ByHand,
             engine_version: None,
             rehearsal: None,

@@ -15,32 +15,43 @@ pub(crate) enum Concern {
     Irreversible(usize),
     /// Nobody has analysed steps that were written by hand.
     WrittenByHand,
+    /// So many reverts were written by hand.
+    RevertsByHand(usize),
     /// The rehearsal ended with another schema than expected.
     RehearsalDiffers,
-    /// An unfinished change touches the same objects.
-    Conflict,
+    /// Another change's hidden copy is dropped early to make room.
+    DropsHiddenCopy,
     /// The new release cannot start while the old one runs.
     GapBetweenReleases,
+    /// A configured database has not joined, and would not get the change.
+    NotJoined,
+    /// The folder has no file for so many unfinished changes.
+    MissingFiles(usize),
 }
 
-/// The concerns of all plans together. None: they are safe.
-pub(crate) fn concerns(plans: &[Plan]) -> Vec<Concern> {
+/// The concerns of all plans together. None: they are safe. `missing`: unfinished changes that their folder has no file for.
+pub(crate) fn concerns(plans: &[Plan], missing: &[String]) -> Vec<Concern> {
     let counted = |concern: fn(usize) -> Concern, count: fn(&Plan) -> usize| {
         Some(plans.iter().map(count).sum()).filter(|sum| *sum > 0).map(concern)
     };
     let found = |concern: Concern, is_found: fn(&Plan) -> bool| plans.iter().any(is_found).then_some(concern);
     let concerns = [
-        counted(Concern::Hazards, |plan| plan.planned.statements.iter().map(|one| one.hazards.len()).sum()),
+        counted(Concern::Hazards, |plan| plan.hazards().count()),
         counted(Concern::LongLocks, |plan| plan.long_locks().count()),
         counted(Concern::Approvals, |plan| plan.approvals.len()),
         counted(Concern::Irreversible, |plan| plan.irreversible.len()),
         found(Concern::WrittenByHand, |plan| plan.basis == Basis::ByHand),
+        counted(Concern::RevertsByHand, |plan| plan.reverts_by_hand.len()),
         found(
             Concern::RehearsalDiffers,
             |plan| matches!(&plan.rehearsal, Some(Rehearsal::Done { problems }) if !problems.is_empty()),
         ),
-        found(Concern::Conflict, |plan| plan.cluster.as_ref().is_some_and(|check| check.conflict.is_some())),
+        found(Concern::DropsHiddenCopy, |plan| {
+            plan.cluster.iter().flat_map(|check| &check.conflict).any(|conflict| conflict.gives_way)
+        }),
         found(Concern::GapBetweenReleases, |plan| plan.planned.change.step_between_releases().is_some()),
+        found(Concern::NotJoined, |plan| !plan.not_joined().is_empty()),
+        (!missing.is_empty()).then_some(Concern::MissingFiles(missing.len())),
     ];
     concerns.into_iter().flatten().collect()
 }
@@ -56,7 +67,7 @@ mod tests {
     fn check(edit: impl FnOnce(&mut Plan), expected: &[Concern]) {
         let mut plan = sample::safe_plan();
         edit(&mut plan);
-        assert_eq!(concerns(&[sample::safe_plan(), plan]), expected);
+        assert_eq!(concerns(&[sample::safe_plan(), plan], &[]), expected);
     }
 
     #[test]
@@ -77,11 +88,12 @@ mod tests {
         }
         check(|plan| plan.approvals.push("drop".to_owned()), &[Concern::Approvals(1)]);
         check(|plan| plan.irreversible.push("drop".to_owned()), &[Concern::Irreversible(1)]);
+        check(|plan| plan.cluster.as_mut().unwrap().not_joined.push("c".to_owned()), &[Concern::NotJoined]);
         check(|plan| plan.basis = Basis::ByHand, &[Concern::WrittenByHand]);
         let problems = vec![Problem::LeavesTraces { differences: Vec::new() }];
         check(|plan| plan.rehearsal = Some(Rehearsal::Done { problems }), &[Concern::RehearsalDiffers]);
-        let conflict = Conflict { change: "a".into(), object: "b".into(), has_begun: true, has_stopped: false };
-        check(|plan| plan.cluster.as_mut().unwrap().conflict = Some(conflict), &[Concern::Conflict]);
+        let conflict = Conflict { gives_way: true, ..sample::conflict() };
+        check(|plan| plan.cluster.as_mut().unwrap().conflict = Some(conflict), &[Concern::DropsHiddenCopy]);
         check(
             |plan| plan.planned.change.steps[0].requires = ClientRequirement::Understands,
             &[Concern::GapBetweenReleases],

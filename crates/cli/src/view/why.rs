@@ -39,7 +39,7 @@ pub(crate) struct Silent {
     pub(crate) error: String,
 }
 
-fn needs_attention(warning: &Warning) -> bool {
+pub(super) fn needs_attention(warning: &Warning) -> bool {
     ["catching_up", "quarantined", "drift", "reverted", "left_behind"].contains(&warning.kind.as_str())
 }
 

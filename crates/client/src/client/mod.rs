@@ -24,6 +24,9 @@ use tokio::time::Instant;
 use tonic::Request;
 use uuid::Uuid;
 
+/// Agents that a call asks before it gives up: five voters have a majority with two of them down.
+const AGENTS_ASKED_MIN: usize = 3;
+
 /// Talks to a cluster through any of its agents. Cheap to clone; clones share connections.
 #[derive(Clone)]
 pub struct Client {
@@ -143,6 +146,7 @@ impl Client {
             request_id: None,
             timeout: self.options().call_timeout,
             give_up_at: Instant::now() + self.options().retry_timeout,
+            attempts_min: self.endpoints().len().min(AGENTS_ASKED_MIN),
         }
     }
 

@@ -88,6 +88,7 @@ impl Keeper {
             // Short enough that an agent that hangs leaves time to ask another one.
             timeout: (self.ttl / 5).min(self.client.options().call_timeout),
             give_up_at: self.shared.read(|state| state.deadline),
+            attempts_min: 1,
         };
         self.client.renew_session(self.shared.id, failures, call).await
     }

@@ -2,9 +2,10 @@
 
 use super::ground::Ground;
 use super::known::{self, Known};
+use super::obstacles::{postpone, refuse_conflicts, refuse_gap};
 use super::others::Others;
 use super::rehearse::rehearse;
-use super::{confirm, files, housekeeping, plan};
+use super::{confirm, files, housekeeping, missing, plan};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -97,8 +98,11 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     if let Some(unknown) = arguments.skip.iter().find(|name| changes.iter().all(|change| change.name != **name)) {
         return Err(Failure::usage(format!("--skip {unknown}: {} has no such change", arguments.file.display())));
     }
-    changes.retain(|change| !arguments.skip.contains(&change.name));
     let client = context.client().await?;
+    for name in missing::find(&client, std::slice::from_ref(&arguments.file), &changes).await? {
+        missing::warn(context, &name);
+    }
+    changes.retain(|change| !arguments.skip.contains(&change.name));
     loop {
         let mut others = Others::from_now_on(&client).await?;
         let applied = apply(arguments, context, &client, &changes, &mut others).await;
@@ -179,39 +183,6 @@ async fn settle(arguments: &Arguments, context: &Context, known: &Known, is_last
     follow(&known.name, if is_last { arguments.target() } else { Target::Waiting }, context).await
 }
 
-/// What another change is about to alter would not be what the plan is based on when its turn comes.
-fn refuse_conflicts(plans: &[Plan], is_urgent: bool) -> Result<(), Failure> {
-    for plan in plans {
-        let conflict = plan.cluster.as_ref().and_then(|check| check.conflict.as_ref());
-        if let Some(conflict) = conflict.filter(|conflict| conflict.has_begun || !is_urgent) {
-            let state = if conflict.has_stopped { "stopped half-way" } else { "has not settled yet" };
-            let problem = format!(
-                "{}: change {} also touches {}, and {state}",
-                plan.planned.change.name, conflict.change, conflict.object
-            );
-            return Err(Failure::new(Exit::Blocked, problem).hint(conflict.remedy()));
-        }
-    }
-    Ok(())
-}
-
-/// The new release would wait for a step that waits until the new release has replaced the old one.
-fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
-    let (change, older) = (&plan.planned.change, plan.cluster.as_ref().and_then(|check| check.waits_for.first()));
-    let Some((step, older)) = change.step_between_releases().zip(older) else { return Ok(()) };
-    let problem = format!(
-        "{} cannot become usable beside {older}: the new release needs step `{}`, which runs only after that is gone",
-        change.name, step.name
-    );
-    Err(Failure::new(Exit::Blocked, problem)
-        .hint("reorder or split the file; fill a new column with `-- lockstep: backfill`; give a new type a new name with `-- lockstep: as`")
-        .hint(format!(
-            "or, if the new release also works without that step: declare it with --understands {}, and apply with --detach",
-            change.name
-        ))
-        .hint("or stop the old release before you start the new one, and leave out --until-usable"))
-}
-
 /// Limits of flags win over those of a plan file.
 fn limit(plans: &mut [Plan], arguments: &Arguments) -> Result<(), Failure> {
     let flags = Limits {
@@ -270,11 +241,8 @@ async fn submit_all(
             let conflict = format!("{name} waits until {before} has settled, because both {shared}");
             // The older release would leave only after the new one has started.
             if arguments.until_usable && awaits_clients(&client.change(&before).await?) {
-                return Err(Failure::new(
-                    Exit::Blocked,
-                    format!("{conflict}, and {before} waits for an older release"),
-                )
-                .hint(format!("move {name} to a later release; until then, pass --skip {name}")));
+                let problem = format!("{conflict}, and {before} waits for an older release");
+                return Err(postpone(Failure::new(Exit::Blocked, problem), &name));
             }
             context.output.say(&conflict);
             let exit = housekeeping::await_end(context, client, &before, &name).await?;

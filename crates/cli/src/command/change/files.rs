@@ -14,7 +14,8 @@ pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<Change>,
     for path in paths {
         if path.is_dir() {
             let mut files = Vec::new();
-            collect(path, "", 0, &mut files)?;
+            let root = path.canonicalize().map_err(|error| unreadable(path, &error))?;
+            collect(&root, path, "", 0, &mut files)?;
             let found = source::folder(&path.display().to_string(), files);
             changes.extend(found.map_err(|error| Failure::usage(error.to_string()))?);
         } else {
@@ -41,11 +42,10 @@ fn single(path: &Path) -> Result<Change, Failure> {
 }
 
 /// The files below a folder. What no layout has is listed, to be refused by name, but not read.
-fn collect(folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> Result<(), Failure> {
-    let unreadable = |error| Failure::usage(format!("cannot read the folder {}: {error}", folder.display()));
+fn collect(root: &Path, folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> Result<(), Failure> {
     let mut entries = std::fs::read_dir(folder)
         .and_then(|entries| entries.map(|entry| entry.map(|entry| entry.path())).collect::<Result<Vec<_>, _>>())
-        .map_err(unreadable)?;
+        .map_err(|error| unreadable(folder, &error))?;
     entries.sort();
     for entry in entries {
         let name = entry.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -53,8 +53,13 @@ fn collect(folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> 
         if name.starts_with('.') {
             continue;
         }
+        // An error may quote the file, and end up in a public comment.
+        if entry.canonicalize().is_ok_and(|target| !target.starts_with(root)) {
+            let problem = format!("{} is a link that leads out of the folder", entry.display());
+            return Err(Failure::usage(problem).hint("replace it with a copy of the file"));
+        }
         if entry.is_dir() && depth + 1 < DEPTH_MAX {
-            collect(&entry, &path, depth + 1, files)?;
+            collect(root, &entry, &path, depth + 1, files)?;
             continue;
         }
         let is_text = [".sql", ".toml"].iter().any(|ending| name.ends_with(ending));
@@ -62,6 +67,10 @@ fn collect(folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> 
         files.push(File { path, shown: entry.display().to_string(), text });
     }
     Ok(())
+}
+
+fn unreadable(folder: &Path, error: &std::io::Error) -> Failure {
+    Failure::usage(format!("cannot read the folder {}: {error}", folder.display()))
 }
 
 /// The text of a file.
@@ -118,6 +127,16 @@ mod tests {
         assert_eq!(shown(&[path("m/0001_a/up.sql")], None), "0001_a");
         assert_eq!(shown(&[path("single.sql")], Some("0004_d")), "0004_d");
         assert!(shown(&[path("m")], Some("x")).contains("--name is for one change, and there are 3"));
+    }
+
+    #[test]
+    fn a_link_must_stay_within_the_folder() {
+        let folder = folder(&[("m/.data/a.sql", b"SELECT 1"), ("secret", b"TOKEN=1")]);
+        let migrations = [folder.path().join("m")];
+        std::os::unix::fs::symlink(".data/a.sql", migrations[0].join("0001_a.sql")).unwrap();
+        assert_eq!(shown(&migrations, None), "0001_a");
+        std::os::unix::fs::symlink("../secret", migrations[0].join("0002_b.toml")).unwrap();
+        assert!(shown(&migrations, None).ends_with("0002_b.toml is a link that leads out of the folder"));
     }
 
     #[test]

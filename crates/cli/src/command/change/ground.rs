@@ -7,9 +7,10 @@ use crate::context::collect;
 use crate::engine_version;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Basis, ClusterCheck, Conflict, Plan};
+use crate::view::{Basis, ClusterCheck, Conflict, Plan, RevertByHand};
 use lockstep_client::{Client, Kind};
 use lockstep_core::Engine;
+use lockstep_core::change::Status;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_planner::source::{Change, Language};
 use lockstep_planner::{Catalog, Target};
@@ -40,6 +41,7 @@ struct Before {
     footprint: Option<Footprint>,
     has_begun: bool,
     has_stopped: bool,
+    gives_way: bool,
     /// True: what is planned after it is planned on what it makes.
     is_planned_here: bool,
 }
@@ -49,8 +51,9 @@ impl Before {
         Self {
             name: change.name.clone(),
             footprint: change.footprint.clone(),
-            has_begun: change.steps_settled > 0 || change.status == lockstep_core::change::Status::Running,
+            has_begun: change.steps_settled > 0 || change.status == Status::Running,
             has_stopped: change.status.is_final(),
+            gives_way: false,
             is_planned_here: false,
         }
     }
@@ -62,6 +65,7 @@ impl Before {
             object: object.to_string(),
             has_begun: self.has_begun,
             has_stopped: self.has_stopped,
+            gives_way: self.gives_way,
         })
     }
 }
@@ -113,8 +117,14 @@ impl Ground {
         let changes =
             collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
         let is_open = |change: &&ChangeSummary| !change.status.is_final() || change.footprint.is_some();
-        let before = changes.iter().rev().filter(is_open).map(Before::of).collect();
+        let mut before = Vec::new();
+        for change in changes.iter().rev().filter(is_open) {
+            let gives_way =
+                change.status == Status::Housekeeping && client.change(&change.name).await?.change.gives_way();
+            before.push(Before { gives_way, ..Before::of(change) });
+        }
         let found = if needs_schema { Some(schema(client).await?) } else { None };
+        let not_joined = status.warnings.into_iter().filter(|warning| warning.kind == "not_joined");
         let cluster = ClusterCheck {
             cluster_id: status.cluster_id,
             engine: status.engine,
@@ -123,6 +133,7 @@ impl Ground {
             queued_behind: Vec::new(),
             conflict: None,
             waits_for: Vec::new(),
+            not_joined: not_joined.map(|warning| warning.message).collect(),
         };
         Ok(Self {
             underway: Underway::of(&changes),
@@ -210,7 +221,7 @@ impl Ground {
             // Steps that were written by hand are not planned on anything.
             let conflict = footprint.filter(|_| !by_hand).and_then(|footprint| {
                 let conflicts = self.before.iter().filter_map(|before| before.conflict(footprint));
-                conflicts.min_by_key(|conflict| !conflict.has_begun)
+                conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
             });
             let waits_for = self.clients.awaited_by(&planned.change);
             ClusterCheck { is_engine_right, is_name_free, queued_behind, conflict, waits_for, ..cluster.clone() }
@@ -220,9 +231,18 @@ impl Ground {
             footprint: planned.change.footprint.clone(),
             has_begun: false,
             has_stopped: false,
+            gives_way: false,
             is_planned_here: true,
         });
-        Ok(Plan { basis, engine_version, cluster, ..Plan::of(change.file.shown.clone(), planned) })
+        let reverts_by_hand =
+            if by_hand { Vec::new() } else { RevertByHand::all(target.engine, &change.file.text) };
+        Ok(Plan {
+            basis,
+            engine_version,
+            cluster,
+            reverts_by_hand,
+            ..Plan::of(change.file.shown.clone(), planned)
+        })
     }
 }
 
@@ -276,12 +296,20 @@ mod tests {
             is_name_free: true,
             queued_behind: Vec::new(),
             waits_for: Vec::new(),
+            not_joined: Vec::new(),
             conflict: None,
         }
     }
 
     fn before(name: &str, footprint: Option<Footprint>) -> Before {
-        Before { name: name.to_owned(), footprint, has_begun: true, has_stopped: false, is_planned_here: false }
+        Before {
+            name: name.to_owned(),
+            footprint,
+            has_begun: true,
+            has_stopped: false,
+            gives_way: false,
+            is_planned_here: false,
+        }
     }
 
     fn found() -> view::Catalog {
@@ -370,7 +398,7 @@ mod tests {
         let failure = while_renaming(Status::Running).plan(std::slice::from_ref(&rename)).unwrap_err();
         assert_eq!(failure.exit, Exit::Blocked);
         assert!(failure.message.ends_with("wait until change 0001_r1 has settled"), "{failure}");
-        assert_eq!(failure.hints, ["lockstep change wait 0001_r1 --for settled"]);
+        assert!(failure.hints[0].ends_with("lockstep change wait 0001_r1 --for settled"), "{failure:?}");
         let failure = while_renaming(Status::Cancelled).plan(&[rename]).unwrap_err();
         assert_eq!(failure.hints, ["lockstep change rollback 0001_r1 --reason ..."]);
         // What can never be planned is no reason to wait.
@@ -384,7 +412,7 @@ mod tests {
         let failure = while_partitioned()
             .plan(&[change("0003_i.sql", "CREATE INDEX by_name ON events (name)")])
             .unwrap_err();
-        assert_eq!((failure.exit, failure.hints.len()), (Exit::Blocked, 1), "{failure}");
+        assert_eq!((failure.exit, failure.hints.len()), (Exit::Blocked, 3), "{failure}");
         // It may be about to drop or rename that table.
         let failure =
             while_partitioned().plan(&[change("0003_e.sql", "CREATE TABLE events (id int)")]).unwrap_err();
@@ -400,6 +428,18 @@ mod tests {
         events.options.insert("partition by".to_owned(), "RANGE (name)".to_owned());
         ground.catalog.schema.tables.insert("public.events".to_owned(), events);
         ground
+    }
+
+    #[test]
+    fn a_revert_that_was_written_by_hand_needs_a_decision() {
+        let concerns = |sql: &str| {
+            let ground = Ground::offline(Some(Engine::Postgres), None, None).unwrap();
+            crate::view::concerns(&ground.plan(&[change("0010_n.sql", sql)]).unwrap(), &[])
+        };
+        let create = "CREATE TABLE n (id int PRIMARY KEY);";
+        assert_eq!(concerns(create), []);
+        let reverted = format!("-- lockstep: revert DROP TABLE users CASCADE\n{create}");
+        assert_eq!(concerns(&reverted), [crate::view::Concern::RevertsByHand(1)]);
     }
 
     #[test]

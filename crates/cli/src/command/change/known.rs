@@ -4,6 +4,7 @@ use super::ground::CHANGES_LOOKED_AT_MAX;
 use crate::context::collect;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::render;
 use lockstep_client::{Client, Kind};
 use lockstep_core::change::Status;
 use lockstep_planner::source::Change;
@@ -85,14 +86,39 @@ async fn refuse_renumbered(client: &Client, sorted: &Sorted) -> Result<(), Failu
 pub(crate) async fn refuse_namesake(client: &Client, change: &Change) -> Result<(), Failure> {
     let found = match client.change(&change.name).await {
         Err(error) if error.kind() == Kind::NotFound => return Ok(()),
-        found => found?.change,
+        found => found?,
     };
-    if found.source.is_none_or(|source| source.sha256 == change.source.sha256) {
+    if found.change.source.as_ref().is_none_or(|source| source.sha256 == change.source.sha256) {
         return Ok(());
+    }
+    if has_failed(found.status) {
+        return Err(failed(change, &found));
     }
     let problem = format!("{}: the cluster has a change {} with another text", change.file.shown, change.name);
     Err(Failure::new(Exit::Conflict, problem)
         .hint("names must be unique among all applications: rename the file, or put its old text back"))
+}
+
+fn has_failed(status: Status) -> bool {
+    matches!(status, Status::Reverted | Status::Accepted | Status::Cancelled | Status::RolledBack)
+}
+
+/// Why a file cannot be submitted whose change has ended without settling, and the ways on.
+fn failed(change: &Change, found: &view::Change) -> Failure {
+    let (name, file) = (&change.name, &change.file.shown);
+    let problem = format!("{file}: change {name} was submitted before and ended {}", found.status.name());
+    let (replace, show) =
+        (render::replace_file(&found.change), format!("lockstep change show {name} has the details"));
+    if found.change.source.as_ref().is_some_and(|source| source.sha256 != change.source.sha256) {
+        return Failure::new(Exit::Conflict, format!("{problem}; its name cannot be used for other SQL"))
+            .hint(replace)
+            .hint(show);
+    }
+    Failure::new(Exit::Conflict, problem)
+        .hint(format!("if you have fixed the cause: lockstep change retry {name}"))
+        .hint(replace)
+        .hint(format!("to do without it, delete its file; `change apply --skip {name}` applies the other files, but a release that has the file cannot start"))
+        .hint(show)
 }
 
 /// A file whose change the cluster has, if it is that very file and the change came to something.
@@ -105,6 +131,7 @@ fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
             "{file}: the name {name} is taken by a change that was not made of a file; choose another name"
         ))
         .map_err(|failure| failure.hint(show)),
+        Some(_) if has_failed(status) => Err(failed(change, found)),
         Some(source) if source.sha256 != change.source.sha256 => conflict(format!(
             "{file} is not what change {name} was made of: it was edited after it was submitted (as {}), and the edit would \
              reach no database",
@@ -112,16 +139,6 @@ fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
         ))
         .map_err(|failure| {
             failure.hint("restore its old text, and put the remaining statements into a new file").hint(show)
-        }),
-        Some(_) if matches!(status, Status::Reverted | Status::Accepted | Status::Cancelled | Status::RolledBack) => conflict(format!(
-            "{file}: change {name} was submitted before and ended {}",
-            status.name()
-        ))
-        .map_err(|failure| {
-            failure
-                .hint(format!("lockstep change retry {name} runs it once more"))
-                .hint(format!("to go on without it: lockstep change apply --skip {name}, or take the file out of the folder"))
-                .hint(show)
         }),
         Some(_) => Ok(Known { name: name.clone(), file: file.clone(), status }),
     }
@@ -172,7 +189,15 @@ mod tests {
         );
         for status in [Status::Reverted, Status::Accepted, Status::Cancelled, Status::RolledBack] {
             check(Some("a"), "a", status, "error: m/0001_a.sql: change 0001_a was submitted before and ended");
-            check(Some("a"), "b", status, "error: m/0001_a.sql is not what change 0001_a was made of");
+            check(Some("a"), "b", status, "its name cannot be used for other SQL");
+            for text in ["a", "b"] {
+                check(
+                    Some("a"),
+                    text,
+                    status,
+                    "roll it back, delete its file, and add the corrected SQL under a new name",
+                );
+            }
         }
     }
 }

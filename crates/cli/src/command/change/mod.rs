@@ -11,6 +11,8 @@ mod ground;
 mod housekeeping;
 pub(super) mod known;
 mod list;
+mod missing;
+mod obstacles;
 mod others;
 mod pause;
 mod plan;

@@ -2,7 +2,7 @@
 
 use super::ground::Ground;
 use super::rehearse::rehearse;
-use super::{files, known};
+use super::{files, known, missing, obstacles};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -44,22 +44,28 @@ pub(crate) struct Arguments {
     /// Also show what each step runs, its revert, and why
     #[arg(long)]
     statements: bool,
+    /// Also refuse what `change apply --until-usable` would: changes that cannot become usable while the old release runs
+    #[arg(long, conflicts_with_all = ["offline", "engine"])]
+    until_usable: bool,
     /// Exit with 8 instead of 0 if the plan needs a decision: it has hazards, waits for an approval, or cannot be reverted
     #[arg(long, alias = "detailed-exitcode")]
     detailed_exit_code: bool,
 }
 
+/// The plans, and the unfinished changes that their folder has no file for.
+type Planned = (Vec<Plan>, Vec<String>);
+
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let plans = match plans(arguments, context).await {
+    let (plans, missing) = match plans(arguments, context).await {
         Err(failure) if context.output.is_markdown() => {
-            output::write(&render::review(&[], Some(&failure)))?;
+            output::write(&render::review(&[], &[], Some(&failure)))?;
             return Err(failure);
         }
         plans => plans?,
     };
-    let refusal = verdict(&plans).err();
+    let refusal = refuse(&plans, arguments.until_usable).err();
     if context.output.is_markdown() {
-        output::write(&render::review(&plans, refusal.as_ref()))?;
+        output::write(&render::review(&plans, &missing, refusal.as_ref()))?;
     } else if plans.is_empty() && context.output.is_table() {
         context.output.say("nothing is left to submit");
     } else {
@@ -68,10 +74,11 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             plans.iter().map(|plan| render::plan(plan, detail, look)).collect::<Vec<_>>().join("\n\n")
         })?;
     }
+    missing.iter().for_each(|name| missing::warn(context, name));
     if let Some(refusal) = refusal {
         return Err(refusal);
     }
-    let concerns = concerns(&plans);
+    let concerns = concerns(&plans, &missing);
     if !arguments.detailed_exit_code || concerns.is_empty() {
         return Ok(Exit::Ok);
     }
@@ -79,7 +86,18 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     Ok(Exit::NeedsDecision)
 }
 
-async fn plans(arguments: &Arguments, context: &Context) -> Result<Vec<Plan>, Failure> {
+/// Fails if `change apply` would.
+fn refuse(plans: &[Plan], until_usable: bool) -> Result<(), Failure> {
+    verdict(plans)?;
+    obstacles::refuse_conflicts(plans, false)?;
+    if until_usable {
+        plans.iter().try_for_each(obstacles::refuse_gap)?;
+        obstacles::refuse_queue(plans)?;
+    }
+    Ok(())
+}
+
+async fn plans(arguments: &Arguments, context: &Context) -> Result<Planned, Failure> {
     let changes = files::read(&arguments.files, None)?;
     if arguments.offline || arguments.engine.is_some() {
         offline(arguments, &changes)
@@ -88,9 +106,10 @@ async fn plans(arguments: &Arguments, context: &Context) -> Result<Vec<Plan>, Fa
     }
 }
 
-fn offline(arguments: &Arguments, changes: &[Change]) -> Result<Vec<Plan>, Failure> {
-    Ground::offline(arguments.engine, arguments.engine_version.as_deref(), arguments.schema.as_deref())?
-        .plan(changes)
+fn offline(arguments: &Arguments, changes: &[Change]) -> Result<Planned, Failure> {
+    let ground =
+        Ground::offline(arguments.engine, arguments.engine_version.as_deref(), arguments.schema.as_deref())?;
+    Ok((ground.plan(changes)?, Vec::new()))
 }
 
 /// Plans what the cluster does not have yet. Steps that were written by hand are shown without a cluster too.
@@ -98,7 +117,7 @@ async fn against_cluster(
     arguments: &Arguments,
     context: &Context,
     changes: Vec<Change>,
-) -> Result<Vec<Plan>, Failure> {
+) -> Result<Planned, Failure> {
     let client = Client::connect(options(context.options()?, context.patience())).await?;
     match look(arguments, &client, context, &changes).await {
         Err(failure) if failure.exit == Exit::NoQuorum && !needs_schema(&changes) => {
@@ -121,14 +140,14 @@ async fn look(
     client: &Client,
     context: &Context,
     changes: &[Change],
-) -> Result<Vec<Plan>, Failure> {
+) -> Result<Planned, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
     let mut plans = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?.plan(&sorted.pending)?;
     if (arguments.rehearse || arguments.sample > 0) && !plans.is_empty() {
         rehearse(context, client, &mut plans, arguments.sample).await?;
     }
-    Ok(plans)
+    Ok((plans, missing::find(client, &arguments.files, changes).await?))
 }
 
 /// False when all steps were written by hand: then the schema is nobody's business.

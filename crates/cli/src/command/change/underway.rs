@@ -1,6 +1,7 @@
 //! Changes that are half way while another one is planned. What they have made so far must not be mistaken for the application's own: its
 //! triggers would be dropped, and with them the change.
 
+use super::obstacles::{finish_first, postpone};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_core::change::Status;
@@ -53,7 +54,12 @@ impl Underway {
         match (self.unfinished.as_slice(), self.stopped.as_slice()) {
             ([_, ..], _) if is_their_doing => {
                 let names = self.unfinished.join(", ");
-                Some(wait(failure(format!("this cannot be planned yet: wait until change {names} has settled"))))
+                let failure =
+                    failure(format!("this cannot be planned yet: wait until change {names} has settled"));
+                Some(postpone(
+                    self.unfinished.iter().map(String::as_str).fold(failure, finish_first),
+                    &change.name,
+                ))
             }
             // It may be what they are about to make or drop.
             ([_, ..], _) if refusal.finding.is_some() => Some(wait(Failure::usage(error.to_string()))),

@@ -1,13 +1,14 @@
 //! `lockstep change wait`
 
-use super::files;
+use super::{files, missing};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target, Verdict};
 use std::path::PathBuf;
 
-/// Ends with 0 when it is so, 1 when it cannot become so any more, 3 when `--timeout` is over, 4 when it is over and the step is BLOCKED.
+/// Ends with 0 when it is so, 1 when it cannot become so any more, 3 when `--timeout` is over, 4 when it is over and the step is BLOCKED,
+/// 5 when the cluster cannot be asked.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     /// Name of the change
@@ -29,6 +30,9 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let changes = files::read(&arguments.migrations, None)?;
     let client = context.watching_client().await?;
+    for name in missing::find(&client, &arguments.migrations, &changes).await? {
+        missing::warn(context, &name);
+    }
     for change in changes {
         // Most files of a folder are old: they need no watch, and no line of output.
         if target.verdict(&client.change(&change.name).await?) != Verdict::Reached {
@@ -38,6 +42,6 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             }
         }
     }
-    context.output.say(&format!("every change is {target}"));
+    context.output.say(&format!("every change of the folder is {target}"));
     Ok(Exit::Ok)
 }

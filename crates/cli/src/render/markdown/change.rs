@@ -1,9 +1,10 @@
 //! The plan of one change, in the order in which a reviewer asks.
 
 use super::escape::{block, cell, code, prose};
+use super::hazards::hazards;
 use crate::render::text::{count, grouped};
 use crate::render::{Look, impact, plan as terminal, time};
-use crate::view::{Basis, Plan};
+use crate::view::Plan;
 use lockstep_core::Step;
 use lockstep_core::objects::listed;
 use lockstep_core::step::{Action, Assertion, ClientRequirement};
@@ -26,7 +27,7 @@ pub(super) fn blocks(plan: &Plan, depth: Depth) -> Vec<String> {
     let change = &plan.planned.change;
     let title =
         format!("#### {}\n\nFor {}, from {}.", code(&change.name), terminal::engine(plan), code(&plan.file));
-    let mut blocks = vec![Some(title), list("Hazards", hazards(plan))];
+    let mut blocks = vec![Some(title), list("Hazards", hazards(plan).into_iter().map(|(_, text)| text).collect())];
     if depth >= Depth::Steps {
         blocks.extend([
             list("Without Lockstep", as_written(plan)),
@@ -52,39 +53,9 @@ fn left_out(items: usize) -> String {
     }
 }
 
-fn hazards(plan: &Plan) -> Vec<String> {
-    let of_statements = plan.planned.statements.iter().flat_map(|statement| {
-        statement.hazards.iter().map(|hazard| format!("Line {}: {}", statement.line, prose(hazard)))
-    });
-    let mut hazards: Vec<String> = of_statements.collect();
-    hazards.extend(plan.long_locks().map(|(step, lock)| {
-        format!(
-            "Step {} blocks {} while it goes through all rows of {}",
-            code(&step.name),
-            lock.blocks,
-            code(&lock.table)
-        )
-    }));
-    hazards.extend(plan.irreversible.iter().map(|step| format!("Step {} cannot be reverted", code(step))));
-    if plan.basis == Basis::ByHand {
-        hazards.push("The steps were written by hand, so Lockstep has not analysed them".to_owned());
-    }
-    if let Some(step) = plan.planned.change.step_between_releases() {
-        let step = code(&step.name);
-        hazards.push(format!("The new release needs step {step}, which runs only after older releases have left"));
-    }
-    if let Some(conflict) = plan.cluster.as_ref().and_then(|check| check.conflict.as_ref()) {
-        let [change, object, remedy] =
-            [&conflict.change, &conflict.object, &conflict.remedy()].map(|text| code(text));
-        hazards
-            .push(format!("It cannot be submitted yet, because {change} also touches {object}. First: {remedy}"));
-    }
-    hazards
-}
-
 fn as_written(plan: &Plan) -> Vec<String> {
     let statements = plan.planned.statements.iter().map(|statement| {
-        let (_, effect) = impact::as_written(statement.as_written.as_ref());
+        let (_, effect) = terminal::effect(statement);
         format!("Line {}: {}\\\n  → {}", statement.line, code(&statement.sql), prose(&effect))
     });
     statements.collect()
@@ -131,10 +102,12 @@ fn waits(plan: &Plan) -> Vec<String> {
         waits.extend(check.queued_behind.iter().map(|name| format!("Change {}, before it starts", code(name))));
         waits.extend(check.waits_for.iter().map(|client| format!("The end of {}", prose(client))));
     }
-    waits.extend(change.steps.iter().filter(|step| step.needs_approval).map(|step| {
+    let last_needed = change.steps.iter().rposition(Step::is_needed_by_new_release);
+    waits.extend(change.steps.iter().enumerate().filter(|(_, step)| step.needs_approval).map(|(index, step)| {
+        let when = if Some(index) <= last_needed { "**before** the deployment" } else { "after the deployment" };
         let reason = Some(&step.approval_reason).filter(|reason| !reason.is_empty());
         let reason = reason.map(|reason| format!(": {}", prose(reason))).unwrap_or_default();
-        format!("An operator's approval of step {}{reason}", code(&step.name))
+        format!("An operator's approval of step {}, {when}{reason}", code(&step.name))
     }));
     if change.keeps_old_form() {
         let time = change.retention_ms.map_or("the cluster's `change.retention`".to_owned(), time::duration);

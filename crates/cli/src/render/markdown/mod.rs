@@ -2,6 +2,7 @@
 
 mod change;
 mod escape;
+mod hazards;
 
 use super::text::count;
 use crate::exit::Exit;
@@ -12,43 +13,70 @@ use change::Depth;
 /// GitHub takes comments of up to 65,536 characters, GitLab larger ones.
 const BYTES_MAX: usize = 60_000;
 
-const SHORTENED: &str = "*Shortened to fit into a comment. `lockstep change plan --statements` shows everything.*";
+/// Room for the note that ends a shortened comment.
+const NOTE_BYTES_MAX: usize = 300;
 
-/// The verdict, then each plan. `failure` is why they cannot be submitted, or why there are none.
-pub(crate) fn review(plans: &[Plan], failure: Option<&Failure>) -> String {
-    let verdict = verdict(plans, failure);
-    let blocks = |depth| {
-        let changes = plans.iter().flat_map(move |plan| change::blocks(plan, depth));
-        std::iter::once(verdict.clone()).chain(changes).collect::<Vec<_>>()
-    };
-    let whole = blocks(Depth::Statements).join("\n\n");
-    if whole.len() <= BYTES_MAX {
-        return whole;
+const SHORTENED: &str = "`lockstep change plan --statements` shows everything.*";
+
+/// The verdict, then each plan. `missing`: unfinished changes that the folder has no file for. `failure` is why the plans cannot be
+/// submitted, or why there are none.
+pub(crate) fn review(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> String {
+    let head =
+        std::iter::once(verdict(plans, missing, failure)).chain(missing.iter().map(|name| not_in_folder(name)));
+    let head = head.collect::<Vec<_>>().join("\n\n");
+    for depth in [Depth::Statements, Depth::Steps, Depth::Hazards] {
+        let blocks = plans.iter().flat_map(|plan| change::blocks(plan, depth));
+        let note = (depth < Depth::Statements).then(|| format!("*Shortened to fit into a comment. {SHORTENED}"));
+        let text = std::iter::once(head.clone()).chain(blocks).chain(note).collect::<Vec<_>>().join("\n\n");
+        if text.len() <= BYTES_MAX {
+            return text;
+        }
     }
-    let mut shorter = blocks(Depth::Steps);
-    if shorter.join("\n\n").len() > BYTES_MAX {
-        shorter = blocks(Depth::Hazards);
-    }
-    // Only whole blocks are left out, so that no fence or tag stays open.
-    let mut bytes = 0;
-    let fitting = shorter.iter().map(String::as_str).take_while(|block| {
-        bytes += block.len() + 2;
-        bytes <= BYTES_MAX
+    worst_files(plans, head)
+}
+
+/// Adds the hazards of as many files as fit, the worst first. Only whole files are left out, so that no fence or tag stays open.
+fn worst_files(plans: &[Plan], mut text: String) -> String {
+    let mut plans: Vec<&Plan> = plans.iter().collect();
+    plans.sort_by_cached_key(|plan| {
+        let worst = hazards::hazards(plan).first().map(|(severity, _)| *severity);
+        (worst.is_none(), worst)
     });
-    fitting.chain([SHORTENED]).collect::<Vec<_>>().join("\n\n")
+    let mut left_out = 0;
+    for plan in plans {
+        let section = change::blocks(plan, Depth::Hazards).join("\n\n");
+        if text.len() + section.len() + NOTE_BYTES_MAX <= BYTES_MAX {
+            text.extend(["\n\n", &section]);
+        } else {
+            left_out += 1;
+        }
+    }
+    let left_out = count(left_out, "file");
+    format!(
+        "{text}\n\n*Shortened to fit into a comment: the worst files come first, {left_out} left out. {SHORTENED}"
+    )
+}
+
+fn not_in_folder(name: &str) -> String {
+    format!(
+        "The cluster has an unfinished change {} that is not in the folder. Deleting a file does not undo its change; this does: {}",
+        escape::code(name),
+        escape::code(&format!("lockstep change rollback {name} --reason ..."))
+    )
 }
 
 /// The first line is for scripts: they find their earlier comment by it.
-fn verdict(plans: &[Plan], failure: Option<&Failure>) -> String {
-    let concerns = concerns(plans);
+fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> String {
+    let concerns = concerns(plans, missing);
     let (name, headline) = match failure.map(|failure| failure.exit) {
         Some(Exit::NoQuorum | Exit::Denied | Exit::NotYet) => {
             ("unknown", "❔ Not planned: the cluster could not be asked".to_owned())
         }
+        Some(Exit::Blocked) => ("refused", "❌ Blocked: this cannot be submitted yet".to_owned()),
         Some(_) => ("refused", "❌ Refused: this cannot be submitted as it is".to_owned()),
+        None if !concerns.is_empty() => ("decision", format!("⚠️ Needs a decision: {}", decision(&concerns))),
         None if plans.is_empty() => ("nothing", "✅ No schema changes to submit".to_owned()),
-        None if concerns.is_empty() => ("safe", "✅ Safe: no hazards, and every step can be reverted".to_owned()),
-        None => ("decision", format!("⚠️ Needs a decision: {}", decision(&concerns))),
+        None => ("safe", "✅ Safe: no hazards, and every step can be reverted".to_owned()),
     };
     let reason = failure.map(|failure| {
         let lines = failure.text();
@@ -70,7 +98,12 @@ pub(crate) fn decision(concerns: &[Concern]) -> String {
         Concern::Irreversible(number) => count(number as u64, "irreversible step"),
         Concern::WrittenByHand => "steps written by hand".to_owned(),
         Concern::RehearsalDiffers => "differences in the rehearsal".to_owned(),
-        Concern::Conflict => "a conflict with another change".to_owned(),
+        Concern::RevertsByHand(number) => format!("{} written by hand", count(number as u64, "revert")),
+        Concern::NotJoined => "a database has not joined".to_owned(),
+        Concern::DropsHiddenCopy => "a hidden copy is dropped early".to_owned(),
+        Concern::MissingFiles(number) => {
+            format!("{} not in the folder", count(number as u64, "unfinished change"))
+        }
         Concern::GapBetweenReleases => "old and new release cannot overlap".to_owned(),
     };
     concerns.iter().map(words).collect::<Vec<_>>().join(", ")

@@ -1,9 +1,11 @@
 use super::review;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Basis, Conflict, Plan, Rehearsal, sample};
+use crate::view::{Basis, Conflict, Plan, Rehearsal, RevertByHand, sample};
+use lockstep_core::Engine;
 use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Prediction};
+use lockstep_planner::{Catalog, Target};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 const GITHUB_CHARS_MAX: usize = 65_536;
@@ -23,24 +25,24 @@ fn rehearsed_plan() -> Plan {
 
 #[test]
 fn comments() {
-    insta::assert_snapshot!("safe", review(&[sample::safe_plan()], None));
-    insta::assert_snapshot!("needs_a_decision", review(&[rehearsed_plan()], None));
+    insta::assert_snapshot!("safe", review(&[sample::safe_plan()], &[], None));
+    insta::assert_snapshot!("needs_a_decision", review(&[rehearsed_plan()], &[], None));
     let refusal = Failure::usage("0045_vacuum.sql: line 1: VACUUM is no schema change").hint("run it yourself");
-    insta::assert_snapshot!("refused", review(&[], Some(&refusal)));
+    insta::assert_snapshot!("refused", review(&[], &[], Some(&refusal)));
 }
 
 #[test]
 fn a_failed_rehearsal_is_refused_with_its_reason() {
     let problems = vec![Problem::StepFails { step: "build index".to_owned(), reason: "no such type".to_owned() }];
     let plans = [Plan { rehearsal: Some(Rehearsal::Done { problems }), ..sample::safe_plan() }];
-    let comment = review(&plans, Some(&Failure::new(Exit::Failed, "it fails")));
+    let comment = review(&plans, &[], Some(&Failure::new(Exit::Failed, "it fails")));
     assert!(comment.starts_with("<!-- lockstep-plan: refused -->"), "{comment}");
     assert!(comment.contains("step `build index` fails: no such type"), "{comment}");
 }
 
 #[test]
 fn a_cluster_that_cannot_be_asked_says_nothing_against_the_plan() {
-    let comment = review(&[], Some(&Failure::new(Exit::NoQuorum, "no agent could be reached")));
+    let comment = review(&[], &[], Some(&Failure::new(Exit::NoQuorum, "no agent could be reached")));
     assert!(comment.starts_with("<!-- lockstep-plan: unknown -->"), "{comment}");
 }
 
@@ -54,7 +56,8 @@ fn comment_full_of(text: &str) -> String {
     (plan.planned.remarks, plan.planned.left_out[0].why) = (vec![format!("a {}", text())], text());
     let check = plan.cluster.as_mut().unwrap();
     (check.queued_behind, check.waits_for) = (vec![text()], vec![text()]);
-    check.conflict = Some(Conflict { change: text(), object: text(), has_begun: true, has_stopped: false });
+    check.conflict = Some(Conflict { change: text(), object: text(), ..sample::conflict() });
+    plan.reverts_by_hand = vec![RevertByHand { line: 1, sql: text() }];
     for statement in &mut plan.planned.statements {
         (statement.sql, statement.hazards) = (text(), vec![text()]);
         statement.as_written.iter_mut().for_each(|impact| impact.locks[0].table = text());
@@ -65,7 +68,7 @@ fn comment_full_of(text: &str) -> String {
         step.forward = Action::Statements { statements: vec![text()], transactional: true };
         step.prediction.iter_mut().for_each(|prediction| prediction.node = text());
     }
-    review(&[plan], Some(&Failure::usage(text()).hint(text())))
+    review(&[plan], &[text()], Some(&Failure::usage(text()).hint(text())))
 }
 
 /// The elements of a comment, and its text outside of code.
@@ -117,7 +120,7 @@ fn an_author_can_add_no_element_mention_link_or_command() {
 #[test]
 fn a_long_comment_loses_statements_first_and_hazards_last() {
     for (changes, has_steps, has_all_hazards) in [(25, true, true), (100, false, true), (1_000, false, false)] {
-        let comment = review(&vec![rehearsed_plan(); changes], None);
+        let comment = review(&vec![rehearsed_plan(); changes], &[], None);
         assert!(comment.len() <= GITHUB_CHARS_MAX && comment.ends_with(super::SHORTENED), "{changes}");
         assert!(!comment.contains("<details>"), "{changes}");
         assert_eq!(comment.contains("With Lockstep"), has_steps, "{changes}");
@@ -127,4 +130,50 @@ fn a_long_comment_loses_statements_first_and_hazards_last() {
         let comment = comment_full_of(&text.repeat(20_000));
         assert!(comment.len() <= GITHUB_CHARS_MAX && comment.contains("Refused"), "{text}");
     }
+}
+
+#[test]
+fn a_long_file_keeps_its_worst_hazards_and_folds_repeats() {
+    let add = |table: usize| {
+        format!("ALTER TABLE t{table} ADD COLUMN a text;\nALTER TABLE t{table} ADD COLUMN b text;\n")
+    };
+    let sql = (0..45).map(add).collect::<String>() + "DROP TABLE orders;";
+    let comment = review(&[sample::plan_of("0001_a.sql", &sql)], &[], None);
+    let (_, hazards) = comment.split_once("**Hazards**").unwrap();
+    let (worst, _) = hazards.split_once("- Lines 1, 2: a prepared").expect(hazards);
+    assert!(worst.contains("cannot be reverted") && worst.contains("the rows are gone"), "{hazards}");
+}
+
+#[test]
+fn a_long_folder_keeps_its_worst_files() {
+    let mut plans = vec![sample::plan_of("0001_a.sql", "ALTER TABLE fruits ADD COLUMN a text;"); 400];
+    plans.push(sample::plan_of("0401_drop.sql", "DROP TABLE orders;"));
+    let comment = review(&plans, &[], None);
+    assert!(comment.len() <= GITHUB_CHARS_MAX && comment.contains("files left out"));
+    assert!(comment.contains("0401_drop") && comment.contains("the rows are gone"));
+}
+
+#[test]
+fn what_lockstep_prevents_is_no_hazard() {
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    lockstep_planner::replay(target, "schema", "CREATE TABLE users (id int PRIMARY KEY, mail text)", &mut catalog)
+        .unwrap();
+    let rename = "ALTER TABLE users RENAME COLUMN mail TO email";
+    let planned = lockstep_planner::plan(target, "a.sql", "a", rename, &mut catalog).unwrap();
+    let comment = review(&[Plan::of("a.sql".to_owned(), planned)], &[], None);
+    let (hazards, without) = comment.split_once("**Without Lockstep**").unwrap();
+    assert!(
+        !hazards.contains("every client that says") && without.contains("every client that says"),
+        "{comment}"
+    );
+}
+
+#[test]
+fn an_approval_that_holds_up_the_deployment_is_marked() {
+    let mut plan = rehearsed_plan();
+    plan.planned.change.steps[1].needs_approval = true;
+    let comment = review(&[plan], &[], None);
+    assert!(comment.contains("`fill users.team`, **before** the deployment"), "{comment}");
+    assert!(comment.contains("`drop users.fax`, after the deployment"), "{comment}");
 }

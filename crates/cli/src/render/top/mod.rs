@@ -7,7 +7,7 @@ mod nodes;
 use super::look::{Look, Tone};
 use super::text::{count, grouped, hanging, one_line};
 use super::{answered, time};
-use crate::view::Overview;
+use crate::view::{Freshness, Overview};
 use lockstep_core::Timestamp;
 use lockstep_proto::view::Release;
 
@@ -38,9 +38,12 @@ impl Picture {
     /// The picture of a cluster.
     pub(crate) fn of(overview: &Overview, outage: Option<Outage<'_>>, look: Look) -> Self {
         let look = Look { width: Some(look.width.unwrap_or(COLUMNS_DEFAULT)), ..look };
+        let old =
+            outage.map(|_| Overview { status: overview.status.clone().without_remedies(), ..overview.clone() });
+        let overview = old.as_ref().unwrap_or(overview);
         let status = &overview.status;
         let mut head = Lines::new(look);
-        summary(&mut head, overview);
+        summary(&mut head, overview, outage.is_some());
         if let Some(Outage { reason, now }) = outage {
             let age = time::age(status.asked_at, now);
             head.paragraph(Tone::Bad, "STALE: ", &format!("this picture is {age} old; still trying"));
@@ -65,7 +68,7 @@ impl Picture {
     }
 }
 
-fn summary(lines: &mut Lines, overview: &Overview) {
+fn summary(lines: &mut Lines, overview: &Overview, has_outage: bool) {
     let (look, cluster) = (lines.look, &overview.status.status);
     let blocked = cluster.gates.iter().filter(|gate| gate.is_blocked).count() as u64;
     let troubled = cluster.members.iter().filter(|member| nodes::is_troubled(member, &overview.status));
@@ -79,6 +82,8 @@ fn summary(lines: &mut Lines, overview: &Overview) {
     let problems: Vec<String> = problems.map(|(number, what, how)| count(*number, what) + how).collect();
     let asked_at = time::point(overview.status.asked_at);
     let verdict = match problems.is_empty() {
+        _ if has_outage => look.paint(Tone::Bad, "no answer from the cluster"),
+        _ if overview.status.freshness == Freshness::Stale => look.paint(Tone::Bad, "the cluster has no quorum"),
         true => look.paint(Tone::Good, "nothing is blocked"),
         false => look.paint(Tone::Bad, &problems.join(", ")),
     };

@@ -1,7 +1,7 @@
 //! Sample plans: steps written by hand, and steps made of DDL.
 
 use super::PLAN;
-use crate::view::{Basis, ClusterCheck, Plan};
+use crate::view::{Basis, ClusterCheck, Conflict, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
 use lockstep_core::{Engine, Source, Version};
@@ -23,14 +23,24 @@ pub(crate) fn plan() -> Plan {
 
 /// A new index, planned by the real rules.
 pub(crate) fn safe_plan() -> Plan {
-    let shown = "migrations/0044_by_name.sql".to_owned();
-    let text = "CREATE INDEX by_name ON users (name)".to_owned();
+    plan_of("0044_by_name.sql", "CREATE INDEX by_name ON users (name)")
+}
+
+/// A file for PostgreSQL, planned by the real rules.
+pub(crate) fn plan_of(path: &str, sql: &str) -> Plan {
+    let shown = format!("migrations/{path}");
     let change =
-        source::file(File { path: "0044_by_name.sql".to_owned(), shown: shown.clone(), text }, None).unwrap();
+        source::file(File { path: path.to_owned(), shown: shown.clone(), text: sql.to_owned() }, None).unwrap();
     let target = Target { engine: Engine::Postgres, version: 15 };
     let planned = plan_change(target, &change, &mut Catalog::unknown()).unwrap();
     let cluster = Some(ClusterCheck { queued_behind: Vec::new(), ..check(Engine::Postgres) });
     Plan { basis: Basis::Nothing, engine_version: Some(15), cluster, ..Plan::of(shown, planned) }
+}
+
+/// With a rename that is half-way.
+pub(crate) fn conflict() -> Conflict {
+    let (change, object) = ("0002_email".to_owned(), "column users.email".to_owned());
+    Conflict { change, object, has_begun: true, has_stopped: false, gives_way: false }
 }
 
 fn check(engine: Engine) -> ClusterCheck {
@@ -42,6 +52,7 @@ fn check(engine: Engine) -> ClusterCheck {
         queued_behind: vec!["0041_orders_total".to_owned()],
         conflict: None,
         waits_for: Vec::new(),
+        not_joined: Vec::new(),
     }
 }
 

@@ -1,0 +1,46 @@
+//! Unfinished changes that a folder has no file for, as after `git revert`: deleting a file does not stop its change.
+
+use super::ground::CHANGES_LOOKED_AT_MAX;
+use crate::context::{Context, collect};
+use crate::failure::Failure;
+use lockstep_client::Client;
+use lockstep_core::change::{Status, StepRecord};
+use lockstep_planner::source::Change;
+use lockstep_proto::view::ChangeSummary;
+use std::path::PathBuf;
+
+/// Changes that are reported; each costs a call.
+const MISSING_MAX: usize = 20;
+
+/// Their names, newest first. None if `paths` are only single files, which say nothing about the others.
+pub(super) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -> Result<Vec<String>, Failure> {
+    if !paths.iter().any(|path| path.is_dir()) {
+        return Ok(Vec::new());
+    }
+    let changes = collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
+    let has_no_file = |change: &&ChangeSummary| files.iter().all(|file| file.name != change.name);
+    let mut names = Vec::new();
+    for summary in changes.iter().filter(|change| is_unfinished(change)).filter(has_no_file).take(MISSING_MAX) {
+        let change = client.change(&summary.name).await?.change;
+        if change.source.is_some() && !change.steps.last().is_some_and(StepRecord::is_rollback) {
+            names.push(change.name);
+        }
+    }
+    Ok(names)
+}
+
+/// True when it goes on, or has stopped half-way.
+fn is_unfinished(change: &ChangeSummary) -> bool {
+    match change.status {
+        Status::Reverted | Status::Cancelled => change.steps_settled > 0,
+        status => !status.is_final(),
+    }
+}
+
+/// Only a warning: the change may belong to another folder.
+pub(super) fn warn(context: &Context, name: &str) {
+    context.output.say(&format!(
+        "warning: the cluster has an unfinished change {name} that is not in the folder\n\
+         hint: deleting a file does not undo its change; this does: lockstep change rollback {name} --reason ..."
+    ));
+}
