@@ -253,3 +253,26 @@ async fn an_update_of_the_old_column_reaches_the_new_one() {
     let rows = client.query(wrong, &[]).await.expect("the table is there");
     assert_eq!(rows[0][0], Value::Integer(0));
 }
+
+/// The trigger of a backfill accepts a row that its expression has no value for.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failing_backfill_expression_refuses_no_write_on_mariadb() {
+    let target = Target { engine: lockstep_database::local_mysql::chosen(), version: 0 };
+    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
+    let ground = ground.of_own_version().await.expect("the server says its version");
+    let golden = Golden::of(
+        "failing",
+        "CREATE TABLE orders (id int PRIMARY KEY, zip varchar(20));",
+        "-- lockstep: backfill area = zip\nALTER TABLE orders ADD COLUMN area smallint NOT NULL;",
+    );
+    let (mut stand, plan) = golden.stand(&ground, "failing").await.expect("there is a plan");
+    let client = stand.client(&ground, "failing").await.expect("clients get in");
+    for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("write ")) {
+        stand.execute(&step.name, &step.forward).await.expect("the step works");
+    }
+    let insert =
+        "INSERT INTO orders (id, zip) VALUES (1, '12'), (2, NULL), (3, 'SW1A'), (4, '12 B'), (5, '99999')";
+    client.execute(insert, &[]).await.expect("it is an old release");
+    let rows = client.query("SELECT area FROM orders WHERE area IS NOT NULL", &[]).await.expect("it is there");
+    assert_eq!((rows.len(), &rows[0][0]), (1, &Value::Integer(12)));
+}

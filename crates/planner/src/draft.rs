@@ -431,7 +431,12 @@ impl Draft {
         let step = &mut self.step;
         let forward = step.revert.take().unwrap_or(Action::Nothing);
         step.revert = Some(std::mem::replace(&mut step.forward, forward));
-        step.name = format!("undo: {}", step.name);
+        step.name = match step.forward {
+            Action::Nothing => format!("only in a rollback: {}", step.name),
+            _ => {
+                format!("remove {}", step.name.trim_start_matches("add ").replacen("not null", "NOT NULL from", 1))
+            }
+        };
         step.phase = Phase::Contract;
         step.preconditions.clear();
         step.requires = ClientRequirement::Understands;

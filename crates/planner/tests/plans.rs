@@ -74,3 +74,40 @@ fn mariadb() {
 fn mysql() {
     check(Engine::Mysql, 800);
 }
+
+#[test]
+fn a_call_that_may_write_needs_approval() {
+    const POSTGRES: &str = "CREATE TABLE users (id int PRIMARY KEY);
+        CREATE FUNCTION wipe() RETURNS int LANGUAGE sql AS $$ DELETE FROM users; SELECT 1 $$;
+        CREATE FUNCTION quoted() RETURNS int LANGUAGE sql AS 'DELETE FROM users; SELECT 1';
+        CREATE FUNCTION wrapped() RETURNS int LANGUAGE sql STABLE AS $$ SELECT public.wipe() $$;
+        CREATE FUNCTION plain() RETURNS text LANGUAGE sql AS $$ SELECT replace('delete', 'd', '') $$;
+        CREATE FUNCTION fixed() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
+        CREATE VIEW wiping AS SELECT wipe() AS id;";
+    const MARIADB: &str = "CREATE TABLE users (id int PRIMARY KEY);
+        CREATE FUNCTION wipe() RETURNS int DETERMINISTIC BEGIN DELETE FROM users; RETURN 1; END;
+        CREATE FUNCTION plain() RETURNS int RETURN 1;";
+    let check = |engine, version, schema: &str, statement: &str, expected: bool| {
+        let text = format!("{schema}\n-- change\nCREATE TABLE n (id int PRIMARY KEY);\n{statement};");
+        let plan = planned(Target { engine, version }, "call", &text).unwrap();
+        let asks =
+            plan.change.steps.iter().any(|step| step.needs_approval && step.approval_reason.contains("may write"));
+        let warns = plan.statements[1].hazards.iter().any(|hazard| hazard.contains("may write"));
+        assert_eq!((asks, warns), (expected, expected), "{statement}");
+    };
+    for (statement, expected) in [
+        ("INSERT INTO n VALUES (wipe())", true),
+        ("INSERT INTO n VALUES (quoted())", true),
+        ("INSERT INTO n VALUES (wrapped())", true),
+        ("INSERT INTO n SELECT id FROM wiping", true),
+        ("ALTER TABLE users ADD COLUMN a int DEFAULT wipe()", true),
+        ("ALTER TABLE users ADD CHECK (id > \"wipe\" ())", true),
+        ("-- lockstep: backfill a = wipe()\nALTER TABLE users ADD COLUMN a int", true),
+        ("INSERT INTO n VALUES (length(plain()) + fixed())", false),
+        ("CREATE VIEW later AS SELECT wipe() AS id", false),
+    ] {
+        check(Engine::Postgres, 15, POSTGRES, statement, expected);
+    }
+    check(Engine::Mariadb, 1011, MARIADB, "INSERT INTO n VALUES (wipe())", true);
+    check(Engine::Mariadb, 1011, MARIADB, "INSERT INTO n VALUES (plain())", false);
+}

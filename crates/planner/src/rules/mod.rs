@@ -2,6 +2,7 @@
 //! [`dialect::Dialect`].
 
 mod batchable;
+mod calls;
 mod dialect;
 mod mysql;
 mod postgres;
@@ -51,6 +52,7 @@ fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usiz
         } else {
             triggers::ask_before(target, catalog, drafts);
         }
+        calls::ask_before(target.engine, catalog, &rest[..taken], drafts);
     }
     (taken, planned)
 }

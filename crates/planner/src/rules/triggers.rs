@@ -9,7 +9,12 @@ use crate::wording::hazard;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 
 /// Added to messages when rows are only copied: this right keeps the triggers from firing.
-const QUIET: &str = ", unless the agent may set session_replication_role";
+const GRANT: &str = "; to avoid that, run `GRANT SET ON PARAMETER session_replication_role TO lockstep` (the agent's \
+     role) on every node: then no trigger fires, and approving is harmless";
+
+/// The same before PostgreSQL 15, which has no such right.
+const SUPERUSER: &str = "; to avoid that, make the agent's role a superuser on every node while the change runs: then \
+     no trigger fires, and approving is harmless";
 
 /// The application's triggers fire for what a backfill writes, though nobody changed a row.
 pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts) {
@@ -26,20 +31,25 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             continue;
         };
         let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &set);
-        if is_copy && catalog.silences_triggers && !fires_for_replicas(catalog, &draft.step.targets) {
+        let can_silence = is_copy && !fires_for_replicas(catalog, &draft.step.targets);
+        if can_silence && catalog.silences_triggers {
             are_silenced |= !triggers.is_empty();
             continue;
         }
-        let unless = if is_copy { QUIET } else { "" };
+        let remedy = match target.version {
+            _ if !can_silence => "",
+            ..15 => SUPERUSER,
+            _ => GRANT,
+        };
         if let (Some(_), [first, others @ ..]) = (forward, &triggers[..]) {
             // Only the first by name: a reason is one line.
             let fire =
                 if others.is_empty() { "fires".to_owned() } else { format!("and {} more fire", others.len()) };
             draft.step.needs_approval = true;
-            draft.step.approval_reason = format!("{first} {fire} for every row that is filled{unless}");
+            draft.step.approval_reason = format!("{first} {fire} for every row that is filled{remedy}");
         }
         for trigger in triggers {
-            add_missing(&mut fired, [hazard!(BackfillFiresTrigger(trigger, unless))]);
+            add_missing(&mut fired, [hazard!(BackfillFiresTrigger(trigger, remedy))]);
         }
     }
     fired.into_iter().for_each(|hazard| drafts.warn(hazard));
@@ -85,7 +95,6 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     };
     let written = drafts.steps.iter().filter(|draft| draft.step.forward != Action::Nothing);
     let mut tables: Vec<String> = written.flat_map(|draft| draft.step.targets.clone()).collect();
-    tables.retain(|table| !catalog.is_created_here(table));
     tables.dedup();
     for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
         let fired = fired_by(catalog, &tables, event, sql);

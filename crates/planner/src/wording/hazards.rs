@@ -18,11 +18,15 @@ messages! {
         "there is no {object} until line {line} has run: requests that need it fail, and what it does is not done";
     AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
          into a file of its own";
-    BackfillFiresTrigger(trigger, unless):
-        "{trigger} fires for every row that is filled, on a rollback too{unless}: the step waits for approval";
+    BackfillFiresTrigger(trigger, remedy):
+        "{trigger} fires for every row that is filled, on a rollback too: the step waits for approval{remedy}";
     BothTypes(column, from, to): "clients that understand the change read and write {column} as {from} and as {to}";
     BreaksClients(name): "as written every client that says {name} fails from that moment on";
+    CallMayWrite(function): "it calls function {function}, which may write to any table, and a rollback does not revert \
+         that: check the function before you approve";
     ColumnExists(column): "{column} is there already: nothing is done";
+    FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \
+         setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";
     HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
     IfNotExistsIgnored(name): "IF NOT EXISTS is left out: a table {name} that is there already would not be this one";
     Irreversible(step): "nothing undoes `{step}`: it waits for approval; `-- lockstep: revert STATEMENT` above the \
@@ -100,6 +104,7 @@ messages! {
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
          row type fail; Rails needs `self.primary_key` in the model";
+    OmittingFails(column): "from here on, a write that gives {column} no value fails";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
     OverlapsFail: "from here on writes fail that would make two rows overlap";

@@ -3,7 +3,7 @@
 use crate::draft::{Draft, Mode, switch, together};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Found, Rule};
-use crate::wording::Refused;
+use crate::wording::{Hazard, Refused, hazard};
 use lockstep_core::step::{Action, Phase};
 
 /// The step that runs the batches. `shown` is the column.
@@ -23,6 +23,12 @@ pub(crate) fn forbid_null(shown: &str) -> Draft {
 pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refused> {
     let reverts = rule.statement.revert_or(Refused::UnknownFilledRows)?;
     Ok(reverts.map(together))
+}
+
+/// [`Triggers`] accept a row for which the expression has no value. A literal always has one.
+pub(crate) fn gaps(shown: &str, expression: &str) -> Option<Hazard> {
+    let is_text = expression.split('\'').step_by(2).all(str::is_empty);
+    (!is_text && expression.parse::<f64>().is_err()).then(|| hazard!(FillLeavesNull(shown, expression)))
 }
 
 /// Triggers that fill a column until every client writes it.
@@ -59,6 +65,7 @@ impl<D: Dialect> Triggers<'_, D> {
     pub(crate) fn stop(self) -> Draft {
         let Self { found, column, create, drop } = self;
         let name = format!("stop filling {}", found.shown(column));
-        found.ddl(name, Phase::Contract, drop, create).why("No client is left that leaves the column out.")
+        let why = "No client is left that leaves the column out.";
+        found.ddl(name, Phase::Contract, drop, create).restored_at_once().why(why)
     }
 }

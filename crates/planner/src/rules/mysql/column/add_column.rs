@@ -8,6 +8,7 @@ use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::backfill;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase};
@@ -127,6 +128,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         }
     } else if new.not_null {
         hazards.push(hazard!(FilledValueGoesStale(shown)));
+        hazards.extend(backfill::gaps(&shown, expression));
         hazards.extend(shadow::implicit_defaults(found));
         steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
     } else {

@@ -157,7 +157,7 @@ fn modified(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm
     let as_written = forbids_null.then(|| COPY.rewriting(found, found.rows));
     if forbids_null && let Some(expression) = rule.backfill_of(&there.name) {
         let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
-        return Ok(on(found, steps).instead_of(as_written));
+        return Ok(on(found, steps).instead_of(as_written).with_hazards(backfill::gaps(&shown, expression)));
     }
     let narrower = narrower_type(found, there, &made);
     let is_copied_back = allows_null && algorithm::copies_for_not_null(rule.target, &there.data_type);

@@ -23,12 +23,20 @@ pub(crate) fn steps(
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
     let column = &new.name;
-    let body = format!("SET NEW.{0} = IFNULL(NEW.{0}, {1})", q(column), sync::over_new(found, expression));
+    // An error of the expression must not fail the client's write. SQLEXCEPTION does not cover 1265, "data truncated", which for
+    // other types is also the note that a value was rounded.
+    let is_exact = ["int", "enum", "set", "float", "double"].iter().any(|name| new.data_type.contains(name));
+    let body = format!(
+        "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION{2} SET NEW.{0} = NULL; IF NEW.{0} IS NULL THEN SET NEW.{0} = {1}; END IF; END",
+        q(column),
+        sync::over_new(found, expression),
+        if is_exact { ", 1265" } else { "" }
+    );
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);
     let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(column)));
-    steps.extend([write, not_null(rule, found, new)?, triggers.stop().restored_at_once()]);
+    steps.extend([write, not_null(rule, found, new)?, triggers.stop()]);
     Ok(steps)
 }
 

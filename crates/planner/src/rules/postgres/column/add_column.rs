@@ -10,6 +10,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, lit
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::backfill;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::{ColumnDef, ColumnOption, Expr};
@@ -43,6 +44,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
         .instead_of(as_written)
         .with_hazard(hazard!(PreparedSelectAll(found)))
         .with_hazards(follows)
+        .with_hazards(by_trigger.and_then(|expression| backfill::gaps(&shown, expression)))
         .of_columns(&[&new.name]))
 }
 

@@ -99,7 +99,10 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
         Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
         None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
     };
-    let unfilled = directive.is_none().then(|| hazard!(NullStopsChange(found.shown(column), as_printed(column))));
+    let unfilled = match directive {
+        Some(expression) => backfill::gaps(&found.shown(column), expression),
+        None => Some(hazard!(NullStopsChange(found.shown(column), as_printed(column)))),
+    };
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }
 

@@ -1,5 +1,5 @@
 //! A column that every row is to have a value in: a trigger fills what clients leave out, batches fill the rows that are there,
-//! then it becomes NOT NULL, then clients write it themselves.
+//! clients write it themselves, then it becomes NOT NULL. Until then no write fails for lack of a value.
 
 use crate::draft::{Draft, switch};
 use crate::name::quote as q;
@@ -22,9 +22,15 @@ pub(crate) fn steps(
     let trigger = trigger(found, column, expression);
     let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
     let mut steps = triggers.start(SHARE_ROW_EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
-    let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(column)))
+    let shown = found.shown(column);
+    let write = switch(Phase::SwitchWrites, format!("write {shown}"))
         .why("From here on every client writes the column itself.");
-    steps.extend([not_null::step(found, column), write, triggers.stop()]);
+    let check = Draft::proof(format!("check {shown}"), vec![found.no_null(column)])
+        .why("Clients are told to switch only if every row has a value.");
+    let mut not_null = not_null::step(found, column).requires_understanding().restored_at_once();
+    (not_null.step.phase, not_null.step.needs_approval) = (Phase::Contract, true);
+    not_null.step.approval_reason = hazard!(OmittingFails(shown)).to_string();
+    steps.extend([check, write, not_null, triggers.stop()]);
     Ok(steps)
 }
 
@@ -44,20 +50,23 @@ pub(crate) fn hazard(found: &Found, column: &str, expression: &str) -> Option<Ha
 fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
     let column = format!("NEW.{}", q(name));
     let value = sync::over_row("NEW", &found.name, expression);
-    let filled = format!("  IF {column} IS NULL THEN\n    {column} := {value};\n");
+    // An error of the expression must not fail the client's write.
+    let guarded = |body: String| format!("    BEGIN\n{body}    EXCEPTION WHEN OTHERS THEN NULL;\n    END;\n");
+    let filled = format!("  IF {column} IS NULL THEN\n{}", guarded(format!("      {column} := {value};\n")));
     if !follows_source(found, name, expression) {
         return Trigger::new(&found.name, "fill", name, "", &format!("{filled}  END IF;\n"));
     }
     // A release that does not know the column changes what it is made of: it follows as long as nobody gave it another value.
     let before = format!("OLD.{}", q(name));
     let (was, type_of) = ("lockstep_was", format!("{}.{}%TYPE", found.sql(), q(name)));
-    let body = format!(
-        "{filled}  ELSIF TG_OP = 'UPDATE' AND NOT ({}) THEN\n    {was} := {};\n    IF NOT ({}) THEN\n      {column} := {value};\n    \
-         END IF;\n  END IF;\n",
-        sync::differs(&column, &before),
+    let follow = guarded(format!(
+        "      {was} := {};\n      IF NOT ({}) THEN\n        {was} := {value};\n        \
+         {column} := COALESCE({was}, {column});\n      END IF;\n",
         sync::over_row("OLD", &found.name, expression),
         sync::differs(&before, was)
-    );
+    ));
+    let is_written = sync::differs(&column, &before);
+    let body = format!("{filled}  ELSIF TG_OP = 'UPDATE' AND NOT ({is_written}) THEN\n{follow}  END IF;\n");
     Trigger::new(&found.name, "fill", name, &format!("  {was} {type_of};\n"), &body)
 }
 

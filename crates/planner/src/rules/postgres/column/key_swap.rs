@@ -11,7 +11,7 @@ use crate::name::quote as q;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, regclass};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, regclass};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::sync::unless;
 use crate::rules::postgres::{dependents, references};
@@ -81,13 +81,15 @@ pub(crate) fn steps(
     let dropped: Vec<String> =
         key.pointing.iter().map(|key| key.of.alter_part("DROP CONSTRAINT", &key.name)).collect();
     let renamed = key.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)).collect();
-    let forward = [dropped.clone(), vec![taken_over(found, key, &coming)], renamed, forward].concat();
+    let [note, restore] = attributes(found, key).map(|statement| vec![statement]);
+    let exchange = vec![taken_over(found, key, &coming)];
+    let forward = [note.clone(), dropped.clone(), exchange, renamed, restore.clone(), forward].concat();
     also.step.forward = one_by_one(unless(&format!("{is_coming} IS NULL"), &forward));
     let added = key.pointing.iter().map(|key| {
         key.of
             .add_constraint(&key.name, format!("{} NOT VALID", Checking::of(&key.constraint.definition).validated))
     });
-    let back = [dropped, revert, vec![taken_over(found, key, &going)], added.collect()].concat();
+    let back = [note, dropped, revert, vec![taken_over(found, key, &going)], added.collect(), restore].concat();
     let mut revert = vec![unless(&format!("{is_coming} IS NOT NULL OR {is_going} IS NULL"), &back)];
     let or_there = |build: String| build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
     revert.extend([build_coming, build_going].map(or_there));
@@ -106,6 +108,23 @@ pub(crate) fn steps(
 
 fn statements(action: Option<&Action>) -> Vec<String> {
     if let Some(Action::Statements { statements, .. }) = action { statements.clone() } else { Vec::new() }
+}
+
+/// Two PL/pgSQL statements around the exchange: one notes CLUSTER ON and the comments of all that is dropped, one restores them.
+fn attributes(found: &Found, key: &Key) -> [String; 2] {
+    let note = format!(
+        "PERFORM pg_catalog.set_config('lockstep.restore', pg_catalog.concat(pg_catalog.string_agg(command, ';')), true) \
+         FROM pg_catalog.pg_index AS known, LATERAL (\n    \
+         SELECT pg_catalog.format('ALTER TABLE %s CLUSTER ON %I', known.indrelid::pg_catalog.regclass, {}) WHERE known.indisclustered\n    \
+         UNION ALL SELECT pg_catalog.format('COMMENT ON INDEX %s IS %L', known.indexrelid::pg_catalog.regclass, \
+         pg_catalog.obj_description(known.indexrelid, 'pg_class'))\n    \
+         UNION ALL SELECT pg_catalog.format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, conrelid::pg_catalog.regclass, \
+         pg_catalog.obj_description(oid, 'pg_constraint')) FROM pg_catalog.pg_constraint WHERE conindid = known.indexrelid\n  \
+         ) AS commands (command) WHERE known.indexrelid = {}",
+        literal(&key.name),
+        regclass(found, &key.name)
+    );
+    [note, "EXECUTE pg_catalog.current_setting('lockstep.restore')".to_owned()]
 }
 
 fn taken_over(found: &Found, key: &Key, index: &str) -> String {

@@ -9,7 +9,7 @@ use crate::rules::postgres::column::{key_swap, not_null};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal,
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal, regclass,
 };
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
@@ -316,7 +316,8 @@ fn pairs<'a>(come: &'a Carried, kept: &'a Carried) -> Vec<(&'a str, &'a str, boo
     indexes.chain(constraints).collect()
 }
 
-/// In the transaction that exchanges the columns, what is on the new one takes over the replica identity and the comments; and back.
+/// In the transaction that exchanges the columns, what is on the new one takes over the replica identity, CLUSTER ON and the comments;
+/// and back.
 pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
     let (pairs, identity) = (pairs(come, kept), Options::of(&found.table).replica_identity);
     if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| identity == Identity::Index(old)) {
@@ -331,7 +332,7 @@ pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &m
     }
 }
 
-/// The comment of an index or constraint, for another one.
+/// The comment and the CLUSTER ON of an index or constraint, for another one.
 fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
     let table = found.sql();
     let (remark, target) = if is_index {
@@ -347,8 +348,16 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
         (remark, format!("CONSTRAINT {} ON {table}", q(to)))
     };
     let comment = literal(&format!("COMMENT ON {} IS %L", target.replace('%', "%%")));
+    let has_index =
+        is_index || [from, to].iter().any(|name| found.table.constraints.get(*name).is_some_and(is_key));
+    let cluster = format!(
+        "  IF (SELECT indisclustered FROM pg_catalog.pg_index WHERE indexrelid = {}) THEN\n    {};\n  END IF;\n",
+        regclass(found, from),
+        found.name.alter_part("CLUSTER ON", to)
+    );
     format!(
-        "  remark := {remark};\n  IF remark IS NOT NULL THEN\n    EXECUTE pg_catalog.format({comment}, remark);\n  END IF;\n"
+        "  remark := {remark};\n  IF remark IS NOT NULL THEN\n    EXECUTE pg_catalog.format({comment}, remark);\n  END IF;\n{}",
+        if has_index { &cluster } else { "" }
     )
 }
 

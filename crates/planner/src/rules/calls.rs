@@ -1,0 +1,119 @@
+//! Calls of the application's functions: a statement that looks harmless may write anywhere through one.
+
+use crate::catalog::Catalog;
+use crate::draft::Drafts;
+use crate::name::is_listed;
+use crate::script::{Directive, Statement};
+use crate::wording::hazard;
+use lockstep_core::Engine;
+use lockstep_sql::{Kind, tokens, unquoted};
+use std::collections::BTreeSet;
+
+/// Words by which the body of a function writes.
+const WRITES: &str = "alter call copy create dblink dblink_exec delete drop execute grant insert merge replace revoke \
+     setval truncate update";
+
+/// Statements about these only store or name a call. A materialized view runs its query.
+const STORED: &str = "aggregate event function policy procedure routine rule trigger view";
+
+/// Adds a hazard and an approval if the statements or their directives call a function that may write.
+pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statement], drafts: &mut Drafts) {
+    let Some(first) = drafts.steps.first_mut().filter(|_| catalog.objects("function").next().is_some()) else {
+        return;
+    };
+    let executed = statements.iter().flat_map(|statement| executed(engine, statement)).collect();
+    let Some(function) = writer(engine, catalog, executed) else { return };
+    let hazard = hazard!(CallMayWrite(function));
+    (first.is_of_own, first.step.needs_approval) = (false, true);
+    first.step.approval_reason = hazard.to_string();
+    drafts.warn(hazard);
+}
+
+/// The words of a statement and its directives, unless it evaluates nothing. An opaque one has its own hazard.
+fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
+    let mut all = words(engine, &statement.sql);
+    let kind =
+        all.iter().find(|word| is_listed(STORED, word) || is_listed("domain index materialized table", word));
+    let is_inert = match all.first().map_or("", String::as_str) {
+        "create" | "alter" => kind.is_some_and(|kind| is_listed(STORED, kind)),
+        verb => is_listed("comment drop grant revoke", verb),
+    };
+    if is_inert || statement.says(&Directive::Opaque) {
+        return Vec::new();
+    }
+    for directive in &statement.directives {
+        match directive {
+            Directive::Backfill { expression, .. } => all.extend(words(engine, expression)),
+            Directive::As { using, back, .. } => all.extend(words(engine, &format!("{using}, {back}"))),
+            _ => {}
+        }
+    }
+    all
+}
+
+/// A function that may write, and that the words reach: directly, or through views and other functions.
+fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<&String> {
+    let (mut pending, mut seen) = (vec![executed], BTreeSet::new());
+    while let Some(said) = pending.pop() {
+        // `row.name` is a call, too. Behind FUNCTION, INTO and the like stands a name.
+        let is_call = |near: &&[String]| {
+            near[0] == "." || (near[2] == "(" && !is_listed("function into procedure references table", &near[0]))
+        };
+        let padded = [&[String::new()], &said[..], &[String::new()]].concat();
+        let called: BTreeSet<&String> = padded.windows(3).filter(is_call).map(|near| &near[1]).collect();
+        let functions = catalog.objects("function").filter(|(key, _)| called.contains(&bare(engine, key)));
+        let views = catalog.objects("view").filter(|(key, _)| said.contains(&bare(engine, key)));
+        for (key, definition) in functions.chain(views).filter(|(key, _)| seen.insert(*key)) {
+            if catalog.object("function", key).is_some() && may_write(engine, definition) {
+                return Some(key);
+            }
+            pending.push(words(engine, definition));
+        }
+    }
+    None
+}
+
+/// True when a function's own body writes, or cannot be read. Only PostgreSQL enforces what a function declares.
+fn may_write(engine: Engine, definition: &str) -> bool {
+    let head: Vec<String> = tokens(engine, definition).map(|token| token.text.to_lowercase()).collect();
+    if engine == Engine::Postgres {
+        // Between the parameters and a body in standard SQL, where these words could be names.
+        let options = head.iter().take_while(|word| !is_listed("begin return", word)).collect::<Vec<_>>();
+        let options = options.rsplit(|word| *word == ")").next().unwrap_or_default();
+        let is_unreadable = |pair: &[&String]| match pair[0].as_str() {
+            "language" => !is_listed("sql plpgsql", pair[1].trim_matches(['\'', '"'])),
+            word => word == "as" && !pair[1].starts_with('$'),
+        };
+        let is_harmless = |pair: &[&String]| match pair[0].as_str() {
+            "returns" => pair[1] == "trigger",
+            before => is_listed("immutable stable", pair[1]) && !is_listed("= , . from set setof to", before),
+        };
+        if options.windows(2).any(is_harmless) {
+            return false;
+        } else if options.windows(2).any(is_unreadable) {
+            return true;
+        }
+    }
+    let words = words(engine, definition);
+    let mut body = words.windows(2).skip_while(|pair| pair[0] != "(");
+    body.any(|pair| is_listed(WRITES, &pair[0]) && !(is_listed("insert replace", &pair[0]) && pair[1] == "("))
+}
+
+/// The name of a function or view of the catalog, without its schema and parameters.
+fn bare(engine: Engine, key: &str) -> String {
+    let name = tokens(engine, key).take_while(|token| token.text != "(").last();
+    name.filter(|_| engine == Engine::Postgres)
+        .map_or_else(|| key.to_owned(), |name| unquoted(name.text))
+        .to_lowercase()
+}
+
+/// Words, names and symbols in lower case and without quotes, also those of a body in dollar quotes.
+fn words(engine: Engine, sql: &str) -> Vec<String> {
+    let opened = tokens(engine, sql).flat_map(|token| {
+        match token.text.strip_prefix('$').and_then(|rest| rest.split_once('$')) {
+            Some((_, body)) if token.kind == Kind::Text => tokens(engine, body).collect(),
+            _ => vec![token],
+        }
+    });
+    opened.filter(|token| token.kind != Kind::Text).map(|token| unquoted(token.text).to_lowercase()).collect()
+}
