@@ -12,7 +12,7 @@ mod samples;
 mod tests;
 
 use super::admission::Refused;
-use crate::service::Context;
+use crate::service::{Context, health};
 use crate::view::Surroundings;
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -31,8 +31,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::Semaphore;
 
-/// How long a page waits to learn whether its agent is up to date.
-const CONTACT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a page waits for its agent to catch up. After that it is enough that the agent hears a leader: the cluster may be busy.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(100);
 
 const FORM_BYTES_MAX: usize = 16 * 1024;
 
@@ -108,7 +108,8 @@ impl Dashboard {
             Ok(permit) => permit,
             Err(status) => return layout::refusal(&status.into(), "/"),
         };
-        let is_current = matches!(tokio::time::timeout(CONTACT_TIMEOUT, self.context.read()).await, Ok(Ok(())));
+        let caught_up = tokio::time::timeout(CATCH_UP_TIMEOUT, self.context.read()).await;
+        let is_current = caught_up.map_or_else(|_| health::serves(&self.context), |read| read.is_ok());
         let turn = Arc::clone(&self.turn).acquire_owned().await;
         let rendered = tokio::task::spawn_blocking(move || {
             let _turn = turn;
