@@ -81,7 +81,11 @@ impl Case {
             return Ok(());
         }
         let plan = plan?;
-        let hazards: Vec<&String> = plan.statements.iter().flat_map(|statement| &statement.hazards).collect();
+        let hazards: Vec<&String> = plan
+            .statements
+            .iter()
+            .flat_map(|statement| statement.prevented.iter().chain(&statement.hazards))
+            .collect();
         for expected in self.expected("hazard") {
             ensure!(
                 hazards.iter().any(|hazard| hazard.contains(expected)),

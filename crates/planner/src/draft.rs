@@ -237,10 +237,12 @@ pub enum Effect {
 pub struct Drafts {
     /// In order.
     pub steps: Vec<Draft>,
-    /// What the statement would have cost as written; `None` when it is run just so.
+    /// What the statement would have cost as written; `None` when it runs unchanged.
     pub as_written: Option<Impact>,
     /// What a person should know, e.g. that prepared statements see another type.
     pub hazards: Vec<String>,
+    /// What it would have broken as written, and the steps do not.
+    pub(crate) prevented: Vec<String>,
     /// Tables that it touches, as the catalog names them, or `*` for all: decides what may be done out of the file's order.
     pub touches: Vec<String>,
     /// The columns of these tables that it changes, makes or drops, under all their names. `None`: any.
@@ -518,7 +520,9 @@ impl Drafts {
 
     /// Adds a hazard.
     pub(crate) fn warn(&mut self, hazard: Hazard) {
-        self.hazards.push(hazard.to_string());
+        let is_prevented =
+            matches!(hazard, Hazard::BreaksClients(_) | Hazard::BreaksOmittingClients(_) | Hazard::HoldsRowLocks);
+        if is_prevented { &mut self.prevented } else { &mut self.hazards }.push(hazard.to_string());
     }
 
     /// As [`Self::warn`].
@@ -619,6 +623,7 @@ impl Drafts {
         self.steps.extend(more.steps);
         self.outdates.extend(more.outdates);
         add_missing(&mut self.hazards, more.hazards);
+        add_missing(&mut self.prevented, more.prevented);
         more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));
         self.as_written = match (self.as_written.take(), more.as_written) {
             (Some(one), Some(other)) => Some(one.and(other)),

@@ -29,7 +29,7 @@ fn text_of(plan: &Plan) -> String {
     let mut text = String::new();
     for statement in &plan.statements {
         let _ = writeln!(text, "as written, line {}: {:?}", statement.line, statement.as_written);
-        for hazard in &statement.hazards {
+        for hazard in statement.prevented.iter().chain(&statement.hazards) {
             let _ = writeln!(text, "  hazard: {hazard}");
         }
     }

@@ -4,7 +4,7 @@ use super::look::{Look, Tone};
 use super::text::{count, cut_lines, hanging, one_line};
 use super::{impact, step, time};
 use crate::engine_version;
-use crate::view::{Basis, ClusterCheck, Conflict, Plan, Rehearsal, is_prevented};
+use crate::view::{Basis, ClusterCheck, Conflict, Plan, Rehearsal};
 use lockstep_core::Step;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::limits::{Limits, Table};
@@ -144,7 +144,7 @@ pub(super) const REVERT_BY_HAND: &str =
 /// What a statement would have done without Lockstep.
 pub(super) fn effect(statement: &Explained) -> (Tone, String) {
     let (tone, locks) = impact::as_written(statement.as_written.as_ref());
-    let prevented = statement.hazards.iter().filter(|hazard| is_prevented(hazard)).cloned();
+    let prevented = statement.prevented.iter().cloned();
     (tone, std::iter::once(locks).chain(prevented).collect::<Vec<_>>().join("; "))
 }
 

@@ -130,18 +130,11 @@ impl RevertByHand {
     }
 }
 
-/// True for a note on what a statement would have broken without Lockstep. The planner lists these among the hazards.
-pub(crate) fn is_prevented(hazard: &str) -> bool {
-    hazard.starts_with("as written ")
-}
-
 impl Plan {
     /// What can go wrong in spite of Lockstep, each with the line of its statement.
     pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &str)> {
         let statements = self.planned.statements.iter();
-        statements
-            .flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard.as_str())))
-            .filter(|(_, hazard)| !is_prevented(hazard))
+        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard.as_str())))
     }
 
     /// Warnings about the databases that it would not reach.

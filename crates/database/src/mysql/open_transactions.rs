@@ -30,7 +30,7 @@ impl Reads {
         self.ended = Some(ended);
     }
 
-    /// From when on a read sees the list as it was at `moment`, or later. `None`: at once.
+    /// When a read will see a list that is no older than `moment`. `None`: at once.
     fn ready_at(self, moment: Instant) -> Option<Instant> {
         self.ended.filter(|_| self.refreshed.is_none_or(|at| at < moment)).map(|ended| ended + UNREAD)
     }

@@ -61,9 +61,11 @@ pub struct Explained {
     pub line: usize,
     /// As written.
     pub sql: String,
-    /// What it would have cost; `None` when it is run just so.
+    /// What it would have cost; `None` when it runs unchanged.
     pub as_written: Option<Impact>,
-    /// What a person should know.
+    /// What it would have broken, and the plan does not.
+    pub prevented: Vec<String>,
+    /// What can still go wrong.
     pub hazards: Vec<String>,
 }
 
@@ -270,7 +272,13 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
         if creating_lines.contains(&line) && first_step.is_some_and(|first| first > first_switch) {
             drafts.warn(Hazard::AnnouncedTooEarly);
         }
-        Explained { line, sql: statement.sql.clone(), as_written: drafts.as_written, hazards: drafts.hazards }
+        Explained {
+            line,
+            sql: statement.sql.clone(),
+            as_written: drafts.as_written,
+            prevented: drafts.prevented,
+            hazards: drafts.hazards,
+        }
     };
     drafted.into_iter().map(explain_one).collect()
 }

@@ -59,7 +59,8 @@ fn steps(text: &mut String, plan: &Plan) {
         }
         let _ = writeln!(text, "{line}");
     }
-    for hazard in plan.statements.iter().flat_map(|statement| &statement.hazards) {
+    for hazard in plan.statements.iter().flat_map(|statement| statement.prevented.iter().chain(&statement.hazards))
+    {
         let _ = writeln!(text, "\nHazard: {}.", one_line(hazard));
     }
 }

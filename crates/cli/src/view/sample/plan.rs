@@ -138,6 +138,7 @@ fn statements() -> Vec<Explained> {
         line,
         sql: sql.to_owned(),
         as_written,
+        prevented: Vec::new(),
         hazards: hazards.iter().map(|hazard| (*hazard).to_owned()).collect(),
     };
     let cost = |mode, rewrites, scans, rows_estimate| {

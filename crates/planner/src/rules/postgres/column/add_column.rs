@@ -199,7 +199,7 @@ fn add_complete(found: &Found, new: &New, default: Option<&Expr>) -> String {
     add(found, new, &(clause("DEFAULT", default) + if new.not_null { " NOT NULL" } else { "" }))
 }
 
-/// What the statement would have cost as written; `None` when it is run just so.
+/// What the statement would have cost as written; `None` when it runs unchanged.
 fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
     let is_volatile =
         new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default));
