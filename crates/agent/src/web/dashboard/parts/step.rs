@@ -7,7 +7,7 @@ use lockstep_core::in_flight::Measurement;
 use lockstep_proto::view::{StepSql, bytes, count, duration, grouped};
 use maud::{Markup, html};
 
-/// All of it. Lines are numbered, so that the rest of a long comment cannot pass for a line of its own.
+/// All of it. Lines are numbered and wraps are marked, so that the rest of a long comment cannot pass for a line of its own.
 pub(crate) fn sql(step: &Step) -> Markup {
     let StepSql { checks, forward, revert } = step.into();
     let part = |title: &str, texts: &[String]| {
