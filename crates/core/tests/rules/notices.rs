@@ -37,7 +37,7 @@ fn each_occasion_is_noticed_once_and_kept_until_it_is_delivered() {
     check(
         r#"
         cluster 1                     | shard-1 v0
-        as operator: subscribe all    | no: operator may not send notifications: that takes the role agent, and it has the role operator
+        as operator: subscribe all    | no: operator may not send notifications: that needs the role agent, and it has the role operator
         subscribe all                 | ok
         subscribe traces settled      | ok
         submit users expand contract? | ok; v1 -> preparing
@@ -49,7 +49,7 @@ fn each_occasion_is_noticed_once_and_kept_until_it_is_delivered() {
         approve users                 | ok; v2 -> preparing
         pass v2                       | ok; v2 -> settling; clients are told v2; v2 -> settled
         outbox                        | 1 users needs_approval 1..2; 2 users settled 0..2
-        as operator: delivered 2      | no: operator may not send notifications: that takes the role agent, and it has the role operator
+        as operator: delivered 2      | no: operator may not send notifications: that needs the role agent, and it has the role operator
         delivered 1                   | ok
         delivered 1                   | ok
         outbox                        | 2 users settled 0..2
@@ -104,11 +104,11 @@ fn a_step_is_blocked_once_in_each_stage_and_not_before_its_deadline() {
         cluster 1                       | shard-1 v0
         subscribe all                   | ok
         submit users expand deadline 60 | ok; v1 -> preparing
-        blocked users                   | no: no time has come that the cluster waits for
+        blocked users                   | no: no timer is due
         wait 60                         | 
-        as operator: blocked users      | no: operator may not send notifications: that takes the role agent, and it has the role operator
+        as operator: blocked users      | no: operator may not send notifications: that needs the role agent, and it has the role operator
         blocked users                   | ok
-        blocked users                   | no: no time has come that the cluster waits for
+        blocked users                   | no: no timer is due
         all ready v1                    | ok; v1 -> executing
         wait 60                         | 
         blocked users                   | ok
