@@ -59,8 +59,10 @@ fn steps(text: &mut String, plan: &Plan) {
         }
         let _ = writeln!(text, "{line}");
     }
-    for hazard in plan.statements.iter().flat_map(|statement| statement.prevented.iter().chain(&statement.hazards))
-    {
+    for prevented in plan.statements.iter().flat_map(|statement| &statement.prevented) {
+        let _ = writeln!(text, "\nPrevented: {}.", one_line(prevented));
+    }
+    for hazard in plan.statements.iter().flat_map(|statement| &statement.hazards) {
         let _ = writeln!(text, "\nHazard: {}.", one_line(hazard));
     }
 }

@@ -208,7 +208,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key
     let algorithms = [Algorithm::NoCopy, building(rule, known)];
     let mut step = rule
         .altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms)
-        .why("The new one is built online, and takes the place of the old one in the same moment.");
+        .why("The new one is built online, and replaces the old one atomically.");
     step.step.can_follow_release = key.kind == KeyKind::Plain;
     step.require(no_duplicates(found, key));
     Ok(on(found, vec![step]))
