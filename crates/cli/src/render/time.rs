@@ -1,17 +1,8 @@
 //! Times and durations as operators read them.
 
 use lockstep_core::Timestamp;
-pub(crate) use lockstep_proto::view::duration;
+pub(crate) use lockstep_proto::view::{age, duration};
 use std::time::{Duration, UNIX_EPOCH};
-
-/// How long ago something was. The clocks of this machine and of the leader may differ a little: never negative, and never in
-/// milliseconds.
-pub(crate) fn age(since: Timestamp, now: Timestamp) -> String {
-    match now.since_ms(since) {
-        0..1_000 => "0s".to_owned(),
-        ms => duration(ms),
-    }
-}
 
 /// A point in time, in UTC, to the second.
 pub(crate) fn point(at: Timestamp) -> String {

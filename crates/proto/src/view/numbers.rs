@@ -1,5 +1,7 @@
 //! Counts, sizes and durations, as people read them.
 
+use lockstep_core::Timestamp;
+
 /// So many of something: `1 step`, `1,200,000 rows`.
 #[must_use]
 pub fn count(number: u64, what: &str) -> String {
@@ -31,6 +33,16 @@ pub fn bytes(number: u64) -> String {
         (value, unit) = (value / 1_000.0, larger);
     }
     if value < 10.0 && unit != "B" { format!("{value:.1} {unit}") } else { format!("{value:.0} {unit}") }
+}
+
+/// How long ago something was. The clocks of this machine and of the leader may differ a little: never negative, and never in
+/// milliseconds.
+#[must_use]
+pub fn age(since: Timestamp, now: Timestamp) -> String {
+    match now.since_ms(since) {
+        0..1_000 => "0s".to_owned(),
+        ms => duration(ms),
+    }
 }
 
 /// A duration in milliseconds, in at most two units, e.g. `4m 12s`.

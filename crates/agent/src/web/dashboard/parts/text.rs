@@ -2,7 +2,7 @@
 
 use lockstep_core::Timestamp;
 use lockstep_core::change::Status;
-use lockstep_proto::view::duration;
+pub(crate) use lockstep_proto::view::age;
 use maud::{Markup, Render, html};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -55,13 +55,6 @@ pub(crate) fn change_link(name: &str) -> Markup {
 
 pub(crate) fn node_link(name: &str) -> Markup {
     html! { a href={ "/nodes/" (name) } { (name) } }
-}
-
-pub(crate) fn age(since: Timestamp, now: Timestamp) -> String {
-    match now.since_ms(since) {
-        0..1_000 => "0s".to_owned(),
-        ms => duration(ms),
-    }
 }
 
 /// In UTC, as in `2026-01-31 23:59:59`.
