@@ -131,7 +131,7 @@ pub(crate) fn one_by_one(sql: impl Sql) -> Action {
 
 /// A step whose statements run in one transaction.
 pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
-    Draft::new(&name.to_string(), phase, together(forward), revert.if_any().map(together))
+    Draft::new(name, phase, together(forward), revert.if_any().map(together))
 }
 
 /// A condition on the data: the query finds the rows that break it.
@@ -268,12 +268,12 @@ impl Draft {
 
     /// A step whose statements each commit by themselves.
     pub(crate) fn autocommit(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Self {
-        Self::new(&name.to_string(), phase, one_by_one(forward), revert.if_any().map(one_by_one))
+        Self::new(name, phase, one_by_one(forward), revert.if_any().map(one_by_one))
     }
 
     /// A step that leaves nothing to revert.
     pub(crate) fn traceless(name: impl Display, phase: Phase, forward: Action) -> Self {
-        Self::new(&name.to_string(), phase, forward, Some(Action::Nothing))
+        Self::new(name, phase, forward, Some(Action::Nothing))
     }
 
     /// A step that fails unless the assertions hold. It locks nothing.
@@ -283,11 +283,11 @@ impl Draft {
 
     /// A step of any kind.
     #[must_use]
-    pub fn new(name: &str, phase: Phase, forward: Action, revert: Option<Action>) -> Self {
+    pub fn new(name: impl Display, phase: Phase, forward: Action, revert: Option<Action>) -> Self {
         let is_contract = phase == Phase::Contract;
         let requires = if is_contract { ClientRequirement::Understands } else { ClientRequirement::Nothing };
         let step = Step {
-            name: name.to_owned(),
+            name: name.to_string(),
             phase,
             forward,
             revert,
@@ -322,8 +322,8 @@ impl Draft {
 
     /// Says why.
     #[must_use]
-    pub fn why(self, why: &str) -> Self {
-        Self { why: why.to_owned(), ..self }
+    pub fn why(self, why: impl Display) -> Self {
+        Self { why: why.to_string(), ..self }
     }
 
     /// Says that it loses nothing: it needs no approval, and no time to think it over.
@@ -403,13 +403,13 @@ impl Draft {
 
     /// Says what must hold of the data before any node begins.
     #[must_use]
-    pub fn only_if(self, name: &str, violations_query: String) -> Self {
+    pub fn only_if(self, name: impl Display, violations_query: String) -> Self {
         self.with_precondition(assertion(name, violations_query))
     }
 
     /// Says what must hold of the catalog before any node begins. Each row of the query is a problem and its remedy.
     #[must_use]
-    pub fn only_if_catalog(self, name: &str, remedies_query: String) -> Self {
+    pub fn only_if_catalog(self, name: impl Display, remedies_query: String) -> Self {
         self.with_precondition(catalog_assertion(name, remedies_query))
     }
 

@@ -14,6 +14,7 @@ mod replay;
 mod rules;
 pub mod script;
 pub mod source;
+mod tokens;
 mod wording;
 
 pub use catalog::Catalog;

@@ -31,6 +31,15 @@ pub fn same(written: &str, name: &str) -> bool {
     folded(written) == name
 }
 
+/// True when the engine takes two names of columns for the same.
+pub(crate) fn is_same(engine: Engine, one: &str, other: &str) -> bool {
+    match engine {
+        Engine::Postgres => one == other,
+        Engine::Sqlite => one.eq_ignore_ascii_case(other),
+        Engine::Mariadb | Engine::Mysql => one == other || one.to_lowercase() == other.to_lowercase(),
+    }
+}
+
 /// As [`meant`], for a name that still has its quotes.
 pub(crate) fn folded(written: &str) -> String {
     let inner = written.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));

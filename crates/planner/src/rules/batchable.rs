@@ -1,14 +1,12 @@
 //! Whether an UPDATE or DELETE does the same in batches of rows as at once: only where what it does to a row depends on that row, and on
 //! nothing that the statement itself changes elsewhere.
 
-use crate::catalog::Catalog;
-use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
-use crate::name::{self, is_listed};
+use crate::name::is_listed;
 use crate::rules::dialect::Dialect;
+use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
-use lockstep_core::schema::{Column, ConstraintKind, Table};
 use std::collections::BTreeSet;
 
 /// Keywords whose value is fixed for one statement.

@@ -1,11 +1,7 @@
 //! Calls of the application's functions: a statement that looks harmless may write anywhere through one.
 
-use crate::catalog::Catalog;
-use crate::draft::Drafts;
 use crate::name::is_listed;
-use crate::script::{Directive, Statement};
-use crate::wording::hazard;
-use lockstep_core::Engine;
+use crate::rules::prelude::*;
 use lockstep_sql::{Kind, tokens, unquoted};
 use std::collections::BTreeSet;
 

@@ -6,20 +6,16 @@ mod calls;
 mod dialect;
 mod mysql;
 mod postgres;
+mod prelude;
 mod reader;
 mod rule;
 mod sqlite;
 mod strategy;
 mod triggers;
 
-use crate::catalog::Catalog;
-use crate::draft::{Drafts, EVERYTHING};
-use crate::name;
-use crate::plan::{Refusal, Target};
-use crate::rules::rule::Planned;
-use crate::script::Statement;
-use crate::wording::{Refused, refusal};
-use lockstep_core::Engine;
+use crate::draft::EVERYTHING;
+use crate::plan::Refusal;
+use crate::rules::prelude::*;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.

@@ -144,7 +144,7 @@ impl<D: Dialect> Found<D> {
 
     /// A step that writes its rows. It has no revert until it is given one.
     pub(crate) fn dml(&self, name: impl Display, phase: Phase, forward: Action) -> Draft {
-        Draft::new(&name.to_string(), phase, forward, None).holds(self, D::ROW_LOCK).role(Role::RowWrite)
+        Draft::new(name, phase, forward, None).holds(self, D::ROW_LOCK).role(Role::RowWrite)
     }
 
     /// Writes its rows in batches, in the order of the key.

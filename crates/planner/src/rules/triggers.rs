@@ -1,12 +1,9 @@
 //! Triggers of the application, beside what a plan writes.
 
-use crate::catalog::Catalog;
 use crate::catalog::trigger::{Event, Firing, State};
-use crate::draft::{Drafts, add_missing, catalog_assertion};
-use crate::name;
-use crate::plan::Target;
-use crate::wording::hazard;
-use lockstep_core::step::{Action, Backfill, RowWrite};
+use crate::draft::add_missing;
+use crate::rules::prelude::*;
+use lockstep_core::step::Backfill;
 
 /// Added to messages when rows are only copied: this right keeps the triggers from firing.
 const GRANT: &str = "; to avoid that, run `GRANT SET ON PARAMETER session_replication_role TO lockstep` (the agent's \

@@ -1,18 +1,8 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, Mode};
-use crate::name::backquote as q;
-use crate::plan::Target;
-use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::text::includes;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{lock, schema};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::Column;
-use lockstep_core::step::Phase;
-use std::fmt::Display;
 
 /// What a clause needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -133,7 +123,7 @@ pub(crate) fn with_room_for_versions(draft: Draft, target: Target, table: &str) 
         q(table),
         ROW_VERSIONS_MAX - ROW_VERSIONS_FREE
     );
-    draft.only_if_catalog(&format!("{table} has room for {ROW_VERSIONS_FREE} more row versions"), query)
+    draft.only_if_catalog(format!("{table} has room for {ROW_VERSIONS_FREE} more row versions"), query)
 }
 
 /// What a person should know where the server cannot be asked.

@@ -1,16 +1,11 @@
 //! What a clause of ALTER TABLE makes of the catalog.
 
-use crate::catalog::column::{Attributes, set_collation};
-use crate::catalog::table::{COLLATION, ENGINE, Options, PARTITION_BY};
-use crate::name::backquote as q;
-use crate::plan::Target;
+use crate::catalog::column::set_collation;
+use crate::catalog::table::{COLLATION, ENGINE, PARTITION_BY};
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, New, types};
-use crate::rules::mysql::dialect::Found;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema;
-use crate::rules::mysql::text::same;
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
 
 /// Moves the table on by one clause; a clause about something that is not there changes nothing.
 pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {

@@ -1,19 +1,9 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
-use crate::draft::{Draft, assertion};
-use crate::name::{backquote as q, joined};
-use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::ForeignKey;
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE, ONLINE};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema;
-use crate::rules::mysql::text::{includes, q_list, same};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
-use lockstep_core::step::{Assertion, Phase};
 
 /// The clause that adds a constraint of the catalog.
 pub(crate) fn adding(name: &str, constraint: &Constraint) -> String {

@@ -1,18 +1,14 @@
 //! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
 
-use crate::draft::{Draft, Mode, Revert, Sql};
+use crate::draft::Revert;
 use crate::name::backquote as q;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::index::key;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::text::{self, Kind, Reader, same};
+use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::refusal;
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
-use std::fmt::Display;
 
 /// The dialect.
 #[derive(Clone)]

@@ -1,19 +1,14 @@
 //! INSERT, UPDATE, DELETE: over a table in use, in batches.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, Drafts, Role, together};
 use crate::name::backquote;
 use crate::rules::batchable;
 use crate::rules::dialect::Dialect;
-use crate::rules::mysql::dialect::{Mysql, Rule, table_name};
+use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::index::key;
 use crate::rules::mysql::lock::ROWS;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema;
-use crate::rules::mysql::text::{self, Kind, Reader, q_list};
-use crate::rules::rule::{Planned, anywhere};
-use crate::rules::strategy::row_writes;
-use crate::wording::{Hazard, Refused, hazard};
-use lockstep_core::step::{Action, Phase, RowWrite};
+use crate::rules::mysql::text::{self, Kind, Reader};
 
 pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let replaces = reader.word("replace");
@@ -84,7 +79,7 @@ fn whole(rule: &Rule<'_>, verb: &str, tables: &Reader<'_>, because: &str, revert
         .holds_all(&names, ROWS)
         .role(Role::RowWrite)
         .scans(names.iter().filter_map(|table| rule.rows(table)).max())
-        .why(&format!("It runs at once, and its rows stay locked until it is through: {because}."));
+        .why(format!("It runs at once, and its rows stay locked until it is through: {because}."));
     anywhere(vec![step]).with_hazard(hazard!(LocksAllRows(because)))
 }
 

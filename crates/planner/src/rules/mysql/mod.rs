@@ -15,6 +15,7 @@ mod dml;
 mod index;
 mod lock;
 mod object;
+mod prelude;
 mod refused;
 mod revert_clause;
 mod schema;
@@ -22,17 +23,11 @@ mod sync;
 mod table;
 mod text;
 
-use crate::catalog::Catalog;
-use crate::plan::Target;
-use crate::rules::mysql::dialect::Rule;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::mysql::text::Reader;
 use crate::rules::reader::beginning;
-use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{Directive, Statement};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::refusal;
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {

@@ -1,9 +1,8 @@
 //! What has no safe form, with the reason and what to do instead; and what a directive accepts as written.
 
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::Reader;
-use crate::rules::rule::Planned;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{refusal, statements};
+use crate::wording::statements;
 
 /// A clause of ALTER TABLE or CREATE TABLE without a rule.
 pub(crate) fn clause(text: &str) -> Refused {

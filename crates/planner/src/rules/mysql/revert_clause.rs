@@ -1,13 +1,10 @@
 //! What undoes a clause of ALTER TABLE, as clauses: for tables that nobody uses, where each is simply done.
 
-use crate::catalog::table::Options;
-use crate::name::backquote as q;
 use crate::rules::mysql::clause::Clause;
 use crate::rules::mysql::column::{self, MYSQL_NOW, New, in_brackets};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::{self, Kind};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {

@@ -1,13 +1,10 @@
 //! The catalog's tables as these engines have them: what a clause makes of one.
 
-use crate::catalog::Catalog;
-use crate::catalog::table::Options;
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{New, Position};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
 use crate::rules::mysql::text::{self, includes, same};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
+use crate::rules::prelude::*;
 
 /// The name under which the primary key stands.
 pub(crate) const PRIMARY: &str = "PRIMARY";

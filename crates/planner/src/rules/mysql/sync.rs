@@ -1,10 +1,8 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::column::types;
-use crate::rules::mysql::dialect::Found;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::with_columns;
-use lockstep_core::Engine;
 
 /// The statements that create and drop the triggers of a column.
 pub(crate) struct Triggers {

@@ -1,8 +1,8 @@
 //! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over verbatim.
 
-use crate::name::{self, backquote as q, joined};
+use crate::name::backquote as q;
+use crate::rules::prelude::*;
 use crate::rules::reader::{self, Lexeme};
-use lockstep_core::Engine;
 use lockstep_sql::Piece;
 
 pub(crate) use lockstep_sql::Kind;

@@ -1,19 +1,12 @@
 //! What depends on a table or a column. What the catalog shows is refused; the rest is checked on every node before the first step.
 
 use crate::catalog::postgres::{IndexDefinition, UserType};
-use crate::catalog::table::{Identity, Options};
-use crate::draft::{Draft, Drafts, catalog_assertion};
-use crate::name::{self, joined, quote as q};
+use crate::catalog::table::Identity;
 use crate::rules::postgres::column::conversion::{Kind, kind};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::words::{Words, significant};
 use crate::rules::postgres::{references, sync};
-use crate::script::Directive;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, Assertion};
 use sqlparser::ast::Statement;
 use std::collections::BTreeSet;
 

@@ -1,20 +1,13 @@
 //! PostgreSQL as the shared strategies see it, its locks (manual, section 13.3.1), and how its rules look a table up.
 
-use crate::catalog::table::Options;
-use crate::catalog::{Catalog, Known};
-use crate::draft::{Mode, Stall, assertion};
-use crate::name::{joined, quote as q};
-use crate::plan::Target;
+use crate::draft::Stall;
+use crate::name::quote as q;
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::{self, Words};
-use crate::rules::rule::{self, Planned};
-use crate::wording::{Refused, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Constraint, ConstraintKind, Table};
-use lockstep_core::step::Assertion;
+use crate::rules::prelude::*;
+use crate::rules::rule;
 use sqlparser::ast::ObjectName;
-use std::fmt::Display;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =

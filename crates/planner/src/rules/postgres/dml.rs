@@ -1,21 +1,13 @@
 //! INSERT, UPDATE, DELETE, TRUNCATE and queries. A table in use is updated and deleted from in batches.
 
-use crate::draft::{Draft, Drafts, switch, together};
-use crate::name::{self, joined, quote as q};
 use crate::rules::batchable;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
-use crate::rules::postgres::dialect::{self, Found, Rule, clause, q_list};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{refused, volatility};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
-use crate::rules::strategy::row_writes;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::{Action, Phase, RowWrite};
+use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::{dialect, refused, volatility};
 use sqlparser::ast::{
-    Assignment, AssignmentTarget, Delete, Expr, FromTable, Function, FunctionArguments, Ident, Insert, ObjectName,
-    Query, SelectItem, SetExpr, Statement, TableFactor, TableObject, TableWithJoins, Truncate, Update,
-    UpdateTableFromKind, Value, ValueWithSpan,
+    Assignment, AssignmentTarget, Delete, FromTable, Function, FunctionArguments, Insert, Query, SelectItem,
+    SetExpr, Statement, TableFactor, TableObject, TableWithJoins, Truncate, Update, UpdateTableFromKind, Value,
+    ValueWithSpan,
 };
 
 pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
@@ -198,7 +190,7 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
         // In one transaction: only rows that go are locked.
         let step =
             found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
-        let step = step.reverted_by(revert).scans(found.rows).why(&format!("It runs at once: {because}."));
+        let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
         return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksDeletedRows(because))));
     }
     let others: Vec<String> = delete.using.iter().flatten().map(ToString::to_string).collect();

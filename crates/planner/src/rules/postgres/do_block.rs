@@ -4,16 +4,11 @@
 //! behind `IF [NOT] EXISTS (...) THEN` whose query asks the server's catalog for something that they name. `EXECUTE 'statement'`
 //! counts as the statement. Everything else, such as loops and variables, stays opaque.
 
-use crate::draft::Drafts;
 use crate::plan::Finding;
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::{Words, significant, tokens, verbatim};
 use crate::rules::reader::Lexeme;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::script::{self, Kind, Statement};
-use crate::wording::hazard;
-use lockstep_core::Engine;
+use crate::script::{self, Kind};
 use sqlparser::ast;
 use sqlparser::tokenizer::Token;
 

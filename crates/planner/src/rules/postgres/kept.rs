@@ -1,23 +1,15 @@
 //! A foreign key or an index that a file drops and later creates again, as frameworks do around a rename or a wider type. It stays in
 //! force and only gets its new name: the steps that change the column carry it along.
 
-use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::{Draft, Drafts, step};
-use crate::name;
 use crate::rules::postgres::column::{alter_type, rename_column};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
+use crate::rules::postgres::dialect::is_key;
 use crate::rules::postgres::index::{self, build};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::rule::{nothing_at_all, on};
-use crate::script::{Directive, Statement};
-use crate::wording::hazard;
-use lockstep_core::step::Phase;
 use sqlparser::ast::{
-    AlterColumnOperation, AlterTableOperation as Operation, CreateIndex, ObjectType, Statement as Ast,
-    TableConstraint,
+    AlterColumnOperation, AlterTableOperation as Operation, CreateIndex, ObjectType, TableConstraint,
 };
 use std::borrow::Cow;
 

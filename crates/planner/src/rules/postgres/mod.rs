@@ -2,15 +2,14 @@
 
 mod column;
 mod constraint;
-
 mod dependents;
 mod dialect;
 mod dml;
 mod do_block;
 mod index;
 mod kept;
-
 mod object;
+mod prelude;
 mod references;
 mod refused;
 mod reparse;
@@ -22,20 +21,16 @@ mod unparsed;
 mod volatility;
 mod words;
 
-use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::rules::postgres::column::{alter_type, identity};
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
     comment, function, owner, policy, rights, schema, sequence, statistics, user_type, view,
 };
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::{alter_table, create_table, drop_table, unknown_columns};
-use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{Directive, Kind, Statement};
-use crate::wording::refusal;
-use sqlparser::ast::{ObjectType, Statement as Ast};
+use crate::script::Kind;
+use sqlparser::ast::ObjectType;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {

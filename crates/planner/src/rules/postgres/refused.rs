@@ -1,9 +1,8 @@
 //! What has no safe form, with the reason and what to do instead.
 
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words;
-use crate::rules::rule::Planned;
-use crate::wording::{Refused, refusal, statements};
+use crate::wording::statements;
 
 /// Forms of ALTER TABLE that rewrite a table, wherever they stand.
 const REWRITES: [&str; 4] = ["SET TABLESPACE", "SET LOGGED", "SET UNLOGGED", "SET ACCESS METHOD"];

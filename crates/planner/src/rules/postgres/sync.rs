@@ -1,7 +1,6 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
-use crate::name::{self, quote as q};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 
 /// A row trigger before INSERT and UPDATE, and its function.
 pub(crate) struct Trigger {

@@ -1,12 +1,11 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
 use crate::catalog::postgres::outside_quotes;
-use crate::name::{self, BYTES_MAX, joined, quote as q};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Table;
+use crate::name::{BYTES_MAX, quote as q};
+use crate::rules::prelude::*;
 use lockstep_sql::unquoted;
 use sqlparser::ast::{Ident, ObjectName};
-use std::fmt::{self, Display};
+use std::fmt;
 
 /// Where unqualified names are looked for and made: what comes after `"$user"` in the server's default search path.
 const DEFAULT_SCHEMA: &str = "public";

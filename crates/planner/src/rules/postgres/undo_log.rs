@@ -2,8 +2,7 @@
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
 use crate::catalog::postgres::outside_quotes;
-use crate::rules::postgres::dialect::{Rule, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use lockstep_sql::unquoted;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands

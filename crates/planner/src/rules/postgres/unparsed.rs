@@ -1,16 +1,13 @@
 //! Statements that the parser does not know, by their first words.
 
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{self, alter_index};
 use crate::rules::postgres::object::{
     alter_object, comment, create_object, policy, publication, rewrite_rule, rights, statistics, view,
 };
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::refused;
 use crate::rules::postgres::table::{alter_table_unparsed, foreign_table};
 use crate::rules::postgres::words::{Words, significant};
-use crate::rules::rule::Planned;
-use crate::wording::Refused::Unreadable;
-use crate::wording::refusal;
 
 /// Plans what follows the first words; [`Unreadable`] for a form that it does not know.
 type Plan = fn(&mut Rule<'_>, Words) -> Planned;

@@ -1,18 +1,14 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
-use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Drafts, Impact, Mode, Revert, Role, Sql, Stall, step};
+use crate::draft::{Impact, Revert, Stall, step};
 use crate::name::quote;
 use crate::rules::dialect::Dialect;
+use crate::rules::prelude::*;
 use crate::rules::rule;
 use crate::rules::sqlite::table::definition::{self, References};
 use crate::rules::sqlite::text::{Token, mentions, tokens};
-use crate::script::Statement;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::{Action, Phase};
 use std::collections::BTreeMap;
-use std::fmt::{self, Display};
+use std::fmt;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
 pub(crate) const LOCK: Mode =
@@ -174,7 +170,7 @@ pub(crate) fn cost(found: &Found, scans: bool, rewrites: bool) -> Impact {
 pub(crate) fn offers(name: &str, [to, from]: [&str; 2]) -> [Draft; 2] {
     [(Phase::SwitchWrites, "write", to), (Phase::SwitchReads, "read", from)].map(|(phase, verb, preposition)| {
         let step = Draft::traceless(format!("{verb} {name}"), phase, Action::Nothing).role(Role::Switch);
-        step.why(&format!("Clients may {verb} {preposition}the new name from here on."))
+        step.why(format!("Clients may {verb} {preposition}the new name from here on."))
     })
 }
 

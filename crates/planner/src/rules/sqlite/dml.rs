@@ -1,20 +1,13 @@
 //! INSERT, UPDATE and DELETE.
 
-use crate::draft::{Draft, Drafts, assertion, together};
-use crate::name::{joined, quote};
 use crate::rules::batchable;
 use crate::rules::dialect::Dialect as _;
 use crate::rules::reader::{Lexeme, items};
-use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{Found, Rule, Sqlite, cost, drafts, table, touched};
+use crate::rules::sqlite::dialect::{Sqlite, table, touched};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::with_whole_key;
 use crate::rules::sqlite::table::definition::{References, primary_key};
-use crate::rules::sqlite::text::{Reader, Token, mentions, names_of, quoted_list, render};
-use crate::rules::strategy::row_writes;
-use crate::script::Directive;
-use crate::wording::Hazard;
-use crate::wording::Refused::Unreadable;
-use lockstep_core::step::{Action, Assertion, Phase, RowWrite};
+use crate::rules::sqlite::text::{Reader, Token, mentions, names_of};
 
 /// `UPDATE ...`.
 pub(crate) fn update(rule: &Rule<'_>, mut reader: Reader<'_>, tokens: &[Token]) -> Planned {
@@ -47,7 +40,7 @@ pub(crate) fn update(rule: &Rule<'_>, mut reader: Reader<'_>, tokens: &[Token]) 
 fn in_batches(found: &Found, write: RowWrite, condition: Option<&[Token]>, revert: Option<Action>) -> Planned {
     let (key, verb) = (found.batch_key()?, if write == RowWrite::Delete { "delete from" } else { "update" });
     let batches = found.batches(key.clone(), write, condition.map(render));
-    let step = Draft::new(&format!("{verb} {found}"), Phase::Backfill, batches, revert)
+    let step = Draft::new(format!("{verb} {found}"), Phase::Backfill, batches, revert)
         .goes_through(found.rows)
         .why("In small batches, between which others write; it goes on where it stopped.");
     Ok(drafts(vec![with_whole_key(step, found, &key)], Vec::new()).instead_of(cost(found, true, false)))

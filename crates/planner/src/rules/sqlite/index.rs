@@ -1,16 +1,9 @@
 //! CREATE INDEX and DROP INDEX.
 
-use crate::catalog::Catalog;
-use crate::draft::{assertion, step, switch};
-use crate::name::{joined, quote};
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{Found, Rule, cost, drafts, named, table};
+use crate::rules::sqlite::dialect::{named, table};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::create_table::surely;
-use crate::rules::sqlite::text::{Reader, Token, definition_of, index_terms, render};
-use crate::wording::Refused::Unreadable;
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::Index;
-use lockstep_core::step::{Assertion, Phase};
+use crate::rules::sqlite::text::{Reader, Token, definition_of, index_terms};
 
 /// `CREATE [UNIQUE] INDEX [IF NOT EXISTS] name ON table (...) [WHERE ...]`.
 pub(crate) fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>, unique: bool) -> Planned {

@@ -8,21 +8,16 @@ mod dialect;
 mod dml;
 mod index;
 mod object;
+mod prelude;
 mod refused;
 mod table;
 mod text;
 
-use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::rules::reader::beginning;
-use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
-use crate::rules::sqlite::dialect::Rule;
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
 use crate::rules::sqlite::text::Reader;
-use crate::script::{Directive, Statement};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::refusal;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {

@@ -1,13 +1,8 @@
 //! What is never planned, and what a person takes upon themselves.
 
-use crate::draft::step;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{Rule, drafts, touched};
+use crate::rules::sqlite::dialect::touched;
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::text::{Reader, Token};
-use crate::script::Statement;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::step::Phase;
 
 /// A statement that is none of those that have rules.
 pub(crate) fn other(statement: &Statement, tokens: &[Token]) -> Planned {

@@ -1,10 +1,8 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
-use crate::draft::{Draft, Mode, switch, together};
 use crate::rules::dialect::Dialect;
+use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
-use crate::wording::{Hazard, Refused, hazard};
-use lockstep_core::step::{Action, Phase};
 
 /// The step that runs the batches. `shown` is the column.
 pub(crate) fn fill<D: Dialect>(found: &Found<D>, shown: &str, batches: Action) -> Draft {
@@ -48,7 +46,7 @@ impl<D: Dialect> Triggers<'_, D> {
             None => fill.step.revert = None,
             // First, so that it is reverted last: the triggers would fill the values in again.
             Some(Action::Statements { .. }) => steps.push(
-                Draft::new(&format!("room for {shown}"), Phase::Expand, Action::Nothing, revert)
+                Draft::new(format!("room for {shown}"), Phase::Expand, Action::Nothing, revert)
                     .why("Nothing is done; a rollback takes the filled values out here."),
             ),
             Some(_) => {}

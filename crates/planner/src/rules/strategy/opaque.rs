@@ -1,9 +1,8 @@
 //! A statement that a directive accepts as written.
 
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::{Planned, Rule, anywhere};
-use crate::wording::{Hazard, Refused};
-use lockstep_core::step::Phase;
+use crate::rules::prelude::*;
+use crate::rules::rule::Rule;
 
 /// One step that runs it. No other statement overtakes it.
 pub(crate) fn plan<D: Dialect>(rule: &Rule<'_, D>) -> Planned {

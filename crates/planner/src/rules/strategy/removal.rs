@@ -1,13 +1,9 @@
 //! Takes a name away from clients, by a drop or a rename. What is dropped is hidden first, so that a forgotten client fails while a
 //! rollback can still bring everything back.
 
-use crate::draft::{Draft, Drafts, Role, Sql, switch};
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::{Found, Rule, on};
-use crate::wording::{Hazard, hazard};
-use lockstep_core::schema::ConstraintKind;
-use lockstep_core::step::{Assertion, Phase};
-use std::fmt::Display;
+use crate::rules::prelude::*;
+use crate::rules::rule::{Found, Rule};
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {

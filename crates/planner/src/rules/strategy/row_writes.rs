@@ -1,12 +1,9 @@
 //! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
 
-use crate::draft::{Draft, Drafts, assertion, together};
-use crate::name::joined;
 use crate::rules::dialect::Dialect;
+use crate::rules::prelude::*;
 use crate::rules::reader::{Lexeme, Reader, items};
-use crate::rules::rule::{Found, Planned, Rule, on};
-use crate::wording::{Hazard, hazard};
-use lockstep_core::step::{Action, Phase, RowWrite};
+use crate::rules::rule::{Found, Rule};
 
 /// Rows that a literal INSERT may have without a hazard.
 const LITERAL_ROWS_MAX: usize = 1_000;

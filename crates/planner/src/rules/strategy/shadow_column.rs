@@ -3,10 +3,9 @@
 //! Making the second column and taking the first away are mirror images: each step of the one, with its two directions exchanged
 //! and in reverse order, is a step of the other. So the way back is as careful as the way there.
 
-use crate::draft::{Draft, switch};
 use crate::rules::dialect::Dialect;
+use crate::rules::prelude::*;
 use crate::rules::rule::Found;
-use lockstep_core::step::{Action, Assertion, Phase};
 
 /// The steps that build a column beside another one, by their roles.
 pub(crate) struct ShadowColumn {

@@ -1,17 +1,10 @@
 //! ADD COLUMN: the server notes the column in its catalog only; values, keys and references come after.
 
-use crate::draft::{Draft, switch};
-use crate::name::backquote as q;
 use crate::rules::mysql::algorithm::{self, Algorithm, dropped};
 use crate::rules::mysql::column::{self, New, fill, shadow, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::dialect::refuse_taken;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::backfill;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
     let shown = found.shown(&new.name);

@@ -1,28 +1,17 @@
 //! MODIFY and CHANGE COLUMN, and defaults: at once where the server only notes it or rewrites the table online;
 //! what it would copy while writes wait goes another way.
 
-use crate::catalog::column::Attributes;
-use crate::catalog::table::Options;
-use crate::draft::switch;
-use crate::name::backquote as q;
-use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::apply_clause::{self, in_place};
 use crate::rules::mysql::column::{
     self, New, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
 };
-use crate::rules::mysql::dialect::{Found, Rule, bare, refuse_taken};
+use crate::rules::mysql::dialect::{bare, refuse_taken};
+use crate::rules::mysql::index;
 use crate::rules::mysql::index::key::{Key, KeyKind};
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::charset;
-use crate::rules::mysql::text::same;
-use crate::rules::mysql::{constraint, index, revert_clause, schema};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::backfill;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::Column;
-use lockstep_core::step::{ClientRequirement, Phase};
+use crate::rules::mysql::{constraint, revert_clause, schema};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
     let there = found.column(from)?;

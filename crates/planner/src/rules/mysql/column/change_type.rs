@@ -1,20 +1,11 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
 
-use crate::catalog::column::Attributes;
-use crate::draft::Draft;
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, conversion, rename_column, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
-use crate::rules::mysql::lock::COPY;
-use crate::rules::mysql::text::same;
+use crate::rules::mysql::dialect::refuse_taken;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{apply_clause, revert_clause, schema, sync};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::shadow_column;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::{Assertion, Phase};
 
 /// A directive says how values go to and fro, and what the new form is called.
 pub(crate) fn called(

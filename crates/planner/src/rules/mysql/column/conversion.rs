@@ -3,14 +3,10 @@
 //! While a column or a table has two forms, every write of a running release is converted. So a conversion must keep every value that
 //! the old type can hold, and must give the same in every session.
 
-use crate::catalog::column::Attributes;
-use crate::name::backquote as q;
 use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
-use crate::rules::mysql::dialect::Found;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::copy::collation;
 use crate::rules::mysql::{schema, text};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Table};
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
 pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {

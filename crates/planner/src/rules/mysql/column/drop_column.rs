@@ -1,19 +1,10 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, Drafts};
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::{self, shadow, types};
-use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::index::{self, key};
-use crate::rules::mysql::text::same;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{revert_clause, schema};
-use crate::rules::rule::{Planned, nothing};
-use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists && schema::column(&found.table, name).is_none() {

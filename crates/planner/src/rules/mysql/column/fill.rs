@@ -1,17 +1,9 @@
 //! A column that every row is to have a value in: triggers fill what clients leave out, batches fill the rows that are there, clients
 //! write it themselves, then it becomes NOT NULL.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, switch};
-use crate::name::backquote as q;
 use crate::rules::mysql::column::{self, New, types};
-use crate::rules::mysql::dialect::{Found, Rule};
-use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::text::same;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{algorithm, sync};
-use crate::rules::strategy::backfill;
-use crate::wording::Refused;
-use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the triggers to their end. The column is there, and may be NULL; `new` has it as it is to be. `expression` is over
 /// the columns of the same row; `revert` takes the values out again.

@@ -10,14 +10,12 @@ pub(crate) mod rename_column;
 pub(crate) mod shadow;
 pub(crate) mod types;
 
-use crate::catalog::column::{Attributes, generated_clause};
+use crate::catalog::column::generated_clause;
 use crate::name::backquote as q;
-use crate::plan::Target;
 use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
 use crate::rules::mysql::text::{self, Kind, Reader};
+use crate::rules::prelude::*;
 use crate::rules::reader::Lexeme;
-use lockstep_core::Engine;
-use lockstep_core::schema::Column;
 
 /// Where a column comes to stand.
 #[derive(Clone, Debug, PartialEq, Eq)]

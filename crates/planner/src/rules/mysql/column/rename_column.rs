@@ -1,22 +1,12 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
-use crate::catalog::column::Attributes;
-use crate::catalog::table::Options;
-use crate::draft::{Draft, Role, assertion};
-use crate::name::backquote as q;
-use crate::plan::Target;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::shadow::{self, Shadow};
 use crate::rules::mysql::column::{self, New, Position, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken};
-use crate::rules::mysql::text::{mentions, same, with_columns};
+use crate::rules::mysql::dialect::refuse_taken;
+use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::text::with_columns;
 use crate::rules::mysql::{apply_clause, schema, sync};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::{removal, shadow_column};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     let there = found.column(from)?.clone();

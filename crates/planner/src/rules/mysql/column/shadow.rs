@@ -1,21 +1,11 @@
 //! These engines' statements for a [`ShadowColumn`]: the column, and the keys that are carried over to it.
 
-use crate::catalog::column::Attributes;
-use crate::catalog::table::Options;
-use crate::draft::Draft;
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::{self, New, fill};
-use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, Key};
-use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
-use crate::rules::mysql::text::{includes, mentions, same};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{constraint, schema, sync};
-use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, ConstraintKind};
-use lockstep_core::step::{Phase, RowWrite};
 
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {

@@ -2,21 +2,12 @@
 
 pub(crate) mod key;
 
-use crate::draft::Draft;
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
-use crate::rules::mysql::lock::{EXCLUSIVE, ONLINE};
-use crate::rules::mysql::text::{Reader, q_list, same};
+use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::text::Reader;
 use crate::rules::mysql::{apply_clause, constraint, schema};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Index, Table};
-use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 
 /// CREATE INDEX as a clause of ALTER TABLE, and the table.
 pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Result<(String, Clause), Refused> {

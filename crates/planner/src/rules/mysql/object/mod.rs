@@ -2,18 +2,9 @@
 
 pub(crate) mod trigger;
 
-use crate::draft::Drafts;
-use crate::name::backquote as q;
-use crate::rules::mysql::dialect::{Rule, step, table_name};
-use crate::rules::mysql::lock::EXCLUSIVE;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::refused;
 use crate::rules::mysql::text::{self, Reader};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::rules::strategy::removal;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::step::Phase;
 
 const KINDS: [&str; 6] = ["view", "trigger", "procedure", "function", "event", "sequence"];
 

@@ -6,15 +6,9 @@
 //! A trigger that is created again keeps its `sql_mode`, its place in the order, and its definer. Definers differ from node to node and are no
 //! part of a schema: the adapter puts them in.
 
-use crate::draft::Draft;
-use crate::name::{backquote as q, own};
-use crate::rules::mysql::dialect::step;
-use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::object::{in_mode, without_mode};
-use crate::rules::mysql::text::{Reader, executable, literal};
-use lockstep_core::Engine;
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
+use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::text::{Reader, executable};
 use std::collections::BTreeMap;
 
 /// Not NULL while a session brings rows over. The executor sets it for batches.

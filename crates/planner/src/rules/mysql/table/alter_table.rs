@@ -1,19 +1,15 @@
 //! ALTER TABLE: clause by clause, each as safe steps of its own.
 
-use crate::catalog::Known;
-use crate::draft::{Begins, Drafts, one_by_one};
-use crate::name::backquote as q;
+use crate::draft::Begins;
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, add_column, change_column, drop_column, rename_column, types};
-use crate::rules::mysql::dialect::{Found, Rule, refuse_taken, table_name};
+use crate::rules::mysql::dialect::refuse_taken;
+use crate::rules::mysql::index;
 use crate::rules::mysql::index::key::{Key, KeyKind};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
-use crate::rules::mysql::text::{Reader, same};
-use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::mysql::text::Reader;
+use crate::rules::mysql::{apply_clause, constraint, refused, revert_clause, schema};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);
@@ -86,7 +82,7 @@ fn while_empty(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planne
     let mut drafts = at_once(rule, found, clauses)?;
     for draft in &mut drafts.steps {
         let query = format!("SELECT * FROM {} LIMIT 1", found.sql());
-        *draft = draft.clone().only_if(&format!("table {found} is empty"), query).why(
+        *draft = draft.clone().only_if(format!("table {found} is empty"), query).why(
             "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.",
         );
         draft.joins = false;

@@ -1,19 +1,12 @@
 //! CONVERT TO CHARACTER SET: at once where every value stays unchanged.
 
 use crate::catalog::column::set_collation;
-use crate::catalog::table::Options;
 use crate::rules::mysql::algorithm::{self, Algorithm};
 use crate::rules::mysql::column::{self, charset_of, default_collation, types};
-use crate::rules::mysql::dialect::{Found, Rule};
 use crate::rules::mysql::index::key;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::copy;
-use crate::rules::mysql::text::{includes, mentions};
 use crate::rules::mysql::{apply_clause, lock, revert_clause, schema};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Index, Table};
-use lockstep_core::step::Phase;
 
 pub(crate) fn convert(
     rule: &mut Rule<'_>,

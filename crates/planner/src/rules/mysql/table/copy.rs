@@ -6,21 +6,11 @@
 //! row that is to go is put first. And none writes over a row with another key: where a unique key of the second table meets one, the
 //! key is set to NULL, which the server refuses, so that a row is never lost in silence.
 
-use crate::catalog::column::Attributes;
-use crate::catalog::table::Options;
-use crate::draft::{Draft, assertion};
-use crate::name::{backquote as q, joined, own};
-use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
-use crate::rules::mysql::dialect::Found;
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::text::{includes, literal};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{schema, sync};
-use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::{Assertion, Phase, RowWrite};
 
 /// Rows that go from one table into another.
 pub(crate) struct Copy<'a> {

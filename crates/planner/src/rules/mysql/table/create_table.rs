@@ -1,22 +1,12 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
-use crate::catalog::Known;
-use crate::catalog::table::{ENGINE, Options, PARTITION_BY};
-use crate::name::backquote as q;
+use crate::catalog::table::{ENGINE, PARTITION_BY};
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{self, shadow};
-use crate::rules::mysql::dialect::{Rule, step, table_name};
 use crate::rules::mysql::index::key::ForeignKey;
-use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::text::{self, Reader, same};
+use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::text::{self, Reader};
 use crate::rules::mysql::{apply_clause, constraint, refused, schema};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::script::Statement;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
 use std::collections::BTreeSet;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {

@@ -1,14 +1,9 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::Known;
-use crate::name::{self, backquote as q};
 use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::dialect::{Rule, table_name};
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema;
 use crate::rules::mysql::text::Reader;
-use crate::rules::rule::{Planned, nothing};
-use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
     let if_exists = reader.words(&["if", "exists"]);

@@ -8,26 +8,14 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
-use crate::catalog::column::Attributes;
-use crate::catalog::table::Options;
-use crate::draft::{Draft, catalog_assertion};
-use crate::name::{backquote as q, own};
 use crate::rules::mysql::clause::{self, Clause};
 use crate::rules::mysql::column::{charset_of, conversion, shadow, types};
-use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, ForeignKey, KeyKind};
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::object::trigger;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::table::copy::{Copy, collation};
-use crate::rules::mysql::text::{includes, literal, mentions, same};
 use crate::rules::mysql::{algorithm, apply_clause, constraint, schema};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::shadow_column;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 use std::collections::BTreeMap;
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.

@@ -5,18 +5,10 @@
 //! `RENAME TABLE` renames several tables and views in one moment: the table and the view change places without one in which a name
 //! is missing.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, Drafts, switch};
-use crate::name::{self, backquote as q, joined};
 use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::dialect::{Found, Rule, step, table_name};
 use crate::rules::mysql::index::key::ForeignKey;
-use crate::rules::mysql::lock::EXCLUSIVE;
+use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::Reader;
-use crate::rules::rule::{Planned, nothing};
-use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::step::Phase;
 use std::mem::take;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {

@@ -1,17 +1,10 @@
 //! Options of a table, and partitions.
 
-use crate::catalog::table::{Method, Options};
-use crate::name::joined;
+use crate::catalog::table::Method;
 use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::dialect::{Found, Rule, step};
 use crate::rules::mysql::index::key::{self, KeyKind};
-use crate::rules::mysql::lock::ONLINE;
-use crate::rules::mysql::text::{self, q_list, same};
-use crate::rules::mysql::{apply_clause, refused, revert_clause};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::Index;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::{apply_clause, refused, revert_clause, text};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) -> Planned {
     let plain = value.trim_matches(['\'', '"', '`']);

@@ -2,18 +2,12 @@
 
 use crate::catalog::column::generated_clause;
 use crate::catalog::postgres::UserType;
-use crate::draft::{Draft, Impact, Sql, switch};
-use crate::name::quote as q;
+use crate::draft::Impact;
 use crate::rules::postgres::column::{self, Identity, New, Numbering, fill, move_sequence, not_null, time_zone};
 use crate::rules::postgres::constraint::add_constraint;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, literal};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{dependents, volatility};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::backfill;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::step::{Action, Phase};
-use sqlparser::ast::{ColumnDef, ColumnOption, Expr};
+use sqlparser::ast::{ColumnDef, ColumnOption};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_not_exists: bool) -> Planned {
     let new = column::read(rule.target, rule.catalog, written)?;
@@ -153,7 +147,7 @@ fn numbered(
 ) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
-        .why(&format!("First without numbers, so that no row is written; rows to come get theirs from {source}."));
+        .why(format!("First without numbers, so that no row is written; rows to come get theirs from {source}."));
     Ok(vec![added, fill::backfill(rule, found, &new.name, &by.next)?, not_null::step(found, &new.name)])
 }
 

@@ -1,17 +1,10 @@
 //! ALTER COLUMN: defaults and NOT NULL.
 
-use crate::draft::switch;
-use crate::name;
 use crate::rules::postgres::column::alter_type::{self, NewDefault};
 use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
-use crate::rules::postgres::table_name::as_printed;
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::backfill;
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::{Action, Phase};
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Expr, Ident};
+use crate::rules::postgres::prelude::*;
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation};
 
 pub(crate) fn plan(
     rule: &mut Rule<'_>,

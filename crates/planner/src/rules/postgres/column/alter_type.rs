@@ -1,23 +1,14 @@
 //! ALTER COLUMN TYPE: in place where the server only changes its catalog; otherwise by [`replace_column`].
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts};
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause};
-use crate::rules::postgres::table_name::as_printed;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words;
-use crate::rules::rule::{nothing, on};
-use crate::script::{Kind, Statement};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::{ClientRequirement, Phase};
+use crate::script::Kind;
 use sqlparser::ast::AlterColumnOperation::{self, DropDefault, SetDataType, SetDefault};
-use sqlparser::ast::{AlterTableOperation, DataType, Expr, Ident, Statement as Ast};
-use std::fmt::Display;
+use sqlparser::ast::{AlterTableOperation, DataType};
 
 /// What a statement says of the default of a column whose type it changes.
 #[derive(Clone, Copy)]

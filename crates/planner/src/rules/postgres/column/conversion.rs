@@ -3,12 +3,7 @@
 //! While a column has two forms, every write of a running release is converted. So a conversion must keep every value that the old
 //! type can hold, and must give the same in every session.
 
-use crate::catalog::Catalog;
-use crate::name::quote as q;
-use crate::rules::postgres::dialect::Found;
-use crate::rules::postgres::table_name::as_printed;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Column;
+use crate::rules::postgres::prelude::*;
 
 /// Digits before the point that each integer type can have.
 const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 19)];

@@ -1,21 +1,12 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::column::{Attributes, generated_clause};
+use crate::catalog::column::generated_clause;
 use crate::catalog::postgres::{IndexDefinition, outside_quotes};
-use crate::draft::Draft;
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dialect::{self, Found, Rule};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{dependents, references};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, Index};
-use lockstep_core::step::{Action, Phase};
-use sqlparser::ast::Ident;
+use crate::rules::postgres::{dependents, dialect, references};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists: bool, cascade: bool) -> Planned {
     let name = name::meant(column);

@@ -1,15 +1,10 @@
 //! A column that every row is to have a value in: a trigger fills what clients leave out, batches fill the rows that are there,
 //! clients write it themselves, then it becomes NOT NULL. Until then no write fails for lack of a value.
 
-use crate::draft::{Draft, switch};
-use crate::name::quote as q;
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references;
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::strategy::backfill;
-use crate::wording::{Hazard, Refused, hazard};
-use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the trigger to its end. `expression` is over the columns of the same row; `revert` takes the values out again.
 pub(crate) fn steps(

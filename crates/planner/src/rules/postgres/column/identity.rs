@@ -1,20 +1,12 @@
 //! An identity on an existing column: added, dropped, made stricter, or made from a `serial`. Clients are notified before their
 //! writes must change.
 
-use crate::catalog::column::{Attributes, Generation, set_identity};
+use crate::catalog::column::{Generation, set_identity};
 use crate::catalog::postgres::Sequence;
-use crate::draft::{Draft, Drafts, one_by_one, switch};
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::{self, Identity, Numbering, move_sequence};
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{object, sync, undo_log};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, ObjectName, ObjectType, Statement as Ast};
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, ObjectType};
 
 fn step(found: &Found, name: &str, phase: Phase, forward: String, revert: String) -> Draft {
     found.ddl(name, phase, forward, revert).why("The server changes its catalog only: no row is looked at.")

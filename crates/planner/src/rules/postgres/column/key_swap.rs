@@ -6,18 +6,14 @@
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
 use crate::catalog::postgres::Checking;
-use crate::draft::{Draft, one_by_one, together};
-use crate::name::quote as q;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, regclass};
+use crate::rules::postgres::dialect::regclass;
 use crate::rules::postgres::index::build;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::unless;
 use crate::rules::postgres::{dependents, references};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Phase};
 
 /// A primary key over the column, and the foreign keys that point at it.
 pub(crate) struct Key {

@@ -20,18 +20,12 @@ pub(crate) mod shadow;
 pub(crate) mod time_zone;
 pub(crate) mod types;
 
-use crate::catalog::Catalog;
 use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
-use crate::name::{self, joined, quote as q};
-use crate::plan::Target;
-use crate::rules::postgres::dialect::{Found, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{constraint, sync};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Table};
 use sqlparser::ast::{
-    CheckConstraint, ColumnDef, ColumnOption, Expr, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
+    CheckConstraint, ColumnDef, ColumnOption, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
     PrimaryKeyConstraint, SequenceOptions, TableConstraint, UniqueConstraint,
 };
 

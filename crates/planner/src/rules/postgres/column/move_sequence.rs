@@ -1,15 +1,10 @@
 //! Moves a column's identity, or the sequences that belong to it, to another column of the same table. The server looks them up
 //! itself, so that their names, bounds and current values stay.
 
-use crate::catalog::column::{Attributes, Generation};
+use crate::catalog::column::Generation;
 use crate::catalog::postgres::bounds;
-use crate::draft::Draft;
-use crate::rules::postgres::dialect::{Found, Rule, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{column, object, sync};
-use crate::wording::{Hazard, hazard};
-use lockstep_core::schema::Column;
-use lockstep_core::step::Action;
 
 /// True when an identity or a sequence numbers it.
 pub(crate) fn is_numbered(column: &Column) -> bool {

@@ -1,11 +1,7 @@
 //! NOT NULL without a lock across a scan: a check that is not yet validated, its validation, then the server believes the check
 //! (from PostgreSQL 12 on SET NOT NULL does not scan when a valid check proves it).
 
-use crate::draft::{Draft, one_by_one, together};
-use crate::name::quote as q;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found};
-use crate::rules::postgres::table_name::Name;
-use lockstep_core::step::{Action, Phase};
+use crate::rules::postgres::prelude::*;
 
 /// The statements, each a transaction of its own, that make a column NOT NULL.
 fn statements(table: &Name, column: &str) -> Action {

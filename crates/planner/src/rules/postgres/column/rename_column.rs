@@ -1,24 +1,14 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
-use crate::catalog::Catalog;
-use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
-use crate::draft::{Draft, Role};
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, is_key};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::is_key;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{dependents, references, sync};
-use crate::rules::rule::Planned;
-use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Table};
-use lockstep_core::step::Phase;
-use sqlparser::ast::Ident;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident) -> Planned {
     let (from, to) = (name::meant(from), name::meant(to));

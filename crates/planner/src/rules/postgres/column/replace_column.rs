@@ -1,21 +1,15 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
-use crate::draft::{Draft, assertion, step};
-use crate::name::{joined, quote as q};
 use crate::rules::postgres::column::conversion::{self, is_citext, is_zoned};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, is_key};
+use crate::rules::postgres::dialect::is_key;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{constraint, dependents, references};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::removal;
-use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, ClientRequirement, Phase};
+use crate::rules::strategy::shadow_column::{Retirement, ShadowColumn};
 
 /// How values are converted, as SQL over the columns of the row.
 pub(crate) struct Ways {

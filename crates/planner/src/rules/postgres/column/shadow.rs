@@ -1,27 +1,18 @@
 //! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
-use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
-use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
-use crate::draft::{Draft, step};
-use crate::name::quote as q;
+use crate::catalog::table::{Identity, REPLICA_IDENTITY};
 use crate::rules::postgres::column::{key_swap, not_null};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal, regclass,
-};
+use crate::rules::postgres::dialect::{children, is_key, regclass};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references};
-use crate::rules::strategy::shadow_column::{self, ShadowColumn};
-use crate::rules::strategy::{backfill, removal};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use lockstep_core::step::{Phase, RowWrite};
+use crate::rules::strategy::shadow_column::ShadowColumn;
 use std::collections::BTreeSet;
 
 /// A column beside another one.

@@ -1,14 +1,11 @@
 //! Triggers evaluate the expression of a directive in the session of whoever writes the row. So its value must not depend on the
 //! session's time zone.
 
-use crate::catalog::Catalog;
-use crate::name;
 use crate::rules::postgres::column::conversion::{is_of_time, is_text, is_zoned};
 use crate::rules::postgres::column::types;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{volatility, words};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Column;
-use sqlparser::ast::{BinaryOperator, Expr, Function, FunctionArguments};
+use sqlparser::ast::{BinaryOperator, Function, FunctionArguments};
 
 const ZONED: &str = "timestamp with time zone";
 const LOCAL: &str = "timestamp without time zone";

@@ -1,12 +1,8 @@
 //! Types and default expressions as the server prints them.
 
-use crate::catalog::Catalog;
-use crate::name::{self, joined};
-use crate::rules::postgres::dialect::literal;
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use sqlparser::ast::{
-    ArrayElemTypeDef, CharacterLength, DataType, ExactNumberInfo, Expr, ObjectName, TimezoneInfo, UnaryOperator,
-    Value,
+    ArrayElemTypeDef, CharacterLength, DataType, ExactNumberInfo, TimezoneInfo, UnaryOperator, Value,
 };
 
 /// The type as `format_type` prints it with an empty search path. A type that the catalog does not know is taken as written.

@@ -2,21 +2,14 @@
 //! was built concurrently.
 
 use crate::catalog::postgres::{Checking, IndexDefinition};
-use crate::draft::{Draft, Drafts, Mode, Role, assertion, step};
-use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
 use crate::rules::postgres::constraint::{self, New, columns_of};
-use crate::rules::postgres::dialect::{
-    self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE,
-};
+use crate::rules::postgres::dialect;
 use crate::rules::postgres::index::{build, partition_index};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Constraint, ConstraintKind};
-use lockstep_core::step::{Assertion, Phase};
-use sqlparser::ast::{ConstraintUsingIndex, Ident, TableConstraint};
+use crate::rules::postgres::prelude::*;
+use sqlparser::ast::{ConstraintUsingIndex, TableConstraint};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint, not_valid: bool) -> Planned {
     if let TableConstraint::UniqueUsingIndex(using) | TableConstraint::PrimaryKeyUsingIndex(using) = written {
@@ -166,7 +159,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
         [] => (by_index(found, new), None),
         _ => by_swap(found, new, outgoing),
     };
-    steps.push(built.only_if(&format!("no two rows are equal by {}", new.name), duplicates));
+    steps.push(built.only_if(format!("no two rows are equal by {}", new.name), duplicates));
     steps.extend(swap);
     let is_plain = new.kind == ConstraintKind::Unique && outgoing.is_empty() && partitions.is_empty();
     Ok(on(found, steps)

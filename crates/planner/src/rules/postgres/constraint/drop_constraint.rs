@@ -1,19 +1,12 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
 use crate::catalog::postgres::Checking;
-use crate::draft::{Draft, one_by_one};
-use crate::name;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
 use crate::rules::postgres::constraint::{self, replace_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
+use crate::rules::postgres::dialect::is_key;
 use crate::rules::postgres::index::build::concurrently;
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
-use lockstep_core::schema::{Constraint, ConstraintKind};
-use lockstep_core::step::Phase;
-use sqlparser::ast::Ident;
+use crate::rules::postgres::prelude::*;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: bool, cascade: bool) -> Planned {
     let name = name::meant(name);

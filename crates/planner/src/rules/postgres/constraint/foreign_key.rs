@@ -1,10 +1,8 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
-use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::Name;
-use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
 /// A foreign key, piece by piece.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,17 +5,12 @@ pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
 pub(crate) mod replace_key;
 
-use crate::catalog::Catalog;
 use crate::catalog::postgres::Checking;
-use crate::name::{self, joined, quote as q};
-use crate::rules::postgres::dialect::{self, Found, clause};
-use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::{dialect, references};
 use sqlparser::ast::{
-    ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, Expr, ForeignKeyConstraint, Ident,
-    IndexColumn, NullsDistinctOption, ReferentialAction, TableConstraint,
+    ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, ForeignKeyConstraint, IndexColumn,
+    NullsDistinctOption, ReferentialAction, TableConstraint,
 };
 
 /// A constraint that is to be made.

@@ -1,16 +1,11 @@
 //! A primary key or unique constraint that is dropped for another one. The old key stays until the new index is built; then one
 //! transaction swaps them. Without a key in between, duplicates would get in, and a published table would reject UPDATE and DELETE.
 
-use crate::draft::{Draft, one_by_one};
-use crate::name;
-use crate::rules::postgres::dialect::{Found, Rule, regclass};
+use crate::rules::postgres::dialect::regclass;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::unless;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{column, constraint, references};
-use crate::script::{Directive, Statement};
-use lockstep_core::schema::{Constraint, ConstraintKind};
-use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, Statement as Ast, TableConstraint};
+use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, TableConstraint};
 
 /// A key with its name.
 pub(crate) type Key = (String, Constraint);

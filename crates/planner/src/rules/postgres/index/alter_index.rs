@@ -1,19 +1,13 @@
 //! ALTER INDEX and REINDEX.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::{Draft, EVERYTHING, one_by_one};
-use crate::name;
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::draft::EVERYTHING;
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::object::expand;
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{Words, significant};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterIndexOperation, ObjectName};
+use sqlparser::ast::AlterIndexOperation;
 
 pub(crate) fn rename(rule: &mut Rule<'_>, written: &ObjectName, operation: &AlterIndexOperation) -> Planned {
     let AlterIndexOperation::RenameIndex { index_name } = operation;

@@ -1,11 +1,7 @@
 //! Statements that build an index, and the one of a name.
 
-use crate::draft::Draft;
-use crate::name::joined;
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE, clause};
-use crate::rules::postgres::table_name::{Name, quoted};
-use lockstep_core::schema::Index;
-use lockstep_core::step::Phase;
+use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table_name::quoted;
 use sqlparser::ast::CreateIndex;
 
 /// One concurrent build.

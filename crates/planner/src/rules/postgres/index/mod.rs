@@ -4,20 +4,13 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 pub(crate) mod partition_index;
 
-use crate::catalog::Known;
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::{Draft, Drafts, step};
-use crate::name::{self, joined};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::SHARE;
 use crate::rules::postgres::index::build::{concurrently, duplicates_of, find};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{dependents, reparse};
-use crate::rules::rule::{Planned, anywhere, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{ConstraintKind, Index};
-use lockstep_core::step::{Action, ClientRequirement, Phase};
-use sqlparser::ast::{CreateIndex, Expr, IndexColumn, ObjectName, OrderBySort};
+use sqlparser::ast::{CreateIndex, IndexColumn, OrderBySort};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
     let table = Name::of(&create.table_name)?;
@@ -90,7 +83,7 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
     let condition = written.predicate.as_ref().map(|predicate| format!("({predicate})"));
     let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct != Some(false));
     if let Some(query) = duplicates.filter(|_| written.unique) {
-        step = step.only_if(&format!("no two rows are equal by {index}"), query);
+        step = step.only_if(format!("no two rows are equal by {index}"), query);
     }
     let hazard = written.unique.then_some(Hazard::DuplicatesFail);
     on(found, vec![step])

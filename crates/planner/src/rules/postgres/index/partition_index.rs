@@ -2,20 +2,12 @@
 //! the whole takes them in. The server has no way to do so in one statement, nor to take one partition's out again: what undoes it
 //! drops the whole, which takes a moment.
 
-use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::{Draft, Drafts, Lock, Role, one_by_one, step};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE, children, literal,
-};
+use crate::draft::Lock;
+use crate::rules::postgres::dialect::{SHARE, children};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{constraint, sync};
-use crate::rules::rule::{Planned, anywhere, on};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{ConstraintKind, Index};
-use lockstep_core::step::Phase;
 use sqlparser::ast::CreateIndex;
 
 /// The partitions, all of which must be known; none of a plain table.

@@ -1,16 +1,8 @@
 //! ALTER of what is no table, and what the parser does not know of it: new names, owners, sequences.
 
-use crate::catalog::column::Attributes;
-use crate::draft::{Draft, step};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{self, alter_user_type, one_step, sequence, user_type};
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
 
 /// The words behind ALTER.
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {

@@ -1,18 +1,10 @@
 //! ALTER DOMAIN and ALTER TYPE of composite types. What the server would prove of the rows of all tables that use a domain it proves
 //! while writes wait: that is done only where no table uses it.
 
-use crate::draft::step;
-use crate::name::quote as q;
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, one_step};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere};
-use crate::rules::strategy::removal;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
 
 const NOTES: &str = "The server notes it in its catalog only.";
 

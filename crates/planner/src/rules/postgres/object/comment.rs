@@ -1,13 +1,8 @@
 //! COMMENT ON.
 
-use crate::draft::{Draft, step, together};
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::undo_log;
-use crate::rules::rule::{Planned, anywhere};
-use crate::wording::Hazard;
-use lockstep_core::step::Phase;
-use sqlparser::ast::{CommentObject, ObjectName};
+use sqlparser::ast::CommentObject;
 
 /// COMMENT ON a table, or what the parser knows beside it.
 pub(crate) fn plan(rule: &mut Rule<'_>, kind: CommentObject, on: &ObjectName) -> Planned {

@@ -1,13 +1,9 @@
 //! CREATE of objects that the parser does not know, and whose names say all that undoes it.
 
-use crate::name;
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::create_table;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::wording::Refused::Unreadable;
-use crate::wording::hazard;
 
 const KINDS: [&str; 9] = [
     "aggregate",

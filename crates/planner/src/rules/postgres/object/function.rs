@@ -1,17 +1,10 @@
 //! Functions and triggers.
 
 use crate::catalog::trigger::State;
-use crate::draft::Drafts;
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references::calls;
-use crate::rules::postgres::table_name::Name;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
 use sqlparser::ast::{
     ArgMode, CreateFunction, CreateTrigger, DropBehavior, DropFunction, DropTrigger, FunctionDesc,
     OperateFunctionArg,

@@ -16,16 +16,9 @@ pub(crate) mod statistics;
 pub(crate) mod user_type;
 pub(crate) mod view;
 
-use crate::draft::{Draft, Drafts, Revert, Sql, step};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
-use crate::rules::postgres::table_name::Name;
+use crate::draft::Revert;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::undo_log;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::rules::strategy::removal;
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::step::{ClientRequirement, Phase};
-use sqlparser::ast::ObjectName;
-use std::fmt::Display;
 
 /// One step that changes the server's catalog only.
 pub(crate) fn expand(name: impl Display, forward: impl Sql, revert: impl Revert, why: &str) -> Draft {

@@ -1,17 +1,11 @@
 //! Who owns what a change creates: the agent's role, unless the file names another. Views and SECURITY DEFINER routines act with their
 //! owner's rights, and the agent's role may bypass row security.
 
-use crate::catalog::table::Options;
-use crate::draft::{Draft, Drafts, catalog_assertion, together};
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, literal};
 use crate::rules::postgres::object::function;
-use crate::rules::postgres::table_name::{Name, as_printed};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::{self, Words, significant};
 use crate::rules::reader::Lexeme;
-use crate::rules::rule::{anywhere, on};
-use lockstep_core::step::{Action, Phase};
 use sqlparser::ast::Statement;
 use sqlparser::tokenizer::Token;
 

@@ -1,11 +1,8 @@
 //! Policies of row security.
 
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
 use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Hazard, Refused, hazard};
 use sqlparser::ast::{CreatePolicy, DropPolicy};
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {

@@ -1,13 +1,8 @@
 //! Publications: what subscribers get.
 
-use crate::name::quote as q;
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere};
-use crate::wording::Hazard;
-use crate::wording::Refused::{self, Unreadable};
 use sqlparser::tokenizer::Token;
 
 /// The tables of a list, which may say TABLE before each.

@@ -1,12 +1,8 @@
 //! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
 
-use crate::name::quote as q;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, anywhere};
-use crate::wording::{Refused, refusal};
 
 /// As the schema calls it.
 fn key(name: &str, table: &Name) -> String {

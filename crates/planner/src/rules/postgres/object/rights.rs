@@ -1,12 +1,9 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::undo_log;
 use crate::rules::postgres::words::{self, Words, significant};
-use crate::rules::rule::{Planned, anywhere};
-use crate::wording::{Hazard, Refused};
 use sqlparser::ast::{CascadeOption, Grant, GrantObjects, Revoke};
 
 pub(crate) fn grant(rule: &mut Rule<'_>, grant: &Grant) -> Planned {

@@ -1,12 +1,8 @@
 //! CREATE and DROP of schemas and extensions.
 
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
-use crate::rules::postgres::table_name::as_printed;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use sqlparser::ast::{CreateExtension, DropExtension, ObjectName, SchemaName};
+use crate::rules::postgres::prelude::*;
+use sqlparser::ast::{CreateExtension, DropExtension, SchemaName};
 
 pub(crate) fn create(rule: &mut Rule<'_>, written: &SchemaName, if_not_exists: bool) -> Planned {
     let SchemaName::Simple(written) = written else { return Err(Refused::SchemaOfRole) };

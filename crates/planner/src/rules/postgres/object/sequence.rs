@@ -1,16 +1,11 @@
 //! CREATE, ALTER and DROP SEQUENCE.
 
 use crate::catalog::postgres::Sequence;
-use crate::draft::step;
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::{Words, significant};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::hazard;
-use lockstep_core::step::Phase;
-use sqlparser::ast::{DataType, ObjectName};
+use sqlparser::ast::DataType;
 
 pub(crate) fn create(
     rule: &mut Rule<'_>,

@@ -1,16 +1,9 @@
 //! ANALYZE and extended statistics, also as they are carried over to a second column.
 
-use crate::draft::{Draft, one_by_one};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::postgres::{object, references, sync, undo_log};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
-use crate::script::{Kind, Statement};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
+use crate::script::Kind;
 use sqlparser::ast::Analyze;
 
 /// Statistics that are made like others.

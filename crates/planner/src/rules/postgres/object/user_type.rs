@@ -1,15 +1,9 @@
 //! Types and domains.
 
-use crate::draft::{Draft, step, switch, together};
-use crate::name::{self, joined, quote as q};
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterType, AlterTypeOperation, CreateDomain, ObjectName, UserDefinedTypeRepresentation};
+use crate::rules::postgres::prelude::*;
+use sqlparser::ast::{AlterType, AlterTypeOperation, CreateDomain, UserDefinedTypeRepresentation};
 
 pub(crate) fn create(
     rule: &mut Rule<'_>,

@@ -1,17 +1,12 @@
 //! Views and materialised views.
 
-use crate::catalog::table::{DEFINITION, Options};
-use crate::draft::{Draft, Drafts};
-use crate::rules::postgres::dialect::Rule;
+use crate::catalog::table::DEFINITION;
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
 use crate::rules::postgres::{references, undo_log};
-use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::{Schema, Table};
-use lockstep_core::step::{Action, Phase};
-use sqlparser::ast::{CreateView, ObjectName};
+use lockstep_core::schema::Schema;
+use sqlparser::ast::CreateView;
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
     if create.temporary {

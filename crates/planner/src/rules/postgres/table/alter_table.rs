@@ -1,19 +1,14 @@
 //! ALTER TABLE: operation by operation, in order.
 
-use crate::catalog::Known;
-use crate::name;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
-use crate::rules::postgres::dialect::{Found, Rule};
 use crate::rules::postgres::kept;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::{rename_table, table_option};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, parsed, significant};
-use crate::rules::rule::{Planned, nothing};
-use crate::script::{Kind, Statement};
-use crate::wording::{hazard, refusal};
+use crate::script::Kind;
 use sqlparser::ast::{
-    AlterTable, AlterTableOperation, ColumnDef, DropBehavior, Ident, RenameTableNameKind, TableConstraint,
+    AlterTable, AlterTableOperation, ColumnDef, DropBehavior, RenameTableNameKind, TableConstraint,
 };
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {

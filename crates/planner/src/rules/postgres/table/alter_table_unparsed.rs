@@ -1,20 +1,14 @@
 //! Forms of ALTER TABLE that the parser does not know. Several in one statement are planned one after the other.
 
-use crate::catalog::column::{Attributes, Generation, set_collation};
+use crate::catalog::column::{Generation, set_collation};
 use crate::catalog::postgres::Checking;
-use crate::draft::{Mode, step, switch};
-use crate::name::quote as q;
 use crate::rules::postgres::column::{identity, shadow, types};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::{partition, rename_table, table_option};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::words::{Words, parsed};
 use crate::rules::postgres::{references, undo_log};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::script::{Kind, Statement};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::step::Phase;
+use crate::script::Kind;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_exists = words.words(&["IF", "EXISTS"]);

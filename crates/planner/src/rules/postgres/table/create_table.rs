@@ -1,21 +1,13 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
-use crate::catalog::Known;
 use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
-use crate::draft::{Draft, Drafts, EVERYTHING, Sql, step};
-use crate::name::joined;
+use crate::draft::EVERYTHING;
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, is_key, literal,
-};
+use crate::rules::postgres::dialect::is_key;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::partition;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{column, reparse, sync};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::{Action, Phase};
-use sqlparser::ast::{ColumnOption, CreateTable, ObjectName, TableConstraint};
+use sqlparser::ast::{ColumnOption, CreateTable, TableConstraint};
 use std::collections::BTreeSet;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {

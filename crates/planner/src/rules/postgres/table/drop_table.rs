@@ -1,16 +1,9 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::Known;
-use crate::name::{self, quote as q};
 use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::Rule;
-use crate::rules::postgres::table_name::Name;
-use crate::rules::rule::{Planned, nothing};
-use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
-use sqlparser::ast::ObjectName;
+use crate::rules::postgres::prelude::*;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, cascade: bool) -> Planned {
     let together = names.iter().map(Name::of).collect::<Result<Vec<_>, _>>()?;

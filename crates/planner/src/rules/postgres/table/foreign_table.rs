@@ -1,16 +1,9 @@
 //! Tables of other servers: made and dropped, no more. Servers and mappings of users are made by hand on each node.
 
 use crate::catalog::table::{DEFINITION, FOREIGN};
-use crate::draft::{Drafts, step};
-use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
 
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
     let if_not_exists = words.words(&["IF", "NOT", "EXISTS"]);

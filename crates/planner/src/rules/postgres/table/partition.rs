@@ -1,18 +1,11 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::catalog::table::{INHERITS, Method, Options, PARTITION_FOR};
-use crate::draft::{Draft, assertion};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, literal};
+use crate::catalog::table::{INHERITS, Method, PARTITION_FOR};
+use crate::rules::postgres::dialect::children;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync;
-use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::postgres::words::Words;
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::removal;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::ConstraintKind;
-use lockstep_core::step::Phase;
 
 /// ATTACH PARTITION. `words` are those behind it.
 pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {

@@ -2,15 +2,9 @@
 //! uses the new one.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::{Drafts, step, switch};
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, q_list};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{dependents, sync};
-use crate::rules::rule::Planned;
-use crate::rules::strategy::removal;
-use crate::wording::{Hazard, refusal};
-use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;

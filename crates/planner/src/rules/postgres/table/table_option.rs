@@ -1,15 +1,10 @@
 //! Forms of ALTER TABLE that concern the table as a whole, or something of it that is no column.
 
-use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY, ROW_SECURITY};
+use crate::catalog::table::{Identity, REPLICA_IDENTITY, ROW_SECURITY};
 use crate::catalog::trigger::State;
-use crate::draft::{Drafts, step, switch};
-use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{refused, undo_log};
-use crate::rules::rule::{Planned, on};
-use crate::wording::Refused;
-use lockstep_core::step::Phase;
-use sqlparser::ast::{AlterTableOperation, Ident, ReplicaIdentity};
+use sqlparser::ast::{AlterTableOperation, ReplicaIdentity};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Planned {
     let one_step = |what: &str, forward: String, revert: Option<Vec<String>>, why: &str| {

@@ -1,16 +1,9 @@
 //! Statements about a table that this change made and whose form nobody wrote down (`CREATE TABLE AS`): they run as written, because
 //! nobody uses the table.
 
-use crate::catalog::Known;
-use crate::draft::{EVERYTHING, step};
-use crate::name;
+use crate::draft::EVERYTHING;
 use crate::rules::postgres::constraint;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, SHARE_ROW_EXCLUSIVE};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::rule::{Planned, on};
-use crate::wording::Refused;
-use lockstep_core::schema::{ConstraintKind, Table};
-use lockstep_core::step::Phase;
+use crate::rules::postgres::prelude::*;
 use sqlparser::ast::{
     AlterColumnOperation, AlterTableOperation, ColumnOption, ColumnOptionDef, RenameTableNameKind, Statement,
     TableConstraint,

@@ -1,21 +1,13 @@
 //! ALTER TABLE ADD COLUMN.
 
-use crate::catalog::column::Attributes;
-use crate::draft::Draft;
-use crate::name::quote;
-use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{Found, Rule, backfill_of, cost};
+use crate::rules::sqlite::dialect::backfill_of;
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Value, may_be_null, plain_values};
 use crate::rules::sqlite::table::definition::{
     self, ColumnRead, is_constant, read_column, write_column, write_table,
 };
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::text::Reader;
-use crate::script::Statement;
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::schema::{Column, ConstraintKind};
-use lockstep_core::step::{Phase, RowWrite};
 
 /// The statement that adds a column as it is.
 pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refused> {

@@ -1,20 +1,12 @@
 //! ALTER TABLE DROP COLUMN.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, Sql};
-use crate::name::{own, quote};
-use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::add_column;
-use crate::rules::sqlite::dialect::{Found, Rule, User, backfill_of, cost, users_of};
+use crate::rules::sqlite::dialect::{User, backfill_of, users_of};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{References, is_constant, write_table};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::text::{includes, uses};
-use crate::rules::strategy::removal;
-use crate::script::Statement;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind};
-use lockstep_core::step::Phase;
+use crate::rules::sqlite::text::uses;
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {

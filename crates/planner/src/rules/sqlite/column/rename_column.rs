@@ -4,20 +4,13 @@
 //! the two columns equal. Renames that follow each other share it, so that applications learn of all of them at once. The table itself waits aside, kept equal too. When all know the new name it comes back, and is renamed
 //! as written: what SQLite then has is what the plain statement gives.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, step};
-use crate::name::{joined, own, quote};
-use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{Found, LOCK, Rule, cost, offers, users_of, without_orphans};
+use crate::rules::sqlite::dialect::{offers, users_of, without_orphans};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{
     self, Copy, copied_indexes, key_for_copy, rename_silently, same_sequence,
 };
 use crate::rules::sqlite::table::definition::{self, References, write_default, write_table};
-use crate::rules::sqlite::text::{Reader, differ, includes, tokens, uses, with_name};
-use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use lockstep_core::step::Phase;
+use crate::rules::sqlite::text::{Reader, differ, uses, with_name};
 
 /// `ALTER TABLE table RENAME [COLUMN] from TO to`: the table, and the two names.
 pub(crate) fn read(statement: &Statement) -> Option<(String, (String, String))> {

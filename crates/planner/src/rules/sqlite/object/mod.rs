@@ -1,16 +1,9 @@
 //! Views and triggers: definitions only, no data.
 
-use crate::catalog::Catalog;
-use crate::draft::{step, switch};
-use crate::name::quote;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{self, LOCK, Rule, User, drafts, named, object, touched};
+use crate::rules::sqlite::dialect::{self, User, named, object, touched};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::create_table::surely;
-use crate::rules::sqlite::text::{Reader, definition_of, tokens};
-use crate::rules::strategy::removal;
-use crate::wording::Refused::Unreadable;
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
+use crate::rules::sqlite::text::{Reader, definition_of};
 
 /// `CREATE VIEW [IF NOT EXISTS] name [(...)] AS ...`.
 pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {

@@ -3,21 +3,13 @@
 //! A batch is an UPDATE of a view on the first table whose trigger inserts into the second: neither the rows of the first nor its
 //! own triggers notice.
 
-use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
-use crate::draft::{Draft, assertion, step};
-use crate::name::{joined, own, quote};
 use crate::rules::reader::{Lexeme, find_word};
-use crate::rules::sqlite::dialect::{Found, LOCK, renaming};
+use crate::rules::sqlite::dialect::renaming;
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::{key, keys, primary_key};
-use crate::rules::sqlite::text::{
-    self, Reader, Token, for_all, includes, index_terms, quoted_list, render, tokens,
-};
+use crate::rules::sqlite::text::{self, Reader, Token, for_all, index_terms};
 use crate::rules::strategy::table_copy::TableCopy;
-use crate::wording::{Refused, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use lockstep_core::step::{Phase, RowWrite};
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";

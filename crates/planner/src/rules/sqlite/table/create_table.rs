@@ -1,16 +1,10 @@
 //! CREATE TABLE: nobody uses it yet.
 
-use crate::draft::step;
-use crate::name::quote;
 use crate::rules::reader::Lexeme;
-use crate::rules::rule::{Planned, nothing_at_all};
-use crate::rules::sqlite::dialect::{self, Rule, drafts, named, touched};
+use crate::rules::sqlite::dialect::{self, named, touched};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::read_table;
-use crate::rules::sqlite::text::{Reader, render, tokens};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
-use lockstep_core::schema::Table;
-use lockstep_core::step::Phase;
+use crate::rules::sqlite::text::Reader;
 
 /// `CREATE TABLE [IF NOT EXISTS] name (...)`.
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {

@@ -1,12 +1,10 @@
 //! A table's definition, read from its text, and written again.
 
-use crate::catalog::table::Options;
 use crate::name::quote;
+use crate::rules::prelude::*;
 use crate::rules::reader::{Lexeme, items};
 use crate::rules::sqlite::text::{self, Reader, Token, includes, names_of, quoted_list, render};
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
-use std::fmt::{self, Display};
+use std::fmt;
 
 /// A column's definition.
 pub(crate) struct ColumnRead {

@@ -1,17 +1,9 @@
 //! DROP TABLE: clients leave it, it is hidden, and only then it goes.
 
-use crate::catalog::table::Options;
-use crate::draft::step;
-use crate::name::{own, quote};
-use crate::rules::rule::{Planned, nothing_at_all, on};
-use crate::rules::sqlite::dialect::{
-    LOCK, Rule, User, children, cost, find, renaming, table, users_of, without_orphans,
-};
+use crate::rules::sqlite::dialect::{User, children, find, renaming, table, users_of, without_orphans};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::write_table;
 use crate::rules::sqlite::table::redefine;
-use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
-use lockstep_core::step::Phase;
 
 /// `DROP TABLE [IF EXISTS] name`.
 pub(crate) fn plan(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {

@@ -1,19 +1,14 @@
 //! How a table is given another definition in SQLite: CREATE TABLE new, INSERT INTO new SELECT FROM old, DROP TABLE old,
 //! ALTER TABLE new RENAME TO old; or the old one is renamed first. Tools write it so, and SQLite's manual does.
 
-use crate::draft::Drafts;
-use crate::name::quote;
 use crate::rules::reader::{Lexeme, items};
-use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{Found, Rule, column_of, cost, named, table};
+use crate::rules::sqlite::dialect::{column_of, named, table};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::create_table;
 use crate::rules::sqlite::table::definition::read_table;
 use crate::rules::sqlite::table::redefine::{Affinity, Redefinition, copy_name};
-use crate::rules::sqlite::text::{Reader, Token, names_of, render, tokens};
-use crate::script::{Directive, Statement};
-use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{Index, Table};
+use crate::rules::sqlite::text::{Reader, Token, names_of};
 
 /// A sequence that was recognised.
 struct Sequence {

@@ -1,18 +1,14 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::draft::{Draft, assertion, step, switch};
-use crate::name::{own, quote};
 use crate::rules::reader::Lexeme;
-use crate::rules::sqlite::dialect::{Found, LOCK, column_of, without_orphans};
+use crate::rules::sqlite::dialect::{column_of, without_orphans};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{
     Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence, values_with_rowid,
 };
 use crate::rules::sqlite::table::definition::{self, write_default, write_table};
-use crate::rules::sqlite::text::{self, definition_of, quoted_list};
+use crate::rules::sqlite::text::{self, definition_of};
 use crate::rules::strategy::shadow_column;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Constraint, Table};
-use lockstep_core::step::{ClientRequirement, Phase};
 
 /// What a table becomes.
 pub(crate) struct Redefinition<'a> {

@@ -2,18 +2,11 @@
 //!
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
-use crate::catalog::Catalog;
-use crate::draft::{Draft, step};
-use crate::name::{own, quote};
-use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{
-    self, Found, LOCK, Rule, children, cost, drafts, offers, renaming, without_orphans,
-};
+use crate::rules::sqlite::dialect::{self, children, offers, renaming, without_orphans};
+use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Copy, copied_indexes, key_for_copy, plain_values, same_sequence};
 use crate::rules::sqlite::table::definition::{References, write_table};
-use crate::rules::sqlite::text::{render, table_renamed, tokens, uses};
-use crate::wording::{Refused, refusal};
-use lockstep_core::step::Phase;
+use crate::rules::sqlite::text::{table_renamed, uses};
 
 /// `ALTER TABLE table RENAME TO name`.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
