@@ -25,7 +25,7 @@ pub struct Config {
     pub dead_voter_after: Duration,
     /// A snapshot is made each time that so many entries have been applied, or more when the one before was large. Default 50,000.
     pub snapshot_every_entries: u64,
-    /// So many entries that a snapshot covers stay in the log, for members that lag a little. Default 1,000.
+    /// So many entries that a snapshot covers stay in the log, for members that lag a little; 4 MiB of them at most. Default 1,000.
     pub keep_entries: u64,
     /// Longest command that may be proposed, in bytes of JSON. Default 256 KiB.
     pub command_bytes_max: usize,

@@ -106,3 +106,20 @@ async fn large_refused_entries_bring_a_snapshot_forward() {
     }
     eventually("there is a snapshot", || agent.status().snapshot.0 > 0).await;
 }
+
+#[tokio::test]
+async fn large_refused_entries_do_not_stay_in_the_log() {
+    const ENTRY_BYTES: usize = 240_000;
+    const KEPT_MAX: u64 = (crate::snapshotting::KEPT_BYTES_MAX / ENTRY_BYTES) as u64;
+    let cluster = Cluster::with(1, Config { snapshot_every_entries: 100, ..config() }).await;
+    let agent = &cluster.agents[0];
+    for _ in 0..2 * KEPT_MAX {
+        let refused = agent.propose(Proposal { request: None, ..open_session(&"x".repeat(ENTRY_BYTES)) }).await;
+        assert!(refused.expect("committed").result.is_err());
+    }
+    eventually("all but a few are purged", || {
+        let status = agent.status();
+        status.purged.0 > 0 && status.last_applied.0 - status.purged.0 <= KEPT_MAX + 2
+    })
+    .await;
+}

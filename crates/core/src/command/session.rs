@@ -88,7 +88,11 @@ fn problem_of(app: &str, instance: &str, compatibility: &Compatibility, ttl_ms: 
 
 pub(super) fn flaw_of(compatibility: &Compatibility) -> Option<Flaw> {
     let (changes, bytes) = (compatibility.names().count(), compatibility.names().map(String::len).sum::<usize>());
-    (changes > UNDERSTANDS_MAX || bytes > UNDERSTANDS_BYTES_MAX).then_some(Flaw::TooManyChanges { changes })
+    if changes > UNDERSTANDS_MAX || bytes > UNDERSTANDS_BYTES_MAX {
+        return Some(Flaw::TooManyChanges { changes });
+    }
+    // A refusal would quote the name, and refusals are kept.
+    compatibility.names().any(|name| name.len() > NAME_BYTES_MAX).then_some(Flaw::LongChangeName)
 }
 
 /// Every agent keeps all sessions in memory.

@@ -60,6 +60,8 @@ pub enum Flaw {
     UnnamedClient,
     #[display("the names of app and instance may have {} bytes each", session::NAME_BYTES_MAX)]
     LongClientName,
+    #[display("it names a change with more than {NAME_BYTES_MAX} bytes; no change has such a name")]
+    LongChangeName,
     #[display(
         "it names {changes} changes; {UNDERSTANDS_MAX} of {UNDERSTANDS_BYTES_MAX} bytes together are allowed: set \
          `knows_up_to`, and leave out the changes up to there"

@@ -62,6 +62,7 @@ fn what_every_agent_has_to_keep_is_bounded() {
         (1, 200_000, vec![], "200 bytes each"),
         (1, 1, names(1_001, 4), "it names 1001 changes"),
         (1, 1, names(200, 200), "it names 200 changes"),
+        (1, 1, names(1, 201), "a change with more than 200 bytes"),
     ] {
         let refusal = open("a".repeat(app), "i".repeat(instance), understands).unwrap_err();
         assert!(refusal.contains(part), "{refusal}");
