@@ -1,4 +1,4 @@
-//! Notices: what the world outside is told of changes. They wait in a replicated outbox until the leader has delivered them, so that
+//! Notices: what the world outside is told of changes and nodes. They wait in a replicated outbox until the leader has delivered them, so that
 //! a new leader neither loses nor repeats one. Where they go is a secret of the agents, and never in the state.
 //!
 //! Without an outbox nothing is recorded, and nothing here runs.
@@ -24,7 +24,7 @@ pub enum Channel {
     Traces,
 }
 
-/// What happened to a change.
+/// What happened to a change or a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Occasion {
@@ -44,11 +44,13 @@ pub enum Occasion {
     RolledBack,
     /// See [`Status::Accepted`].
     Accepted,
+    /// See [`crate::node::Status::Quarantined`].
+    Quarantined,
 }
 
 impl Occasion {
     /// All of them.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::NeedsApproval,
         Self::Blocked,
         Self::Applied,
@@ -57,6 +59,7 @@ impl Occasion {
         Self::Cancelled,
         Self::RolledBack,
         Self::Accepted,
+        Self::Quarantined,
     ];
 
     /// As operators write it.
@@ -71,13 +74,14 @@ impl Occasion {
             Self::Cancelled => "cancelled",
             Self::RolledBack => "rolled_back",
             Self::Accepted => "accepted",
+            Self::Quarantined => "quarantined",
         }
     }
 
-    /// True when a step waits; false when a run of steps has ended.
+    /// True when a step or a node waits; false when a run of steps has ended.
     #[must_use]
     pub fn is_wait(self) -> bool {
-        matches!(self, Self::NeedsApproval | Self::Blocked)
+        matches!(self, Self::NeedsApproval | Self::Blocked | Self::Quarantined)
     }
 
     fn of_end(status: Status) -> Option<Self> {
@@ -96,20 +100,39 @@ impl Occasion {
     }
 }
 
-/// One occasion of one change. The details are read from the change when the notice is sent.
+/// One occasion of one change or node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Notice {
     /// Its place in its outbox, from 1.
     pub number: u64,
     /// When it happened.
     pub at: Timestamp,
-    /// To which change.
-    pub change: ChangeId,
     /// What happened.
     pub occasion: Occasion,
-    /// Positions of the step that waits, or of the run of steps that has ended. Housekeeping, a rollback and a retry are runs of
-    /// their own.
-    pub steps: Range<usize>,
+    /// To what.
+    #[serde(flatten)]
+    pub topic: Topic,
+}
+
+/// What a notice is about.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum Topic {
+    /// The details are read from the change when the notice is sent.
+    Change {
+        /// Which.
+        change: ChangeId,
+        /// Positions of the step that waits, or of the run of steps that has ended. Housekeeping, a rollback and a retry are runs of
+        /// their own.
+        steps: Range<usize>,
+    },
+    /// The details are kept here: the node may have caught up, or be gone, when the notice is sent.
+    Node {
+        /// Its name.
+        node: String,
+        /// What it reported.
+        reason: String,
+    },
 }
 
 /// The notices that one receiver has not got yet.
@@ -192,21 +215,15 @@ impl State {
             if unfinished.is_none() {
                 self.noticed.remove(&id);
             }
-            self.post(at, id, occasion, &steps);
+            self.post(at, occasion, &Topic::Change { change: id, steps });
         }
     }
 
     /// Puts a notice into each outbox that wants it.
-    pub(crate) fn post(&mut self, at: Timestamp, change: ChangeId, occasion: Occasion, steps: &Range<usize>) {
+    pub(crate) fn post(&mut self, at: Timestamp, occasion: Occasion, topic: &Topic) {
         for outbox in self.outboxes.values_mut().filter(|outbox| outbox.occasions.contains(&occasion)) {
             outbox.recorded += 1;
-            outbox.pending.push_back(Notice {
-                number: outbox.recorded,
-                at,
-                change,
-                occasion,
-                steps: steps.clone(),
-            });
+            outbox.pending.push_back(Notice { number: outbox.recorded, at, occasion, topic: topic.clone() });
             if outbox.pending.len() > PENDING_MAX {
                 outbox.pending.pop_front();
                 outbox.dropped += 1;

@@ -262,7 +262,7 @@ settings! {
         format: WebhookFormat = "json",
         /// A body of your own instead of `format`: JSON with placeholders such as `{{summary}}` in its strings.
         template: Option<Template>,
-        /// `all`, or some of `needs_approval`, `blocked`, `applied`, `settled`, `reverted`, `cancelled`, `rolled_back` and `accepted`.
+        /// `all`, or some of `needs_approval`, `blocked`, `applied`, `settled`, `reverted`, `cancelled`, `rolled_back`, `accepted` and `quarantined`.
         events: Events = "all",
         /// Name of this cluster in messages, e.g. `production`.
         label: Option<String> where check::optional_name,

@@ -1,7 +1,7 @@
 //! The body of a webhook in each format. Names of steps, clients and database users, reasons and errors come from outside: in a chat
 //! they must neither mention anybody, nor become a link with a false title, nor leave the place that is meant for them.
 
-use super::event::{Blocker, Event};
+use super::event::{Blocker, Event, Subject};
 use crate::config::{Template, WebhookFormat};
 use lockstep_core::text;
 use serde_json::{Value, json};
@@ -26,7 +26,8 @@ pub(super) fn body(event: &Event, format: WebhookFormat, template: Option<&Templ
         WebhookFormat::Json => {
             let mut data = json!(event);
             data["summary"] = event.summary("").into();
-            json!({"type": format!("change.{}", event.event.name()), "timestamp": event.time, "data": data})
+            let kind = event.subject.kind();
+            json!({"type": format!("{kind}.{}", event.event.name()), "timestamp": event.time, "data": data})
         }
         WebhookFormat::Slack => {
             let text = markdown("*").replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
@@ -75,7 +76,10 @@ fn placeholder(name: &str, event: &Event) -> String {
         "event" => event.event.name().to_owned(),
         "time" => event.time.clone(),
         "label" => event.label.clone().unwrap_or_default(),
-        "change" => event.change.clone(),
+        "change" => match &event.subject {
+            Subject::Change { change, .. } => change.clone(),
+            Subject::Node { .. } => String::new(),
+        },
         "summary" => event.summary(""),
         "details" => without_markup(&details(event)),
         _ => String::new(),

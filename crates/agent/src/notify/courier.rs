@@ -4,7 +4,7 @@
 use super::{Leader, Receiver, section};
 use crate::soft::{self, Teller};
 use lockstep_core::Command;
-use lockstep_core::notice::{Channel, Notice, Outbox};
+use lockstep_core::notice::{Channel, Notice, Outbox, Topic};
 use lockstep_executor::Repeated;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -96,10 +96,12 @@ impl<'a> Courier<'a> {
             failures = failures.saturating_add(1);
             if failures >= FAILURES_TOLERATED {
                 if error.rejects_content() {
-                    let change =
-                        self.leader.consensus.with_state(|state| state.changes()[&notice.change].name.clone());
+                    let of = self.leader.consensus.with_state(|state| match &notice.topic {
+                        Topic::Change { change, .. } => format!("change {}", state.changes()[change].name),
+                        Topic::Node { node, .. } => format!("node {node}"),
+                    });
                     let event = notice.occasion.name();
-                    return self.warn(&format!("{error}, so an event was skipped: {event}, of change {change}"));
+                    return self.warn(&format!("{error}, so an event was skipped: {event}, of {of}"));
                 }
                 self.warn(&error.to_string());
             }

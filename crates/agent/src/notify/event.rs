@@ -3,10 +3,12 @@
 use super::{rfc3339, stable_id};
 use crate::view::{self, Surroundings};
 use lockstep_core::change::{Change, StepStatus};
-use lockstep_core::message::Action;
-use lockstep_core::notice::{Notice, Occasion};
+use lockstep_core::message::{Action, Remedy};
+use lockstep_core::node::Status;
+use lockstep_core::notice::{Notice, Occasion, Topic};
 use lockstep_core::{State, audit};
 use serde::Serialize;
+use std::ops::Range;
 
 /// A step may wait for a thousand nodes.
 const BLOCKERS_MAX: usize = 20;
@@ -19,16 +21,32 @@ pub(super) struct Event {
     pub(super) time: String,
     pub(super) cluster_id: String,
     pub(super) label: Option<String>,
-    pub(super) change: String,
-    pub(super) description: String,
-    pub(super) submitted_by: String,
+    #[serde(flatten)]
+    pub(super) subject: Subject,
     /// The step that waits, or that was reverted or accepted.
     pub(super) step: Option<String>,
-    /// Why the change has not settled.
+    /// Why the change has not settled, or the node is quarantined.
     pub(super) reason: Option<String>,
-    /// What the step waits for now; empty if it has moved on since.
+    /// What the step or the node waits for now; empty if it has moved on since.
     pub(super) blockers: Vec<Blocker>,
     pub(super) blockers_left_out: usize,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[serde(untagged)]
+pub(super) enum Subject {
+    Change { change: String, description: String, submitted_by: String },
+    Node { node: String },
+}
+
+impl Subject {
+    /// The first part of an event's type.
+    pub(super) fn kind(&self) -> &'static str {
+        match self {
+            Self::Change { .. } => "change",
+            Self::Node { .. } => "node",
+        }
+    }
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -40,35 +58,43 @@ pub(super) struct Blocker {
 
 impl Event {
     pub(super) fn of(state: &State, notice: &Notice, label: Option<&str>, around: &Surroundings) -> Self {
-        let change = &state.changes()[&notice.change];
         let cluster_id = state.cluster().map(|cluster| cluster.id.clone()).unwrap_or_default();
-        let gate = notice.occasion.is_wait().then(|| view::gate::gate_of(state, change.id, around)).flatten();
-        let gate = gate.map(|view| view.gate).filter(|gate| gate.step == notice.steps.start);
-        let blockers = gate.map(|gate| gate.blockers).unwrap_or_default();
-        let (step, reason) = step_and_reason(state, change, notice);
+        let (key, subject, (step, reason), mut blockers) = match &notice.topic {
+            Topic::Change { change, steps } => {
+                let change = &state.changes()[change];
+                let subject = Subject::Change {
+                    change: change.name.clone(),
+                    description: change.description.clone(),
+                    submitted_by: change.submitted_by.clone(),
+                };
+                let waits = notice.occasion.is_wait().then(|| step_blockers(state, change, steps.start, around));
+                let details = step_and_reason(state, change, steps, notice);
+                (change.id.to_string(), subject, details, waits.unwrap_or_default())
+            }
+            Topic::Node { node, reason } => {
+                let subject = Subject::Node { node: node.clone() };
+                (node.clone(), subject, (None, Some(reason.clone())), Vec::from_iter(quarantine(state, node)))
+            }
+        };
+        let blockers_left_out = blockers.len().saturating_sub(BLOCKERS_MAX);
+        blockers.truncate(BLOCKERS_MAX);
         // Numbers begin again when a webhook is removed and added, or the cluster is restored from a backup.
-        let name = format!("{cluster_id}/{}/{}/{}", notice.change, notice.number, notice.at);
+        let name = format!("{cluster_id}/{key}/{}/{}", notice.number, notice.at);
         Self {
             id: format!("evt_{}", stable_id(&name, 16)),
             event: notice.occasion,
             time: rfc3339(notice.at),
             cluster_id,
             label: label.map(str::to_owned),
-            change: change.name.clone(),
-            description: change.description.clone(),
-            submitted_by: change.submitted_by.clone(),
+            subject,
             step,
             reason,
-            blockers_left_out: blockers.len().saturating_sub(BLOCKERS_MAX),
-            blockers: Vec::from_iter(blockers.into_iter().take(BLOCKERS_MAX).map(|blocker| Blocker {
-                who: lockstep_proto::view::who(&blocker),
-                reason: blocker.reason,
-                remedy: blocker.remedy,
-            })),
+            blockers,
+            blockers_left_out,
         }
     }
 
-    /// One sentence, with the change's name between these quotes. It has no other text from outside than that name, which is
+    /// One sentence, with the name of the change or node between these quotes. It has no other text from outside than that name, which is
     /// letters, digits, `_`, `-` and `.`.
     pub(super) fn summary(&self, quote: &str) -> String {
         let what = match self.event {
@@ -80,16 +106,22 @@ impl Event {
             Occasion::Cancelled => "was cancelled",
             Occasion::RolledBack => "was rolled back",
             Occasion::Accepted => "was accepted as it is",
+            Occasion::Quarantined => "was quarantined",
         };
         let label = self.label.as_ref().map(|label| format!("[{label}] ")).unwrap_or_default();
-        format!("{label}Change {quote}{}{quote} {what}", self.change)
+        match &self.subject {
+            Subject::Change { change, .. } => format!("{label}Change {quote}{change}{quote} {what}"),
+            Subject::Node { node } => format!("{label}Node {quote}{node}{quote} {what}"),
+        }
     }
 
     /// Lines for people, with no more than so many blockers. Not escaped.
     pub(super) fn details(&self, blockers_max: usize) -> Vec<String> {
         let mut lines = Vec::new();
-        lines.extend(self.description.lines().next().map(str::to_owned));
-        lines.push(format!("submitted by: {}", self.submitted_by));
+        if let Subject::Change { description, submitted_by, .. } = &self.subject {
+            lines.extend(description.lines().next().map(str::to_owned));
+            lines.push(format!("submitted by: {submitted_by}"));
+        }
         lines.extend(self.step.as_ref().map(|step| format!("step: {step}")));
         lines.extend(self.reason.as_ref().map(|reason| format!("reason: {reason}")));
         for Blocker { who, reason, remedy } in self.blockers.iter().take(blockers_max) {
@@ -100,20 +132,47 @@ impl Event {
             lines.push(format!("and {more} more: lockstep cluster why"));
         } else if self.event.is_wait() && self.blockers.is_empty() {
             lines.push("it has moved on since".to_owned());
-        } else if matches!(self.event, Occasion::Reverted | Occasion::Accepted) {
-            lines.push(format!("hint: lockstep change show {}", self.change));
+        } else if let (Occasion::Reverted | Occasion::Accepted, Subject::Change { change, .. }) =
+            (self.event, &self.subject)
+        {
+            lines.push(format!("hint: lockstep change show {change}"));
         }
         lines
     }
 }
 
-fn step_and_reason(state: &State, change: &Change, notice: &Notice) -> (Option<String>, Option<String>) {
-    let steps = &change.steps[notice.steps.clone()];
+/// Empty if the change is no longer at that step.
+fn step_blockers(state: &State, change: &Change, step: usize, around: &Surroundings) -> Vec<Blocker> {
+    let gate = view::gate::gate_of(state, change.id, around).map(|view| view.gate);
+    let blockers = gate.filter(|gate| gate.step == step).into_iter().flat_map(|gate| gate.blockers);
+    Vec::from_iter(blockers.map(|blocker| Blocker {
+        who: lockstep_proto::view::who(&blocker),
+        reason: blocker.reason,
+        remedy: blocker.remedy,
+    }))
+}
+
+/// `None` if the node has caught up since, or was removed.
+fn quarantine(state: &State, node: &str) -> Option<Blocker> {
+    matches!(state.node_named(node)?.status, Status::Quarantined { .. }).then(|| Blocker {
+        who: format!("node {node}"),
+        reason: "no change moves forward until it has caught up or is removed".to_owned(),
+        remedy: Remedy::ShowNode { node }.to_string(),
+    })
+}
+
+fn step_and_reason(
+    state: &State,
+    change: &Change,
+    steps: &Range<usize>,
+    notice: &Notice,
+) -> (Option<String>, Option<String>) {
+    let steps = &change.steps[steps.clone()];
     match notice.occasion {
         Occasion::NeedsApproval | Occasion::Blocked => {
             (steps.first().map(|record| record.step.name.clone()), None)
         }
-        Occasion::Applied | Occasion::Settled => (None, None),
+        Occasion::Applied | Occasion::Settled | Occasion::Quarantined => (None, None),
         Occasion::Cancelled | Occasion::RolledBack => (None, order(state, change, notice)),
         Occasion::Reverted | Occasion::Accepted => {
             let failed =

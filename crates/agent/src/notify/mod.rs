@@ -125,6 +125,7 @@ impl<'a> Receiver<'a> {
             }
             Self::Traces(traces, target) => {
                 let run = leader.consensus.with_state(|state| trace::Run::of(state, notice));
+                let Some(run) = run else { return Ok(()) };
                 target.post(Vec::new(), run.export(&traces.service_name).to_string()).await
             }
         }

@@ -1,13 +1,13 @@
 //! What is sent, and what comes of one attempt. Whole clusters are in `tests/tests/stories/notifications.rs`.
 
 use super::courier::retry_pause;
-use super::event::{Blocker, Event};
+use super::event::{Blocker, Event, Subject};
 use super::{blocked, chat, http, signature};
 use crate::config::{Template, Url, WebhookFormat};
-use crate::view::tests::{around, executing, working};
-use lockstep_core::Version;
-use lockstep_core::notice::Occasion;
+use crate::view::tests::{apply, around, executing, working};
+use lockstep_core::notice::{Channel, Occasion};
 use lockstep_core::progress::{Activity, Progress};
+use lockstep_core::{Command, NodeId, State, Version};
 use serde_json::{Value, json};
 use std::time::Duration;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -15,6 +15,14 @@ use tokio::net::TcpListener;
 
 /// Mentions and links in the syntax of each chat, the end of a block of code and of a JSON string, and a placeholder.
 const HOSTILE: &str = "@channel x@everyone <!here> <@U1> [a](http://b) ```\n\", {{id}} & ann@shop";
+
+fn users(description: &str) -> Subject {
+    Subject::Change {
+        change: "0001_users".to_owned(),
+        description: description.to_owned(),
+        submitted_by: "ci".to_owned(),
+    }
+}
 
 fn blocked_by(who: &str, blockers: usize) -> Event {
     let blocker = |_| Blocker { who: who.to_owned(), reason: "slow".to_owned(), remedy: "wait".to_owned() };
@@ -24,9 +32,7 @@ fn blocked_by(who: &str, blockers: usize) -> Event {
         time: "2026-01-02T03:04:05.000Z".to_owned(),
         cluster_id: "c".to_owned(),
         label: Some("production".to_owned()),
-        change: "0001_users".to_owned(),
-        description: String::new(),
-        submitted_by: "ci".to_owned(),
+        subject: users(""),
         step: None,
         reason: None,
         blockers: (0..blockers).map(blocker).collect(),
@@ -98,10 +104,31 @@ fn a_template_keeps_its_structure_and_is_filled_once() {
 #[test]
 fn a_message_fits_discord_however_long_its_texts_are() {
     let long = "ü".repeat(5_000);
-    let event = Event { description: long.clone(), reason: Some(long.clone()), ..blocked_by(&long, 20) };
+    let event = Event { subject: users(&long), reason: Some(long.clone()), ..blocked_by(&long, 20) };
     let body = chat::body(&event, WebhookFormat::Discord, None);
     let content = body["content"].as_str().unwrap();
     assert!(content.chars().count() <= 2_000 && content.ends_with("…\n```"), "{content}");
+}
+
+#[test]
+fn a_quarantined_node_is_named_with_its_reason_and_a_command() {
+    let (mut state, node) = (executing(), NodeId(1));
+    apply(&mut state, Command::Subscribe { channel: Channel::Webhook, occasions: Occasion::ALL.into() });
+    apply(&mut state, Command::ReportLedgerMismatch { node, reason: "it was restored".to_owned() });
+    let sent = |state: &State, format| {
+        let notice = &state.outbox(Channel::Webhook).unwrap().pending[0];
+        chat::body(&Event::of(state, notice, None, &around(0, Default::default())), format, None)
+    };
+    let json = sent(&state, WebhookFormat::Json);
+    assert_eq!([&json["type"], &json["data"]["node"]], ["node.quarantined", "shard-1"]);
+    let message =
+        |end: &str| format!("*Node `shard-1` was quarantined*\n```\nreason: it was restored\n{end}\n```");
+    let waiting = "waits for node shard-1: no change moves forward until it has caught up or is removed\n\
+                   hint: lockstep node show shard-1";
+    assert_eq!(sent(&state, WebhookFormat::Slack)["text"], message(waiting));
+
+    apply(&mut state, Command::ReportCaughtUp { node, position: Default::default(), drift: Default::default() });
+    assert_eq!(sent(&state, WebhookFormat::Slack)["text"], message("it has moved on since"));
 }
 
 /// The expected value was computed by the specification's own library for Python.

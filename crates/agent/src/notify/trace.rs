@@ -5,8 +5,8 @@ use super::event::failure;
 use super::stable_id;
 use lockstep_core::change::{OTHER_NODES, StepRecord, StepStatus};
 use lockstep_core::in_flight::Measurement;
-use lockstep_core::notice::{Notice, Occasion};
-use lockstep_core::{State, Timestamp, Version};
+use lockstep_core::notice::{Notice, Occasion, Topic};
+use lockstep_core::{ChangeId, State, Timestamp, Version};
 use serde_json::{Value, json};
 
 const SPAN_KIND_INTERNAL: u8 = 1;
@@ -16,6 +16,8 @@ const STATUS_CODE_ERROR: u8 = 2;
 pub(super) struct Run {
     cluster_id: String,
     notice: Notice,
+    change_id: ChangeId,
+    first_step: usize,
     change: String,
     submitted_by: String,
     submitted_at: Timestamp,
@@ -42,8 +44,10 @@ struct Span {
 }
 
 impl Run {
-    pub(super) fn of(state: &State, notice: &Notice) -> Self {
-        let change = &state.changes()[&notice.change];
+    /// `None` for a notice about a node.
+    pub(super) fn of(state: &State, notice: &Notice) -> Option<Self> {
+        let Topic::Change { change, steps } = &notice.topic else { return None };
+        let change = &state.changes()[change];
         let executed = |record: &StepRecord| {
             let (StepStatus::Settled { version, .. }
             | StepStatus::Reverted { version, .. }
@@ -55,14 +59,16 @@ impl Run {
             let entry = state.entry(version)?;
             Some(Executed { record: record.clone(), version, start: entry.at, end: entry.outcome.decided_at()? })
         };
-        Self {
+        Some(Self {
             cluster_id: state.cluster().map(|cluster| cluster.id.clone()).unwrap_or_default(),
             notice: notice.clone(),
+            change_id: change.id,
+            first_step: steps.start,
             change: change.name.clone(),
             submitted_by: change.submitted_by.clone(),
             submitted_at: change.submitted_at,
-            steps: change.steps[notice.steps.clone()].iter().filter_map(executed).collect(),
-        }
+            steps: change.steps[steps.clone()].iter().filter_map(executed).collect(),
+        })
     }
 
     /// An `ExportTraceServiceRequest`.
@@ -79,9 +85,9 @@ impl Run {
 
     /// The first run is the root of the trace; later ones are its children.
     fn span(&self) -> Span {
-        let Notice { at, occasion, ref steps, .. } = self.notice;
+        let Notice { at, occasion, .. } = self.notice;
         let (kind, start) = match self.steps.first() {
-            _ if steps.start == 0 => ("change", self.submitted_at),
+            _ if self.first_step == 0 => ("change", self.submitted_at),
             None => ("end of", at),
             Some(first) if first.record.step.is_housekeeping => ("housekeeping of", first.start),
             Some(first) if first.record.is_rollback() => ("rollback of", first.start),
@@ -89,8 +95,8 @@ impl Run {
         };
         let has_failed = matches!(occasion, Occasion::Reverted | Occasion::Accepted);
         Span {
-            key: format!("run {}", steps.start),
-            parent: (steps.start > 0).then(|| "run 0".to_owned()),
+            key: format!("run {}", self.first_step),
+            parent: (self.first_step > 0).then(|| "run 0".to_owned()),
             name: format!("{kind} {}", self.change),
             start,
             end: at,
@@ -103,7 +109,7 @@ impl Run {
     }
 
     fn encoded(&self, mut span: Span) -> Value {
-        let trace = format!("{}/{}/{}", self.cluster_id, self.notice.change, self.change);
+        let trace = format!("{}/{}/{}", self.cluster_id, self.change_id, self.change);
         let id = |key: &str| stable_id(&format!("{trace}/{key}"), 8);
         let nanoseconds = |time: Timestamp| time.0.saturating_mul(1_000_000).to_string();
         span.attributes.push(text("lockstep.change", &self.change));

@@ -52,7 +52,7 @@ pub(crate) fn executing() -> State {
     state
 }
 
-fn apply(state: &mut State, command: Command) {
+pub(crate) fn apply(state: &mut State, command: Command) {
     let is_of_person = matches!(command, Command::SubmitChange { .. } | Command::CancelChange { .. });
     let actor = Actor { name: "test".to_owned(), role: if is_of_person { Role::Operator } else { Role::Agent } };
     let index = LogIndex(state.applied().0 + 1);

@@ -46,7 +46,7 @@ use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
 
 /// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 9;
+pub const FORMAT: u32 = 10;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.

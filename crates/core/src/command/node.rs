@@ -9,6 +9,7 @@ use crate::ids::{AgentId, NodeId};
 use crate::in_flight::Stage;
 use crate::message::{Action, Objection, Refusal, Situation, Staleness};
 use crate::node::{Addresses, Node, Role, Status};
+use crate::notice::{Occasion, Topic};
 use crate::position::Position;
 use crate::state::{Context, State, require_reason};
 use crate::version::Entry;
@@ -198,11 +199,15 @@ pub(super) fn quarantine(
 ) -> Result<Reply, Refusal> {
     context.require_agent(&Action::Report)?;
     let node = state.node_mut(id)?;
-    let since = match node.status {
-        Status::Quarantined { since, .. } => since,
-        _ => context.at,
+    let (since, is_new) = match node.status {
+        Status::Quarantined { since, .. } => (since, false),
+        _ => (context.at, true),
     };
     node.status = Status::Quarantined { reason: reason.to_owned(), since };
+    if is_new {
+        let topic = Topic::Node { node: node.name.clone(), reason: reason.to_owned() };
+        state.post(context.at, Occasion::Quarantined, &topic);
+    }
     context.events.push(Event::NodeQuarantined { node: id });
     state.forget_readiness(|_| true, |node| node == id);
     Ok(Reply::Done)

@@ -4,11 +4,11 @@ use super::Reply;
 use crate::blocker::Gate;
 use crate::ids::{ChangeId, Timestamp};
 use crate::message::{Action, Refusal};
-use crate::notice::{Channel, Occasion};
+use crate::notice::{Channel, Occasion, Topic};
 use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
-/// The first receiver is told what the unfinished changes wait for, but nothing of those that have ended.
+/// The first receiver is told what the unfinished changes wait for, but nothing of those that have ended, nor of nodes.
 pub(super) fn subscribe(
     state: &mut State,
     context: &mut Context<'_>,
@@ -40,7 +40,7 @@ pub(super) fn record_blocked(
     context.require_agent(&Action::Notify)?;
     let gate = state.overdue_gate(change, context.at).ok_or(Refusal::NotDue { due_at: None })?;
     state.noticed.entry(change).or_default().blocked = Some((gate.step, gate.since));
-    state.post(context.at, change, Occasion::Blocked, &(gate.step..gate.step + 1));
+    state.post(context.at, Occasion::Blocked, &Topic::Change { change, steps: gate.step..gate.step + 1 });
     Ok(Reply::Done)
 }
 

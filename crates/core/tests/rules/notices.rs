@@ -3,7 +3,7 @@
 use crate::table::{Words, World, check};
 use lockstep_core::State;
 use lockstep_core::command::Command;
-use lockstep_core::notice::{Channel, Occasion, PENDING_MAX};
+use lockstep_core::notice::{Channel, Occasion, PENDING_MAX, Topic};
 
 fn channel(words: &Words<'_>) -> Channel {
     if words.flag("traces") { Channel::Traces } else { Channel::Webhook }
@@ -26,8 +26,13 @@ pub(crate) fn command(state: &State, words: &Words<'_>) -> Command {
 pub(crate) fn answer(state: &State, words: &Words<'_>) -> String {
     let Some(outbox) = state.outbox(channel(words)) else { return "none".to_owned() };
     let notices = outbox.pending.iter().map(|notice| {
-        let change = &state.changes()[&notice.change].name;
-        format!("{} {change} {} {:?}", notice.number, notice.occasion.name(), notice.steps)
+        let (number, occasion) = (notice.number, notice.occasion.name());
+        match &notice.topic {
+            Topic::Change { change, steps } => {
+                format!("{number} {} {occasion} {steps:?}", state.changes()[change].name)
+            }
+            Topic::Node { node, reason } => format!("{number} {node} {occasion}: {reason}"),
+        }
     });
     notices.collect::<Vec<_>>().join("; ")
 }
@@ -118,6 +123,22 @@ fn a_step_is_blocked_once_in_each_stage_and_not_before_its_deadline() {
 }
 
 #[test]
+fn each_quarantine_is_noticed_once() {
+    check(
+        r#"
+        cluster 2           | shard-1 v0, shard-2 v0
+        subscribe all       | ok
+        lost shard-2        | ok; shard-2 quarantined
+        lost shard-2        | ok; shard-2 quarantined
+        caughtup shard-2 v0 | ok; shard-2 active
+        outbox              | 1 shard-2 quarantined: it was restored
+        lost shard-2        | ok; shard-2 quarantined
+        outbox              | 1 shard-2 quarantined: it was restored; 2 shard-2 quarantined: it was restored
+        "#,
+    );
+}
+
+#[test]
 fn a_new_receiver_hears_of_what_waits_and_not_of_the_past() {
     check(
         r#"
@@ -145,6 +166,7 @@ fn a_full_outbox_drops_the_oldest_notice() {
     }
     let outbox = world.state.outbox(Channel::Webhook).expect("it was subscribed to");
     assert_eq!((outbox.pending.len(), outbox.dropped, outbox.pending[0].number), (PENDING_MAX, 2, 3));
+    world.run("lost shard-1");
     let read: State = serde_json::from_str(&serde_json::to_string(&world.state).unwrap()).unwrap();
     assert_eq!(read, world.state);
 }
