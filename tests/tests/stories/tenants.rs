@@ -34,6 +34,10 @@ pub(crate) async fn one_agent_changes_several_databases(engine: Engine) {
     cluster
         .wait_status("one cannot join, and the next does", |status| has_active(status, 2) && is_named(status))
         .await;
+    let (exit, said) = cluster.program(&["release", "add", "shop", "1", "--needs", "0000_phone"]).await;
+    assert_eq!(exit, Some(0), "{said}");
+    let (exit, said) = cluster.program(&["release", "check", "shop", "1"]).await;
+    assert!(exit == Some(0) && said.contains("have not joined, and get no changes: odd"), "{said}");
     odd.batch("DROP TABLE stray").await.expect("it exists");
     cluster.wait_status("it joins once it is repaired", |status| has_active(status, 3) && !is_named(status)).await;
 

@@ -2,7 +2,7 @@
 
 use super::caller::Caller;
 use super::{Context, pages};
-use crate::view;
+use crate::view::{self, Surroundings};
 use lockstep_core::release::{Release, ReleaseName};
 use lockstep_core::{Command, State};
 use lockstep_proto::convert::{self, required};
@@ -37,7 +37,7 @@ impl Releases {
     }
 }
 
-fn start(state: &State, name: &ReleaseName) -> Result<Start, Status> {
+fn start(state: &State, name: &ReleaseName, around: &Surroundings) -> Result<Start, Status> {
     let release = match name.version.is_empty() {
         true => state.previous_release(&name.app).ok_or_else(|| {
             status::not_found(&format!(
@@ -47,7 +47,11 @@ fn start(state: &State, name: &ReleaseName) -> Result<Start, Status> {
         }),
         false => state.release(name).map_err(|refusal| status::from_refusal(&refusal)),
     }?;
-    Ok(Start { release: release.name.clone(), blockers: state.start_blockers(release) })
+    Ok(Start {
+        release: release.name.clone(),
+        blockers: state.start_blockers(release),
+        warnings: view::cluster::uncovered(state, around),
+    })
 }
 
 #[tonic::async_trait]
@@ -79,7 +83,9 @@ impl ReleaseService for Releases {
         request: Request<v1::GetStartBlockersRequest>,
     ) -> Result<Response<v1::GetStartBlockersResponse>, Status> {
         let name = required("release", request.into_inner().release).map_err(|error| status::invalid(&error))?;
-        Ok(Response::new(self.read(|state| start(state, &name)).await??.into()))
+        let _permit = self.context.admit_call()?;
+        self.context.read().await?;
+        Ok(Response::new(self.context.look(|state, around| start(state, &name, around))?.into()))
     }
 
     async fn reserve_release(

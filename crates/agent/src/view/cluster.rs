@@ -7,9 +7,11 @@ use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::notice::Outbox;
+use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
 use lockstep_core::{AgentId, State};
 use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
+use std::collections::BTreeSet;
 
 /// The status; `None` before there is a cluster.
 pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStatus> {
@@ -106,6 +108,27 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
     warnings.extend(plaintext(around, members));
     warnings.extend(undelivered(state, around));
     warnings
+}
+
+/// Databases that may lack what a release needs, although no gate waits for them. Only their names: applications may ask.
+pub(crate) fn uncovered(state: &State, around: &Surroundings) -> Vec<Warning> {
+    let of_members = around.heard.iter().filter(|(agent, _)| state.agents().contains_key(agent));
+    let not_joined = of_members.flat_map(|(agent, heard)| {
+        let joined: BTreeSet<&String> = state.nodes_of(*agent).map(|node| &node.name).collect();
+        heard.told.nodes.keys().filter(move |name| !joined.contains(name))
+    });
+    let is_new = |node: &&Node| matches!(node.status, Status::CatchingUp { holds_gates: false, .. });
+    let catching_up = state.nodes().values().filter(is_new).map(|node| &node.name);
+    let kinds = [
+        ("not_joined", "have not joined, and get no changes", listed(not_joined)),
+        ("catching_up", "are still catching up", listed(catching_up)),
+    ];
+    let found = kinds.into_iter().filter(|(.., names)| !names.is_empty());
+    let warn = |(kind, what, names)| {
+        let remedy = "send them no requests until they are active: lockstep cluster status";
+        warning(kind, &format!("this answer does not cover databases that {what}: {names}"), remedy)
+    };
+    found.map(warn).collect()
 }
 
 /// Changes that were reverted without an order since the newest one was submitted: nothing waits, and yet somebody must look.

@@ -15,23 +15,27 @@ use std::time::Duration;
 
 const NODE: NodeId = NodeId(1);
 
-/// A cluster of one node whose first step is confirmed and not executed.
-pub(crate) fn executing() -> State {
-    let mut state = State::default();
-    let candidate = Candidate {
+fn candidate(name: &str) -> Candidate {
+    Candidate {
         agent: "shard-1".to_owned(),
-        name: "shard-1".to_owned(),
+        name: name.to_owned(),
         engine: Engine::Sqlite,
         role: Default::default(),
         addresses: Addresses { peer: "p:1".to_owned(), client: "c:1".to_owned() },
-        database_id: "d".to_owned(),
+        database_id: name.to_owned(),
         version: Version::BASELINE,
         version_hash: String::new(),
         gaps: [].into(),
         claimed: Vec::new(),
         objects: Default::default(),
         command_format: 1,
-    };
+    }
+}
+
+/// A cluster of one node whose first step is confirmed and not executed.
+pub(crate) fn executing() -> State {
+    let mut state = State::default();
+    let candidate = candidate("shard-1");
     let step = serde_json::json!({
         "name": "create", "phase": "expand",
         "forward": {"kind": "statements", "statements": ["CREATE TABLE t (id INT)"], "transactional": true},
@@ -287,4 +291,24 @@ fn a_long_step_is_blocked_only_while_it_does_not_advance() {
     assert!(!is_blocked(0, Progress::default()));
     assert!(is_blocked(0, Progress { last_error: Some("no space".to_owned()), ..Progress::default() }));
     assert!(is_blocked(60, Progress::default()), "its agent is silent");
+}
+
+#[test]
+fn a_release_check_names_the_databases_that_it_does_not_cover() {
+    let mut state = executing();
+    let messages = |state: &State, configured: &[&str]| {
+        let nodes = configured.iter().map(|name| ((*name).to_owned(), NodeReport::default())).collect();
+        let around = around_agent(0, AgentReport { nodes, ..AgentReport::default() });
+        Vec::from_iter(super::cluster::uncovered(state, &around).into_iter().map(|warning| warning.message))
+    };
+    assert_eq!(messages(&state, &["shard-1"]), [""; 0]);
+    assert_eq!(
+        messages(&state, &["shard-1", "odd"]),
+        ["this answer does not cover databases that have not joined, and get no changes: odd"]
+    );
+    apply(&mut state, Command::AddNode { agent: AgentId(1), candidate: candidate("odd") });
+    assert_eq!(
+        messages(&state, &["shard-1", "odd"]),
+        ["this answer does not cover databases that are still catching up: odd"]
+    );
 }

@@ -38,8 +38,13 @@ pub(crate) fn releases(releases: &[Release], look: Look, now: Timestamp) -> Stri
     finish(table)
 }
 
-/// Whether a release may start, and why not.
+/// Whether a release may start, why not, and which databases the answer does not cover.
 pub(crate) fn start(start: &Start, look: Look) -> String {
+    let warnings = start.warnings.iter().map(|warning| super::status::warning_line(warning, look));
+    std::iter::once(verdict(start, look)).chain(warnings).collect::<Vec<_>>().join("\n")
+}
+
+fn verdict(start: &Start, look: Look) -> String {
     if start.blockers.is_empty() {
         return format!("{} may start", start.release);
     }

@@ -134,7 +134,7 @@ impl TryFrom<v1::Release> for view::Release {
 
 impl From<view::Start> for v1::GetStartBlockersResponse {
     fn from(start: view::Start) -> Self {
-        Self { release: Some(start.release.into()), blockers: all(start.blockers) }
+        Self { release: Some(start.release.into()), blockers: all(start.blockers), warnings: all(start.warnings) }
     }
 }
 
@@ -142,7 +142,11 @@ impl TryFrom<v1::GetStartBlockersResponse> for view::Start {
     type Error = Error;
 
     fn try_from(message: v1::GetStartBlockersResponse) -> Result<Self, Error> {
-        Ok(Self { release: required("release", message.release)?, blockers: list("blockers", message.blockers)? })
+        Ok(Self {
+            release: required("release", message.release)?,
+            blockers: list("blockers", message.blockers)?,
+            warnings: list("warnings", message.warnings)?,
+        })
     }
 }
 

@@ -1,5 +1,6 @@
 //! Views of releases and connections.
 
+use super::Warning;
 use lockstep_core::Timestamp;
 use lockstep_core::blocker::Blocker;
 use lockstep_core::connection::Login;
@@ -35,6 +36,8 @@ pub struct Start {
     pub release: ReleaseName,
     /// None: it may.
     pub blockers: Vec<Blocker>,
+    /// Databases that the answer does not cover: they have not joined, or are new and still catching up.
+    pub warnings: Vec<Warning>,
 }
 
 /// The connections with one login that nodes have seen lately.
