@@ -144,6 +144,9 @@ pub struct StepRecord {
     /// `Some(i)`: this step runs the step at position `i` of the same change again, which had come to nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_of: Option<usize>,
+    /// True: an operator ordered the rollback that this step belongs to. Unused scaffolding is undone without an order.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub is_ordered: bool,
     /// Who approved it, if it needed that.
     #[serde(default)]
     pub approval: Option<Approval>,
@@ -242,7 +245,7 @@ pub enum Status {
     Accepted,
     /// Cancelled before any step was in flight, or between two steps.
     Cancelled,
-    /// What had settled was undone by a rollback.
+    /// What had settled was undone by a rollback, whatever became of the later steps.
     RolledBack,
 }
 
@@ -336,17 +339,22 @@ impl Change {
         let is_settled = |record: &StepRecord| matches!(record.status, StepStatus::Settled { .. });
         let is_rolled_back = |record: &StepRecord| matches!(record.status, StepStatus::RolledBack { .. });
         let is_reverted = |record: &StepRecord| matches!(record.status, StepStatus::Reverted { .. });
-        if planned.clone().any(is_reverted) || self.left_to_undo().any(is_reverted) {
+        if self.left_to_undo().any(is_reverted) {
             return Status::Reverted;
         }
         // What has no revert stays after a rollback by force.
         let is_left = |record: &StepRecord| is_settled(record) && record.step.revert.is_some();
         // Scaffolding is undone without an order, too.
-        let is_ordered = |record: &StepRecord| is_rolled_back(record) && !record.step.is_scaffolding;
-        let is_undone =
-            self.was_complete() && planned.clone().any(is_rolled_back) || planned.clone().any(is_ordered);
-        if is_undone && !planned.clone().any(is_left) {
+        let is_undone = |index: usize| {
+            let has_order = || self.steps.iter().any(|undo| undo.is_ordered && undo.rollback_of == Some(index));
+            let record = &self.steps[index];
+            is_rolled_back(record) && (!record.step.is_scaffolding || self.was_complete() || has_order())
+        };
+        if self.planned().any(is_undone) && !planned.clone().any(is_left) {
             return Status::RolledBack;
+        }
+        if planned.clone().any(is_reverted) {
+            return Status::Reverted;
         }
         if planned.all(is_settled) { Status::Settled } else { Status::Cancelled }
     }
@@ -431,6 +439,7 @@ impl StepRecord {
             step,
             rollback_of: None,
             retry_of: None,
+            is_ordered: false,
             approval: None,
             status: StepStatus::Queued,
             measurements: BTreeMap::new(),

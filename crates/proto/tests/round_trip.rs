@@ -266,6 +266,7 @@ fn change(status: Status, stage: Stage) -> view::Change {
         step: step(Phase::Expand, Action::Nothing, None),
         rollback_of: Some(0),
         retry_of: Some(1),
+        is_ordered: true,
         approval: Some(Approval { by: "operator".into(), at: Timestamp(2), now: true }),
         status,
         measurements: [("shard-1".to_owned(), measurement())].into(),

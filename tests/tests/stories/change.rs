@@ -36,11 +36,19 @@ pub(crate) async fn three_nodes_cancel_in_backfill_restores(engine: Engine) {
     cluster.submit(all_phases(engine, 2)).await;
     cluster.wait_stage(ALL_PHASES, "fill email", "executing").await;
     let client = cluster.client().await;
+    let (exit, said) =
+        cluster.program(&["change", "pause", ALL_PHASES, "--hold", "night", "--reason", "slow"]).await;
+    assert_eq!(exit, Some(0), "{said}");
     client.cancel(ALL_PHASES, "changed our mind").await.expect("an operator may cancel");
     let view = cluster.wait_for(ALL_PHASES, Status::Reverted).await;
     assert!(view.change.steps.iter().all(|record| !record.is_unfinished()), "the rest never starts: {view:#?}");
 
-    client.rollback(ALL_PHASES, "and all of it", false).await.expect("an operator may roll back");
+    let (exit, said) = cluster.program(&["change", "rollback", ALL_PHASES, "--reason", "and all of it"]).await;
+    let resume = format!("until you run: lockstep change resume {ALL_PHASES} --hold night");
+    assert!(exit == Some(0) && said.contains(&resume), "{said}");
+    let (exit, said) = cluster.program(&["change", "resume", ALL_PHASES, "--hold", "night"]).await;
+    assert_eq!(exit, Some(0), "{said}");
+    cluster.wait_for(ALL_PHASES, Status::RolledBack).await;
     cluster
         .wait_status("the schema is what it was", |status| {
             status.gates.is_empty() && status.members.iter().all(|member| member.node.fingerprint == before)

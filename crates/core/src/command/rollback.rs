@@ -29,7 +29,7 @@ pub(super) fn rollback(
     }
     let Undoing { steps, overridden } = reverting_steps(state, id, force)?;
     stop(state, context, id, reason)?;
-    state.add_steps(id, steps);
+    state.add_steps(id, steps.into_iter().map(|record| StepRecord { is_ordered: true, ..record }).collect());
     context.record(state, action, reason, overridden);
     context.events.push(Event::ChangeUpdated { change: id });
     Ok(Reply::Done)

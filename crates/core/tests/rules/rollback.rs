@@ -64,7 +64,7 @@ fn a_step_in_flight_is_reverted_first_and_the_rest_never_starts() {
         all reverted v2                       | ok; v2 -> reverted; v3 -> preparing
         status users                          | reverting: expand settled v1, backfill reverted v2, validate cancelled, undo expand in_flight v3
         pass v3                               | ok; v3 -> settling; clients are told v3; v3 -> settled
-        status users                          | reverted: expand rolled_back v1, backfill reverted v2, validate cancelled, undo expand settled v3
+        status users                          | rolled_back: expand rolled_back v1, backfill reverted v2, validate cancelled, undo expand settled v3
         "#,
     );
 }
@@ -78,7 +78,7 @@ fn a_step_that_is_preparing_gives_way_at_once() {
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         rollback users                | ok; v2 -> reverting; v2 -> reverted; v3 -> preparing
         pass v3                       | ok; v3 -> settling; clients are told v3; v3 -> settled
-        status users                  | reverted: expand rolled_back v1, contract reverted v2, undo expand settled v3
+        status users                  | rolled_back: expand rolled_back v1, contract reverted v2, undo expand settled v3
         "#,
     );
 }
@@ -205,7 +205,7 @@ fn what_was_done_to_other_tables_since_is_no_reason_to_keep_a_change() {
         pass v3                                     | ok; v3 -> settling; clients are told v3; v3 -> settled
         rollback town                               | ok; v4 -> preparing
         pass v4                                     | ok; v4 -> settling; clients are told v4; v4 -> settled
-        status town                                 | reverted: expand rolled_back v1, backfill reverted v2, undo expand settled v4
+        status town                                 | rolled_back: expand rolled_back v1, backfill reverted v2, undo expand settled v4
         retry town                                  | ok; v5 -> preparing
         pass v5                                     | ok; v5 -> settling; clients are told v5; v5 -> settled; v6 -> preparing
         cancel town                                 | ok; v6 -> reverting; v6 -> reverted
@@ -255,6 +255,27 @@ fn scaffolding_is_undone_when_a_change_is_cancelled_between_two_steps() {
         pass v2                                       | ok; v2 -> settling; clients are told v2; v2 -> settled
         status users                                  | cancelled: copy rolled_back v1, backfill cancelled, contract cancelled, undo copy settled v2
         retry users                                   | ok; v3 -> preparing
+        "#,
+    );
+}
+
+#[test]
+fn an_ordered_rollback_of_nothing_but_scaffolding_ends_as_rolled_back() {
+    check(
+        r#"
+        cluster 1                           | shard-1 v0
+        subscribe all                       | ok
+        submit users copy=expand^ backfill^ | ok; v1 -> preparing
+        pass v1                             | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        rollback users                      | ok; v2 -> reverting; v2 -> reverted; v3 -> preparing
+        pass v3                             | ok; v3 -> settling; clients are told v3; v3 -> settled
+        status users                        | rolled_back: copy rolled_back v1, backfill reverted v2, undo copy settled v3
+        # The order does not carry over to the next try.
+        retry users                         | ok; v4 -> preparing
+        pass v4                             | ok; v4 -> settling; clients are told v4; v4 -> settled; v5 -> preparing
+        cancel users                        | ok; v5 -> reverting; v5 -> reverted; v6 -> preparing
+        pass v6                             | ok; v6 -> settling; clients are told v6; v6 -> settled
+        outbox                              | 1 users rolled_back 0..3; 2 users reverted 3..6
         "#,
     );
 }

@@ -219,6 +219,7 @@ impl From<StepRecord> for v1::StepRecord {
             step: Some(record.step.into()),
             rollback_of: record.rollback_of.map(position),
             retry_of: record.retry_of.map(position),
+            is_ordered: record.is_ordered,
             approval: record.approval.map(|Approval { by, at, now }| v1::Approval { by, at_ms: at.0, now }),
             status: Some(record.status.into()),
             measurements: unmap(record.measurements, |name| name),
@@ -234,6 +235,7 @@ impl TryFrom<v1::StepRecord> for StepRecord {
             step: required("step", record.step)?,
             rollback_of: record.rollback_of.map(|index| index as usize),
             retry_of: record.retry_of.map(|index| index as usize),
+            is_ordered: record.is_ordered,
             approval: record.approval.map(|v1::Approval { by, at_ms, now }| Approval {
                 by,
                 at: Timestamp(at_ms),

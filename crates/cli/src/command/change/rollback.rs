@@ -5,6 +5,7 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
+use lockstep_core::message::Remedy;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -47,6 +48,12 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
     }
     let ordered = client.rollback(name, reason, *force).await?;
-    let next = format!("lockstep change watch {name} follows the steps that revert it");
+    // The order stands even if this cannot be read.
+    let holds = client.change(name).await.map(|view| view.change.holds).unwrap_or_default();
+    let resume = holds.keys().map(|hold| Remedy::Resume { change: name, hold }.to_string());
+    let next = match resume.collect::<Vec<_>>().join("; ") {
+        none if none.is_empty() => format!("lockstep change watch {name} follows the steps that revert it"),
+        resume => format!("it is paused, so its rollback waits until you run: {resume}"),
+    };
     ordered::tell(context, "is being rolled back", name, &ordered, &next)
 }

@@ -12,6 +12,7 @@ pub(crate) fn change_view() -> Change {
     let spec = spec();
     let record = |(index, step): (usize, lockstep_core::Step)| StepRecord {
         retry_of: None,
+        is_ordered: false,
         rollback_of: None,
         approval: (index == 5).then(|| Approval { by: "dana".to_owned(), at: ago(100), now: false }),
         status: match index {
