@@ -7,6 +7,7 @@ mod shared;
 
 use crate::batch_size::BatchSize;
 use crate::error::Error;
+use crate::failed_batch::FailedBatch;
 use crate::job::Job;
 use crate::ledger::{Reached, State};
 use crate::retry::Attempts;
@@ -14,6 +15,7 @@ use crate::span::Span;
 use futures_util::future;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
+use lockstep_core::step::Backfill;
 use shared::Taken;
 pub(crate) use shared::{Shared, Turn};
 use std::time::Instant;
@@ -60,6 +62,9 @@ pub(crate) struct Around<'t, 'a> {
 #[async_trait::async_trait]
 pub(crate) trait Table<'a>: Send {
     fn around(&mut self) -> Around<'_, 'a>;
+    fn backfill(&self) -> &Backfill;
+    /// True when every column of the key is an integer, or the key is the place of a row.
+    fn may_show_keys(&self) -> bool;
 
     /// What the engine believes how many rows there are; `None` when it does not know.
     async fn estimate(&mut self) -> Result<Option<u64>, Error>;
@@ -265,7 +270,13 @@ async fn one<'s, 'a>(
                 let Around { job, place, attempts, .. } = table.around();
                 attempts.pause(place, &job.step_name).await?;
             }
-            Err(error) => return Err(error),
+            Err(error) => {
+                let rows_before = table.around().progress.borrow().rows_done;
+                let until = batch.until.as_deref().filter(|_| table.may_show_keys());
+                let bounds = until.map(|until| (batch.after.as_slice(), until));
+                let failed = FailedBatch { backfill: table.backfill(), bounds, rows_before, rows: batch.rows };
+                return Err(failed.locate(error));
+            }
             Ok(turn) => {
                 // Pages without rows say nothing of what a row takes, and what a commit takes does not depend on them.
                 if batch.rows > 0 {

@@ -19,6 +19,7 @@ mod database;
 pub mod decision;
 mod dsn;
 pub mod error;
+mod failed_batch;
 pub mod health;
 mod holders;
 pub mod job;

@@ -90,6 +90,14 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         self.run.around()
     }
 
+    fn backfill(&self) -> &Backfill {
+        self.backfill
+    }
+
+    fn may_show_keys(&self) -> bool {
+        self.columns.iter().all(KeyColumn::is_integer)
+    }
+
     async fn estimate(&mut self) -> Result<Option<u64>, Error> {
         // What the server's own statistics say.
         let sql =

@@ -47,6 +47,10 @@ impl KeyColumn {
         quote(&self.name)
     }
 
+    pub(super) fn is_integer(&self) -> bool {
+        matches!(self.form, Form::Signed | Form::Unsigned)
+    }
+
     pub(super) fn is_moment(&self) -> bool {
         self.form == Form::Moment
     }

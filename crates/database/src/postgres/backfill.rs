@@ -24,6 +24,7 @@ struct Prepared {
     first: Within,
     /// Beyond the last row that is done.
     then: Within,
+    has_integer_key: bool,
 }
 
 /// Statements that are bounded by keys: the last one first, and the one before the first, if there is one.
@@ -103,6 +104,14 @@ impl Crew for Helpers<'_, '_> {
 impl<'a> Table<'a> for Rows<'_, 'a> {
     fn around(&mut self) -> Around<'_, 'a> {
         self.run.around()
+    }
+
+    fn backfill(&self) -> &Backfill {
+        self.backfill
+    }
+
+    fn may_show_keys(&self) -> bool {
+        self.prepared.has_integer_key
     }
 
     async fn estimate(&mut self) -> Result<Option<u64>, Error> {
@@ -231,6 +240,7 @@ async fn prepare(run: &Run<'_>, backfill: &Backfill) -> Result<Prepared, Error> 
         last_key: statement(run, &last_key).await?,
         first: within(run, backfill, &types, false).await?,
         then: within(run, backfill, &types, true).await?,
+        has_integer_key: types.iter().all(|name| matches!(name.as_str(), "smallint" | "integer" | "bigint")),
     })
 }
 

@@ -105,6 +105,14 @@ impl<'a> Table<'a> for Pages<'_, 'a> {
         self.run.around()
     }
 
+    fn backfill(&self) -> &Backfill {
+        self.backfill
+    }
+
+    fn may_show_keys(&self) -> bool {
+        true
+    }
+
     async fn estimate(&mut self) -> Result<Option<u64>, Error> {
         estimate(self.run, self.backfill).await
     }

@@ -9,6 +9,7 @@ use super::session::Here;
 use crate::batch_size::BatchSize;
 use crate::batches::Rounds;
 use crate::error::Error;
+use crate::failed_batch::FailedBatch;
 use crate::ledger::{Reached, State};
 use crate::retry::milliseconds;
 use crate::span::Span;
@@ -48,6 +49,13 @@ impl KeyValue {
             Value::Blob(bytes) => Some(Self::Blob(bytes)),
         }
     }
+}
+
+/// A key as text; `None` unless it consists of integers.
+fn integers(key: &[KeyValue]) -> Option<Vec<String>> {
+    key.iter()
+        .map(|value| if let KeyValue::Integer(number) = value { Some(number.to_string()) } else { None })
+        .collect()
 }
 
 impl ToSql for KeyValue {
@@ -208,7 +216,12 @@ async fn batch(
         ledger::check_fence(here, job)?;
         let (mut span, mut next, begun) = (span.clone(), reached.clone(), Instant::now());
         if let Some(end) = &end {
-            next.rows_written += update(here, &backfill, &span.after, &end.key)?;
+            next.rows_written += update(here, &backfill, &span.after, &end.key).map_err(|error| {
+                let (after, until) = (integers(&span.after), integers(&end.key));
+                let bounds = after.as_deref().zip(until.as_deref());
+                FailedBatch { backfill: &backfill, bounds, rows_before: reached.rows_done, rows: end.rows }
+                    .locate(error)
+            })?;
             next.rows_done += end.rows;
             next.batches += 1;
             span.after.clone_from(&end.key);

@@ -292,6 +292,25 @@ pub(crate) async fn goes_through_text_and_composite_keys(stand: Stand) {
     assert!(row.batches >= 29, "a slow machine makes smaller ones: {}", row.batches);
 }
 
+pub(crate) async fn a_failure_names_its_batch_and_shows_no_key_but_integers(stand: Stand) {
+    let plain = stand.users(50).await;
+    let database = stand.claimed().await;
+    // In the order of names, `Name 10` is the second.
+    let cases = [
+        (1, "id", "in the batch of users with id <= 1"),
+        (10, "id", "in the batch of users with id > 9 and id <= 10"),
+        (10, "name", "in the batch of users at about rows 2 to 2 in the order of name"),
+    ];
+    plain.batch("CREATE UNIQUE INDEX names ON users (name)").await.unwrap();
+    for (version, (id, key, place)) in (1..).zip(cases) {
+        let write = RowWrite::Set(format!("touched = CASE WHEN id = {id} THEN NULL ELSE 1 END"));
+        let fill = Backfill { key: vec![key.to_owned()], write, ..touch(1) };
+        let job = Job { base: Version(0), ..forward(version, Action::Backfill(fill)) };
+        let error = execute(&database, &job).await.unwrap_err().to_string();
+        assert!(error.contains(place) && !error.contains("Name "), "{error}");
+    }
+}
+
 pub(crate) async fn touches_only_the_rows_asked_for(stand: Stand) {
     let plain = stand.users(50).await;
     let database = stand.claimed().await;

@@ -230,6 +230,7 @@ macro_rules! conformance {
             backfill::each_row_once_whatever_happens
             backfill::goes_through_text_and_composite_keys
             backfill::touches_only_the_rows_asked_for
+            backfill::a_failure_names_its_batch_and_shows_no_key_but_integers
             backfill::what_is_done_stays_done_when_its_table_has_gone
             backfill::stops_when_a_newer_fence_has_written
             backfill::goes_on_beside_a_job_with_a_higher_fence
