@@ -150,10 +150,7 @@ pub fn matches(pattern: &str, name: &str) -> bool {
 }
 
 fn shorten(text: &mut String) {
-    if let Some((end, _)) = text.char_indices().nth(TEXT_CHARS_MAX) {
-        text.truncate(end);
-        text.push('…');
-    }
+    *text = crate::text::cut(text, TEXT_CHARS_MAX);
 }
 
 #[cfg(test)]

@@ -95,6 +95,15 @@ fn problem_of(field: &str, text: &str) -> Option<TextFlaw> {
     (text.len() > bytes_max).then_some(TextFlaw::TooLong { bytes: text.len(), bytes_max })
 }
 
+/// The first `chars_max` characters of a text, followed by `…` if there were more.
+#[must_use]
+pub fn cut(text: &str, chars_max: usize) -> String {
+    match text.char_indices().nth(chars_max) {
+        None => text.to_owned(),
+        Some((end, _)) => format!("{}…", &text[..end]),
+    }
+}
+
 /// How many `/*` are open at once, wherever they stand.
 fn comments_within(text: &str) -> usize {
     let (mut open, mut most) = (0_usize, 0);
@@ -186,6 +195,11 @@ mod tests {
         ] {
             assert_eq!((escape(text, false).as_deref(), escape(text, true).as_deref()), (line, lines), "{text:?}");
         }
+    }
+
+    #[test]
+    fn a_text_is_cut_between_characters_and_only_if_it_is_too_long() {
+        assert_eq!(["", "üüü", "üüüü"].map(|text| cut(text, 3)), ["", "üüü", "üüü…"]);
     }
 
     #[test]

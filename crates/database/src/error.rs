@@ -353,8 +353,5 @@ impl Error {
 pub(crate) fn beginning(statement: &str) -> String {
     const CHARACTERS_MAX: usize = 200;
     let line = statement.split_whitespace().collect::<Vec<_>>().join(" ");
-    match line.char_indices().nth(CHARACTERS_MAX) {
-        None => line,
-        Some((end, _)) => format!("{}…", &line[..end]),
-    }
+    lockstep_core::text::cut(&line, CHARACTERS_MAX)
 }

@@ -125,10 +125,7 @@ impl Statement {
         let joined =
             [(" . ", "."), (" ,", ","), ("$ ?", "?"), ("< >", "<>"), ("< =", "<="), ("> =", ">="), ("! =", "!=")];
         let text = joined.iter().fold(text, |text, (apart, together)| text.replace(apart, together));
-        match text.char_indices().nth(CHARS_MAX) {
-            Some((end, _)) => format!("{}…", &text[..end]),
-            None => text,
-        }
+        lockstep_core::text::cut(&text, CHARS_MAX)
     }
 }
 

@@ -20,6 +20,7 @@ use crate::convert;
 use crate::limits::{STATUS_DETAIL_CHARS_MAX, STATUS_MESSAGE_CHARS_MAX, STATUS_VIOLATIONS_MAX};
 use crate::reason::{DOMAIN, LEADER, Reason};
 use lockstep_core::message::{Class, Objection, Refusal};
+use lockstep_core::text::cut;
 use serde_json::Value;
 use std::collections::HashMap;
 use tonic::{Code, Status};
@@ -178,12 +179,4 @@ fn described(reason: &str, metadata: HashMap<String, String>) -> ErrorDetails {
 
 fn status(code: Code, message: &str, details: ErrorDetails) -> Status {
     Status::with_error_details(code, cut(message, STATUS_MESSAGE_CHARS_MAX), details)
-}
-
-/// At most so many characters, with a mark where something was left out.
-fn cut(text: &str, chars_max: usize) -> String {
-    match text.char_indices().nth(chars_max) {
-        None => text.to_owned(),
-        Some((end, _)) => format!("{}…", &text[..end]),
-    }
 }

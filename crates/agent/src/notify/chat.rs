@@ -90,7 +90,7 @@ fn placeholder(name: &str, event: &Event) -> String {
 fn details(event: &Event) -> String {
     let safe = |line: &str| {
         let line = text::escape(line, false).unwrap_or_else(|| line.to_owned());
-        shortened(without_mentions(&line.replace('`', "'")), LINE_CHARACTERS_MAX)
+        text::cut(&without_mentions(&line.replace('`', "'")), LINE_CHARACTERS_MAX)
     };
     // People paste hints into a shell, and any edit could break their quoting.
     let mut event = event.clone();
@@ -126,12 +126,4 @@ fn without_mentions(text: &str) -> String {
 /// For receivers that have no escapes, or that are not known: breaks up `<...>` and `[title](url)`.
 fn without_markup(text: &str) -> String {
     text.replace('<', "‹").replace('>', "›").replace("](", "] (")
-}
-
-fn shortened(mut text: String, characters_max: usize) -> String {
-    if let Some((end, _)) = text.char_indices().nth(characters_max) {
-        text.truncate(end);
-        text.push('…');
-    }
-    text
 }

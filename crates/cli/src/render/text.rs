@@ -9,11 +9,7 @@ pub(super) fn one_line(text: &str) -> String {
 
 /// The lines, each cut to so many characters, with a mark where something was left out.
 pub(super) fn cut_lines(text: &str, chars_max: usize) -> String {
-    let cut = |line: &str| match line.char_indices().nth(chars_max) {
-        None => line.to_owned(),
-        Some((end, _)) => format!("{}…", &line[..end]),
-    };
-    text.lines().map(cut).collect::<Vec<_>>().join("\n")
+    text.lines().map(|line| lockstep_core::text::cut(line, chars_max)).collect::<Vec<_>>().join("\n")
 }
 
 /// `before` and the text; on a terminal broken between words, and then indented as far as `before` reaches.

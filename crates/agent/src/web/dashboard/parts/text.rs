@@ -77,9 +77,7 @@ pub(crate) fn sentence(message: &str) -> String {
 /// For pages that show many things: the beginning of a text that may be long.
 pub(crate) fn brief(text: &str) -> String {
     const CHARACTERS_MAX: usize = 240;
-    text.char_indices()
-        .nth(CHARACTERS_MAX)
-        .map_or_else(|| text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+    lockstep_core::text::cut(text, CHARACTERS_MAX)
 }
 
 /// A remedy, with a button to copy each command in it.
