@@ -153,6 +153,16 @@ pub fn duty(state: &State, node: NodeId, lane: Lane, ledger: &LedgerView) -> Dut
     }
 }
 
+/// What `node` presumably owes while its ledger has not been read: a confirmed step that it has not reported. Only good for counting
+/// failed attempts; nothing is executed before the ledger is read.
+pub(crate) fn presumed(state: &State, node: NodeId, lane: Lane) -> Option<Duty> {
+    let Lane::Step(version) = lane else { return None };
+    let node = state.nodes().get(&node).filter(|node| node.is_active() && node.is_primary())?;
+    let Stage::Executing { confirm, executed, .. } = &state.flight(version)?.stage else { return None };
+    let (place, entry) = (Place { state, node, ledger: &LedgerView::default() }, state.entry(version)?);
+    (!executed.contains_key(&node.id)).then(|| place.execute(entry, *confirm))
+}
+
 /// Where a node stands: everything that a duty depends on.
 struct Place<'a> {
     state: &'a State,

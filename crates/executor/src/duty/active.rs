@@ -64,7 +64,7 @@ impl Place<'_> {
         self.state.is_blocked_by_drift(entry.change, self.node)
     }
 
-    fn execute(&self, entry: &Entry, confirm: LogIndex) -> Duty {
+    pub(super) fn execute(&self, entry: &Entry, confirm: LogIndex) -> Duty {
         let version = entry.version;
         if self.ledger.holds(version) {
             return Duty::ReportExecuted { version };

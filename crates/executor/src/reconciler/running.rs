@@ -4,7 +4,7 @@ use super::attempts::{self, Attempts};
 use super::preflight::out_of_reach;
 use super::report::Told;
 use super::{Reconciler, Shared};
-use crate::duty::{Duty, Lane, detour, duty};
+use crate::duty::{Duty, Lane, detour, duty, presumed};
 use crate::ledger_view::LedgerView;
 use crate::monitor::Stops;
 use crate::repeated::Repeated;
@@ -241,8 +241,10 @@ impl Running {
 
     /// What is owed, by the ledger as last read.
     pub(super) fn owed(&self) -> Duty {
-        self.look(|state| {
-            duty(state, self.parts.node, self.lane, self.ledger.as_ref().unwrap_or(&LedgerView::default()))
+        let (node, lane) = (self.parts.node, self.lane);
+        self.look(|state| match &self.ledger {
+            Some(ledger) => duty(state, node, lane, ledger),
+            None => presumed(state, node, lane).unwrap_or_else(|| duty(state, node, lane, &LedgerView::default())),
         })
     }
 
@@ -330,8 +332,8 @@ impl Running {
         let obstacle = out_of_reach(error);
         self.out_of_reach = Some((obstacle.clone(), Instant::now() + pause));
         self.tell_unreachable(obstacle).await;
-        match self.ledger.is_some().then(|| self.owed()) {
-            // Reachable when it was owed: not to reach it now is an attempt that failed.
+        // An agent that has started with a wrong configuration must not have a step reverted at once.
+        match (self.ledger.is_some() || error.retryable()).then(|| self.owed()) {
             Some(duty @ (Duty::Execute(_) | Duty::Revert(_))) => self.could_not_begin(&duty, error, pause).await,
             _ => Next::After(pause),
         }

@@ -7,6 +7,7 @@ use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::{Preparation, RevertReason, Stage};
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_core::{Command, State, Step, Version};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// Nodes that remember hardly at all what they have told: only the state can keep them from telling it again.
@@ -141,4 +142,28 @@ async fn unreachable_database_is_a_blocker_until_it_is_back() {
     assert!(found[0].starts_with("Unreachable: cannot reach database"), "{found:?}");
     std::fs::rename(&away, &file).unwrap();
     cluster.settled(1).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_database_that_stays_down_fails_its_step_also_after_a_restart() {
+    let mut cluster = Cluster::running(1).await;
+    cluster.submit("email", vec![leave_a_trace("email")]);
+    cluster.settled(1).await;
+    let wires = std::sync::Arc::clone(&cluster.nodes[0].wires);
+    wires.stalls.send_replace(Some(Version(2)));
+    cluster.submit("phone", vec![leave_a_trace("phone")]);
+    counted(&wires.executions, 2).await;
+    cluster.crash(0).await;
+    wires.is_down.store(true, Ordering::SeqCst);
+    cluster.settings.execute_deadline = Duration::from_millis(50);
+    cluster.start(0);
+    let has_failed = |state: &State| {
+        let stage = state.flight(Version(2)).map(|flight| &flight.stage);
+        matches!(stage, Some(Stage::Reverting { reason: RevertReason::Failed { .. }, .. }))
+    };
+    cluster.until("the step has failed", has_failed).await;
+    wires.stalls.send_replace(None);
+    wires.is_down.store(false, Ordering::SeqCst);
+    cluster.until("it is reverted once the database is back", |state| state.flights().next().is_none()).await;
+    assert_eq!(cluster.ledger(0).await.head, Version(1));
 }
