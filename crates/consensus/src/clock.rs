@@ -60,6 +60,8 @@ struct Reading {
     repaired_at: LogIndex,
     /// The wall clocks of other members, each with the monotonic clock here at the moment of its arrival.
     heard: BTreeMap<u64, (u64, Duration)>,
+    /// The leader's time in its newest message, with the monotonic clock here at the moment of its arrival.
+    of_leader: Option<(u64, Duration)>,
     warning: Option<String>,
     /// The monotonic clock when the warning began.
     wrong_since: Duration,
@@ -115,6 +117,7 @@ impl Stamper {
         if reading.repaired_at != repaired_at {
             // Earlier stamps are of a time that was set back.
             (reading.stamp_ms, reading.at, reading.repaired_at) = (newest.0, now, repaired_at);
+            reading.of_leader = None;
         }
         let elapsed_ms = elapsed_ms(now, reading.at);
         let expected_ms = reading.stamp_ms.saturating_add(elapsed_ms).max(newest.0);
@@ -143,11 +146,19 @@ impl Stamper {
         if reading.stamp_ms == 0 { 0 } else { reading.stamp_ms.saturating_add(elapsed_ms(now, reading.at)) }
     }
 
-    /// Compares this machine's clock with the leader's time.
+    /// The time as it goes on from the leader's newest message; 0 before there is one.
+    pub(crate) fn leader_time(&self) -> Timestamp {
+        let now = self.clock.monotonic();
+        Timestamp(self.reading().of_leader.map_or(0, |(time_ms, at)| time_ms.saturating_add(elapsed_ms(now, at))))
+    }
+
+    /// Takes note of the leader's time, and compares this machine's clock with it.
     pub(crate) fn compare(&self, leader_ms: u64) {
         if leader_ms > 0 {
             let now = self.clock.monotonic();
-            self.reading().note(differs(self.clock.wall_ms(), leader_ms), now);
+            let mut reading = self.reading();
+            reading.of_leader = Some((leader_ms, now));
+            reading.note(differs(self.clock.wall_ms(), leader_ms), now);
         }
     }
 

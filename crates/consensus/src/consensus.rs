@@ -382,10 +382,12 @@ impl Consensus {
         self.inner.stamper.warning()
     }
 
-    /// The time that this agent would put on a command now, were it the leader.
+    /// The cluster's time: what the leader would put on a command now, as far as this agent knows.
     #[must_use]
     pub fn now(&self) -> Timestamp {
-        self.inner.stamp()
+        let stamp = self.inner.stamp();
+        // A follower hears no majority of clocks. After a restart its own time goes on from the newest command, however old that is.
+        if self.inner.leadership.borrow().is_some() { stamp } else { stamp.max(self.inner.stamper.leader_time()) }
     }
 
     /// Hands leadership to the voter that is furthest ahead, and waits until another one leads. Nothing happens on others.

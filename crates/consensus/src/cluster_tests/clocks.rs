@@ -59,3 +59,17 @@ async fn a_time_that_a_majority_moved_ahead_is_repaired() {
     repair().await.expect("committed").result.expect_err("the time is correct");
     cluster.equal_digests().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn followers_know_the_time_without_a_new_command() {
+    let cluster = Cluster::of(3).await;
+    cluster.active().await;
+    cluster.set_clocks(3);
+    let soon = SystemClock::default().wall_ms() + DAY_MS;
+    eventually("every agent knows that days have passed", || {
+        let times: Vec<u64> = cluster.agents.iter().map(|agent| agent.consensus().now().0).collect();
+        times.iter().all(|time| *time > soon)
+    })
+    .await;
+    assert!(cluster.agents[0].state(State::clock).0 < soon, "no command has told them");
+}
