@@ -7,23 +7,8 @@ use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 /// A step with nothing but a name, a phase and its actions.
 #[must_use]
 pub fn step(name: &str, phase: Phase, forward: Action, revert: Option<Action>) -> Step {
-    Step {
-        name: name.to_owned(),
-        phase,
-        forward,
-        revert,
-        preconditions: Vec::new(),
-        targets: vec!["users".to_owned()],
-        requires: ClientRequirement::Nothing,
-        needs_approval: false,
-        is_scaffolding: false,
-        restores_at_once: false,
-        can_follow_release: false,
-        is_housekeeping: false,
-        is_heavy: false,
-        prediction: None,
-        approval_reason: String::new(),
-    }
+    let (targets, requires) = (vec!["users".to_owned()], ClientRequirement::Nothing);
+    Step { targets, requires, needs_approval: false, ..Step::new(name, phase, forward, revert) }
 }
 
 /// Statements in one transaction.
@@ -38,19 +23,7 @@ pub fn statements(statements: &[&str]) -> Action {
 /// A change with these steps.
 #[must_use]
 pub fn change(name: &str, engine: Engine, steps: Vec<Step>) -> Spec {
-    Spec {
-        name: name.to_owned(),
-        engine,
-        description: String::new(),
-        steps,
-        block_deadline_ms: Spec::BLOCK_DEADLINE_DEFAULT_MS,
-        retention_ms: Some(0),
-        source: None,
-        limits: Default::default(),
-        footprint: None,
-        is_urgent: false,
-        canary: None,
-    }
+    Spec { retention_ms: Some(0), ..Spec::new(name, engine, steps) }
 }
 
 /// Adds a column that nobody has to know of.

@@ -9,7 +9,7 @@
 use lockstep_client::{Client, Kind, Options};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
-use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
+use lockstep_core::step::{Action, Phase, Step};
 use std::error::Error;
 
 #[tokio::main]
@@ -46,34 +46,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
 /// One step: a new table, which no client can notice.
 fn spec(engine: Engine) -> Spec {
     let statements = |text: &str| Action::Statements { statements: vec![text.to_owned()], transactional: true };
-    let step = Step {
-        name: "create".to_owned(),
-        phase: Phase::Expand,
-        forward: statements("CREATE TABLE example_notes (id integer PRIMARY KEY, note text)"),
-        revert: Some(statements("DROP TABLE example_notes")),
-        preconditions: Vec::new(),
-        targets: vec!["example_notes".to_owned()],
-        requires: ClientRequirement::Nothing,
-        needs_approval: false,
-        is_scaffolding: false,
-        restores_at_once: false,
-        can_follow_release: false,
-        is_housekeeping: false,
-        is_heavy: false,
-        prediction: None,
-        approval_reason: String::new(),
-    };
-    Spec {
-        name: "example_notes".to_owned(),
-        engine,
-        description: "a table for notes".to_owned(),
-        steps: vec![step],
-        block_deadline_ms: 15 * 60 * 1_000,
-        retention_ms: None,
-        source: None,
-        limits: Default::default(),
-        footprint: None,
-        is_urgent: false,
-        canary: None,
-    }
+    let create = statements("CREATE TABLE example_notes (id integer PRIMARY KEY, note text)");
+    let step = Step::new("create", Phase::Expand, create, Some(statements("DROP TABLE example_notes")));
+    Spec::new("example_notes", engine, vec![Step { targets: vec!["example_notes".to_owned()], ..step }])
 }

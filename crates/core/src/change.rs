@@ -498,6 +498,24 @@ pub const STEPS_MAX: usize = 500;
 pub const NAME_BYTES_MAX: usize = 200;
 
 impl Spec {
+    /// A change with the cluster's own limits and times. It has no footprint, so it conflicts with every other change.
+    #[must_use]
+    pub fn new(name: impl Into<String>, engine: Engine, steps: Vec<Step>) -> Self {
+        Self {
+            name: name.into(),
+            engine,
+            description: String::new(),
+            steps,
+            block_deadline_ms: Self::BLOCK_DEADLINE_DEFAULT_MS,
+            retention_ms: None,
+            source: None,
+            limits: Limits::default(),
+            footprint: None,
+            is_urgent: false,
+            canary: None,
+        }
+    }
+
     /// True when it takes something away that clients are told to leave first.
     #[must_use]
     pub fn keeps_old_form(&self) -> bool {

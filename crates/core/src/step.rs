@@ -110,6 +110,29 @@ pub struct Prediction {
 }
 
 impl Step {
+    /// A step without preconditions or targets. A Contract step waits for approval, and for clients that understand the change.
+    #[must_use]
+    pub fn new(name: impl Into<String>, phase: Phase, forward: Action, revert: Option<Action>) -> Self {
+        let is_contract = phase == Phase::Contract;
+        Self {
+            name: name.into(),
+            phase,
+            forward,
+            revert,
+            preconditions: Vec::new(),
+            targets: Vec::new(),
+            requires: if is_contract { ClientRequirement::Understands } else { ClientRequirement::Nothing },
+            needs_approval: is_contract,
+            approval_reason: String::new(),
+            is_scaffolding: false,
+            restores_at_once: false,
+            can_follow_release: false,
+            is_housekeeping: false,
+            is_heavy: false,
+            prediction: None,
+        }
+    }
+
     /// Lower-case hex SHA-256 of the step's serialised content.
     ///
     /// # Panics

@@ -1,5 +1,6 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
+use crate::name;
 use crate::wording::Hazard;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
 use serde::Serialize;
@@ -159,27 +160,27 @@ pub struct Impact {
 
 /// A step that a rule wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Draft {
+pub(crate) struct Draft {
     /// What runs.
-    pub step: Step,
+    pub(crate) step: Step,
     /// What it costs others.
-    pub impact: Impact,
+    pub(crate) impact: Impact,
     /// Why this step, in one sentence.
-    pub why: String,
+    pub(crate) why: String,
     /// True: its statements are quick, run one by one, and may share a step with others that do.
-    pub joins: bool,
+    pub(crate) joins: bool,
     /// True: it only removes what the same change created, so it needs no approval.
-    pub is_of_own: bool,
+    pub(crate) is_of_own: bool,
     /// The table that it makes.
-    pub creates: Option<String>,
+    pub(crate) creates: Option<String>,
     /// The table that it drops, where the same change made it.
-    pub drops: Option<String>,
+    pub(crate) drops: Option<String>,
     /// What it does to an object that holds no rows.
-    pub effect: Option<Effect>,
+    pub(crate) effect: Option<Effect>,
     /// Lines of the statements that it is for. Rules leave it empty.
-    pub lines: BTreeSet<usize>,
+    pub(crate) lines: BTreeSet<usize>,
     /// Set on the first step of each later part of a statement, such as a second clause of ALTER TABLE.
-    pub begins: Option<Begins>,
+    pub(crate) begins: Option<Begins>,
     /// The table that the foreign key of its `effect` points at.
     pub(crate) parent: Option<String>,
     /// What it is for.
@@ -198,7 +199,7 @@ pub(crate) struct IndexWork {
 
 /// When a part of a statement may begin, relative to the parts before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Begins {
+pub(crate) enum Begins {
     /// Behind all of them.
     After,
     /// Beside them: it has nothing to do with their columns.
@@ -207,13 +208,13 @@ pub enum Begins {
 
 /// An object that holds no rows: a view, a function, a trigger, a policy or a constraint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Object {
+pub(crate) struct Object {
     /// As SQL calls it.
-    pub kind: &'static str,
+    pub(crate) kind: &'static str,
     /// Its name.
-    pub name: String,
+    pub(crate) name: String,
     /// The table that it belongs to.
-    pub table: Option<String>,
+    pub(crate) table: Option<String>,
 }
 
 impl fmt::Display for Object {
@@ -225,7 +226,7 @@ impl fmt::Display for Object {
 
 /// What a step does to an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Effect {
+pub(crate) enum Effect {
     /// It is not there afterwards, or clients are told to do without.
     Drops(Object),
     /// It is there afterwards.
@@ -234,38 +235,26 @@ pub enum Effect {
 
 /// What a rule makes of one statement.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Drafts {
+pub(crate) struct Drafts {
     /// In order.
-    pub steps: Vec<Draft>,
+    pub(crate) steps: Vec<Draft>,
     /// What the statement would have cost as written; `None` when it runs unchanged.
-    pub as_written: Option<Impact>,
+    pub(crate) as_written: Option<Impact>,
     /// What a person should know, e.g. that prepared statements see another type.
-    pub hazards: Vec<String>,
+    pub(crate) hazards: Vec<String>,
     /// What it would have broken as written, and the steps do not.
     pub(crate) prevented: Vec<String>,
     /// Tables that it touches, as the catalog names them, or `*` for all: decides what may be done out of the file's order.
-    pub touches: Vec<String>,
+    pub(crate) touches: Vec<String>,
     /// The columns of these tables that it changes, makes or drops, under all their names. `None`: any.
-    pub columns: Option<Vec<String>>,
+    pub(crate) columns: Option<Vec<String>>,
     /// True: tables or columns are there afterwards that were not.
-    pub makes_names: bool,
+    pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
 }
 
 impl Draft {
-    /// A step whose statements run in one transaction.
-    #[must_use]
-    pub fn statements(name: &str, phase: Phase, forward: Vec<String>, revert: Option<Vec<String>>) -> Self {
-        step(name, phase, forward, revert)
-    }
-
-    /// A step of one statement that refuses to run in a transaction.
-    #[must_use]
-    pub fn alone(name: &str, phase: Phase, forward: String, revert: Option<String>) -> Self {
-        Self::autocommit(name, phase, forward, revert.map(Sql::statements))
-    }
-
     /// A step whose statements each commit by themselves.
     pub(crate) fn autocommit(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Self {
         Self::new(name, phase, one_by_one(forward), revert.if_any().map(one_by_one))
@@ -282,29 +271,9 @@ impl Draft {
     }
 
     /// A step of any kind.
-    #[must_use]
-    pub fn new(name: impl Display, phase: Phase, forward: Action, revert: Option<Action>) -> Self {
-        let is_contract = phase == Phase::Contract;
-        let requires = if is_contract { ClientRequirement::Understands } else { ClientRequirement::Nothing };
-        let step = Step {
-            name: name.to_string(),
-            phase,
-            forward,
-            revert,
-            preconditions: Vec::new(),
-            targets: Vec::new(),
-            requires,
-            needs_approval: is_contract,
-            approval_reason: String::new(),
-            is_scaffolding: false,
-            restores_at_once: false,
-            can_follow_release: false,
-            is_housekeeping: false,
-            is_heavy: false,
-            prediction: None,
-        };
+    pub(crate) fn new(name: impl Display, phase: Phase, forward: Action, revert: Option<Action>) -> Self {
         Self {
-            step,
+            step: Step::new(name.to_string(), phase, forward, revert),
             impact: Impact::default(),
             why: String::new(),
             joins: false,
@@ -321,14 +290,12 @@ impl Draft {
     }
 
     /// Says why.
-    #[must_use]
-    pub fn why(self, why: impl Display) -> Self {
+    pub(crate) fn why(self, why: impl Display) -> Self {
         Self { why: why.to_string(), ..self }
     }
 
     /// Says that it loses nothing: it needs no approval, and no time to think it over.
-    #[must_use]
-    pub fn restored_at_once(mut self) -> Self {
+    pub(crate) fn restored_at_once(mut self) -> Self {
         (self.step.needs_approval, self.step.restores_at_once) = (false, true);
         self
     }
@@ -339,17 +306,11 @@ impl Draft {
         self
     }
 
-    /// Says which lock it takes, and on what; the table becomes a target of the step.
-    #[must_use]
-    pub fn locks(mut self, lock: Lock) -> Self {
-        self.step.targets.push(lock.table.clone());
-        self.impact.locks.push(lock);
+    /// Says which lock it takes on a table, which becomes a target of the step.
+    pub(crate) fn holds(mut self, table: impl Display, mode: Mode) -> Self {
+        self.step.targets.push(table.to_string());
+        self.impact.locks.push(mode.lock(table));
         self
-    }
-
-    /// As [`Self::locks`].
-    pub(crate) fn holds(self, table: impl Display, mode: Mode) -> Self {
-        self.locks(mode.lock(table))
     }
 
     /// The same for each of several tables.
@@ -394,48 +355,41 @@ impl Draft {
     }
 
     /// Says that it reads every row.
-    #[must_use]
-    pub fn scans(mut self, rows_estimate: Option<u64>) -> Self {
+    pub(crate) fn scans(mut self, rows_estimate: Option<u64>) -> Self {
         self.impact.scans = true;
         self.impact.rows_estimate = rows_estimate;
         self
     }
 
     /// Says what must hold of the data before any node begins.
-    #[must_use]
-    pub fn only_if(self, name: impl Display, violations_query: String) -> Self {
+    pub(crate) fn only_if(self, name: impl Display, violations_query: String) -> Self {
         self.with_precondition(assertion(name, violations_query))
     }
 
     /// Says what must hold of the catalog before any node begins. Each row of the query is a problem and its remedy.
-    #[must_use]
-    pub fn only_if_catalog(self, name: impl Display, remedies_query: String) -> Self {
+    pub(crate) fn only_if_catalog(self, name: impl Display, remedies_query: String) -> Self {
         self.with_precondition(catalog_assertion(name, remedies_query))
     }
 
     /// As [`Self::only_if`].
-    #[must_use]
-    pub fn with_precondition(mut self, assertion: Assertion) -> Self {
+    pub(crate) fn with_precondition(mut self, assertion: Assertion) -> Self {
         self.step.preconditions.push(assertion);
         self
     }
 
     /// Says that it takes away only what the same change made.
-    #[must_use]
-    pub fn of_own(self) -> Self {
+    pub(crate) fn of_own(self) -> Self {
         Self { is_of_own: true, ..self }
     }
 
     /// Says that it makes something for later steps only. What follows belongs to it, until clients are told to use it.
-    #[must_use]
-    pub fn as_scaffolding(mut self) -> Self {
+    pub(crate) fn as_scaffolding(mut self) -> Self {
         self.step.is_scaffolding = true;
         self
     }
 
     /// Says which table it makes.
-    #[must_use]
-    pub fn creates(self, table: &str) -> Self {
+    pub(crate) fn creates(self, table: &str) -> Self {
         Self { creates: Some(table.to_owned()), ..self }
     }
 
@@ -464,35 +418,30 @@ impl Draft {
     }
 
     /// Says which table of the same change it drops.
-    #[must_use]
-    pub fn drops(self, table: &str) -> Self {
+    pub(crate) fn drops(self, table: &str) -> Self {
         Self { drops: Some(table.to_owned()), ..self.of_own() }
     }
 
     /// Says which object it makes.
-    #[must_use]
-    pub fn makes(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
+    pub(crate) fn makes(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
         Self { effect: Some(Effect::Makes(object)), ..self }
     }
 
     /// Says which object it drops.
-    #[must_use]
-    pub fn drops_object(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
+    pub(crate) fn drops_object(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
         Self { effect: Some(Effect::Drops(object)), ..self }
     }
 
     /// Says that the new release can do without it for a while. That counts only if it has to wait for the old release to leave.
-    #[must_use]
-    pub fn can_follow_release(mut self) -> Self {
+    pub(crate) fn can_follow_release(mut self) -> Self {
         self.step.can_follow_release = true;
         self
     }
 
     /// Says that clients must know the change from this step on.
-    #[must_use]
-    pub fn requires_understanding(mut self) -> Self {
+    pub(crate) fn requires_understanding(mut self) -> Self {
         self.step.requires = ClientRequirement::Understands;
         self
     }
@@ -569,7 +518,6 @@ impl Drafts {
     }
 
     /// Says which columns it changes, makes or drops, under all their names.
-    #[must_use]
     pub(crate) fn of_columns(mut self, columns: &[&str]) -> Self {
         self.columns = Some(columns.iter().map(|&column| column.to_owned()).collect());
         self
@@ -583,24 +531,12 @@ impl Drafts {
 
     /// True when a statement has the word, in whatever case.
     fn mentions(&self, word: &str) -> bool {
-        let is_part = |byte: Option<&u8>| {
-            byte.is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_' || !byte.is_ascii())
-        };
-        let says = |text: &str| {
-            let text = text.as_bytes();
-            text.windows(word.len().max(1)).enumerate().any(|(at, found)| {
-                found.eq_ignore_ascii_case(word.as_bytes())
-                    && !is_part(at.checked_sub(1).and_then(|before| text.get(before)))
-                    && !is_part(text.get(at + word.len()))
-            })
-        };
+        let says = |text: &String| name::has_word(text, word);
         let asserts = |assertion: &Assertion| says(&assertion.violations_query);
         let acts = |action: &Action| match action {
             Action::Nothing => false,
-            Action::Statements { statements, .. } => statements.iter().any(|statement| says(statement)),
-            Action::Backfill(backfill) => {
-                says(&backfill.statement(None)) || backfill.key.iter().any(|key| key == word)
-            }
+            Action::Statements { statements, .. } => statements.iter().any(says),
+            Action::Backfill(backfill) => says(&backfill.statement(None)) || backfill.key.iter().any(says),
             Action::Assert { assertions } => assertions.iter().any(asserts),
         };
         self.steps.iter().map(|draft| &draft.step).any(|step| {

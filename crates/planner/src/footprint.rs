@@ -8,12 +8,12 @@ use crate::catalog::postgres::outside_quotes;
 use crate::draft::{Draft, Drafts};
 use crate::name::{self, bare, first_word};
 use crate::script::{Directive, Statement};
+use crate::tokens::{Reader, tokens};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Schema};
 use lockstep_sql::Kind;
-use sqlparser::ast::{self, AssignmentTarget};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The footprint of the change that moves the catalog from `before` to `after`; `None` if it may touch anything.
@@ -145,7 +145,7 @@ impl Claims<'_> {
         if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
             self.add_consequences(table, verb == "update" || verb == "insert");
         }
-        let assigned = assigned(statement);
+        let assigned = assigned(self.engine, &statement.sql);
         for (name, columns) in &tables {
             let is_subject = subject.as_ref() == Some(name);
             if (copies || switches_all_triggers) && is_subject {
@@ -458,10 +458,12 @@ impl Words {
 
     /// Adds the names of a statement that Lockstep has written: it quotes them all.
     fn add_names(&mut self, engine: Engine, sql: &str) {
-        for token in lockstep_sql::tokens(engine, sql) {
+        for token in tokens(engine, sql) {
             match token.kind {
-                Kind::Name => drop(self.words.insert(lockstep_sql::unquoted(token.text).to_lowercase())),
-                Kind::Text => self.add_names(engine, within(token.text)),
+                Kind::Name => drop(self.words.insert(token.value.to_lowercase())),
+                Kind::Text => {
+                    self.add_names(engine, token.dollar_body().unwrap_or(token.text.get(1..).unwrap_or_default()))
+                }
                 _ => {}
             }
         }
@@ -497,23 +499,14 @@ impl Words {
     }
 }
 
-/// What stands between the quotes of a text, also between `$tag$`.
-fn within(text: &str) -> &str {
-    let quote = match text.strip_prefix('$').and_then(|rest| rest.find('$')) {
-        Some(end) => end + 2,
-        None => text.find(['\'', '"']).map_or(0, |at| at + 1),
-    };
-    text.get(quote..text.len().saturating_sub(quote.min(text.len()))).unwrap_or_default()
-}
-
-/// The columns to which an UPDATE gives values; `None` where it does not say.
-fn assigned(statement: &Statement) -> Option<BTreeSet<String>> {
-    let ast::Statement::Update(update) = statement.parsed()? else { return None };
-    let names = update.assignments.iter().flat_map(|assignment| match &assignment.target {
-        AssignmentTarget::ColumnName(name) => vec![name],
-        AssignmentTarget::Tuple(names) => names.iter().collect(),
-    });
-    Some(names.map(|name| bare(&name.to_string()).trim_matches('`').to_lowercase()).collect())
+/// The columns to which an UPDATE gives values; `None` for another statement.
+fn assigned(engine: Engine, sql: &str) -> Option<BTreeSet<String>> {
+    let tokens = tokens(engine, sql);
+    let mut reader = Reader::new(&tokens).after("update")?;
+    reader.skip_past("set").then_some(())?;
+    let items = reader.take_until(&["where", "returning"]).items().into_iter();
+    let targets = items.flat_map(|item| item.rest.iter().take_while(|token| !token.is_symbol("=")));
+    Some(targets.map(|token| token.value.to_lowercase()).collect())
 }
 
 fn is_between(character: char) -> bool {

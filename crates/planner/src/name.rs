@@ -5,7 +5,7 @@ use sha2::{Digest, Sha256};
 use sqlparser::ast::{Ident, ObjectName};
 
 /// The longest name that every engine takes as it is, in bytes (PostgreSQL: NAMEDATALEN - 1).
-pub const BYTES_MAX: usize = 63;
+pub(crate) const BYTES_MAX: usize = 63;
 
 /// The name, quoted so that it is taken as it is. PostgreSQL and SQLite.
 #[must_use]
@@ -14,20 +14,17 @@ pub fn quote(name: &str) -> String {
 }
 
 /// The name, quoted so that it is taken as it is. MariaDB and MySQL.
-#[must_use]
-pub fn backquote(name: &str) -> String {
+pub(crate) fn backquote(name: &str) -> String {
     lockstep_sql::quote(Engine::Mysql, name)
 }
 
 /// What a written name means: quoted names as they are, others folded to lower case.
-#[must_use]
-pub fn meant(ident: &Ident) -> String {
+pub(crate) fn meant(ident: &Ident) -> String {
     if ident.quote_style.is_some() { ident.value.clone() } else { ident.value.to_lowercase() }
 }
 
 /// True when `written`, with or without quotes, means `name`.
-#[must_use]
-pub fn same(written: &str, name: &str) -> bool {
+pub(crate) fn same(written: &str, name: &str) -> bool {
     folded(written) == name
 }
 
@@ -49,8 +46,7 @@ pub(crate) fn folded(written: &str) -> String {
 /// True for a bare word that belongs to the grammar where it stands, though a column may be called so: `AT TIME ZONE`, `NULLS FIRST`,
 /// `DATE '2024-01-01'`, `EXTRACT(year FROM ...)`, `INTERVAL 1 DAY`. `before` has the two tokens before it, the nearer one last; texts
 /// begin with their quote.
-#[must_use]
-pub fn is_grammar(before: [&str; 2], word: &str, after: &str) -> bool {
+pub(crate) fn is_grammar(before: [&str; 2], word: &str, after: &str) -> bool {
     let is = |text: &str, keywords: &[&str]| keywords.iter().any(|keyword| text.eq_ignore_ascii_case(keyword));
     let [far, near] = before;
     let is_amount = near.starts_with(|first: char| first.is_alphanumeric() || first == '\'');
@@ -67,14 +63,12 @@ pub fn is_grammar(before: [&str; 2], word: &str, after: &str) -> bool {
 }
 
 /// The parts of a written name, as they are meant.
-#[must_use]
-pub fn parts(name: &ObjectName) -> Vec<String> {
+pub(crate) fn parts(name: &ObjectName) -> Vec<String> {
     name.0.iter().filter_map(|part| part.as_ident()).map(meant).collect()
 }
 
 /// A name of our own for something that belongs to `parts`: readable as far as it fits, and never the same for two.
-#[must_use]
-pub fn own(purpose: &str, parts: &[&str]) -> String {
+pub(crate) fn own(purpose: &str, parts: &[&str]) -> String {
     let plain = format!("lockstep_{purpose}_{}", parts.join("_"));
     let hash = Sha256::digest(parts.join("\0"));
     let hash: String = hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
@@ -83,8 +77,7 @@ pub fn own(purpose: &str, parts: &[&str]) -> String {
 }
 
 /// One of our own names ([`own`]), changed so that it comes after all usual names in the engine's order.
-#[must_use]
-pub fn own_last(own: &str) -> String {
+pub(crate) fn own_last(own: &str) -> String {
     if own.len() < BYTES_MAX {
         return format!("~{own}");
     }
@@ -94,8 +87,7 @@ pub fn own_last(own: &str) -> String {
 }
 
 /// True for names that Lockstep gives to what keeps two columns or tables equal: `lockstep_sync_...`, `public."~lockstep_sync_..."`.
-#[must_use]
-pub fn is_helper(name: &str) -> bool {
+pub(crate) fn is_helper(name: &str) -> bool {
     bare(name).trim_start_matches('~').starts_with("lockstep_")
 }
 
@@ -117,6 +109,14 @@ pub(crate) fn bare(name: &str) -> &str {
 /// Every run of letters, digits and underscores in a text, even within quotes and comments.
 pub(crate) fn words_in(text: &str) -> Vec<&str> {
     text.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect()
+}
+
+/// True when a text has the word, in any case, and not only as a part of a longer one.
+pub(crate) fn has_word(text: &str, word: &str) -> bool {
+    let (text, word) = (text.to_lowercase(), word.to_lowercase());
+    let is_part = |character: char| character.is_alphanumeric() || character == '_';
+    let is_whole = |at: usize| !text[..at].ends_with(is_part) && !text[at + word.len()..].starts_with(is_part);
+    text.match_indices(&word).any(|(at, _)| is_whole(at))
 }
 
 /// True when the word is in a list of words that are separated by white space.

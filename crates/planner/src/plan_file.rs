@@ -22,7 +22,8 @@
 //! probe_p99 = "200ms"
 //! ```
 
-use crate::draft::{Draft, assertion};
+use crate::draft::assertion;
+use crate::plan::Error;
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_core::limits::{Limits, Table, read_setting};
@@ -32,39 +33,6 @@ use std::collections::BTreeMap;
 
 /// Rows in a batch when a plan file does not say.
 const BATCH_ROWS_DEFAULT: u32 = 1_000;
-
-/// The text is not a plan. Nothing was submitted; fix the file and try again.
-#[derive(Debug, thiserror::Error)]
-pub enum Error {
-    /// Not TOML, or a key or value that a plan file does not have. The text names line and column.
-    #[error("{file}: {source}")]
-    Syntax {
-        /// The file's name.
-        file: String,
-        /// What is wrong, and where.
-        source: Box<toml::de::Error>,
-    },
-    /// A step that cannot be meant as written.
-    #[error("{file}: step {number} (`{name}`): {problem}")]
-    Step {
-        /// The file's name.
-        file: String,
-        /// Counted from 1.
-        number: usize,
-        /// As written.
-        name: String,
-        /// What is wrong, and what to write instead.
-        problem: String,
-    },
-    /// The plan as a whole is not valid.
-    #[error("{file}: {problem}")]
-    Plan {
-        /// The file's name.
-        file: String,
-        /// What is wrong.
-        problem: String,
-    },
-}
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -127,8 +95,7 @@ struct AssertionTable {
 }
 
 /// The name that a plan file gives its change, if it gives one and can be read.
-#[must_use]
-pub fn name(text: &str) -> Option<String> {
+pub(crate) fn name(text: &str) -> Option<String> {
     let table: toml::Table = text.parse().ok()?;
     table.get("name")?.as_str().map(str::to_owned)
 }
@@ -137,31 +104,25 @@ pub fn name(text: &str) -> Option<String> {
 ///
 /// # Errors
 ///
-/// See [`Error`]; never retryable.
+/// [`Error::Invalid`]; never retryable.
 pub fn parse(file: &str, stem: &str, text: &str) -> Result<Spec, Error> {
-    let plan: PlanFile = toml::from_str(text)
-        .map_err(|source| Error::Syntax { file: file.to_owned(), source: Box::new(source) })?;
-    let invalid = |problem| Error::Plan { file: file.to_owned(), problem };
-    let mut steps = Vec::new();
-    for (table, number) in plan.steps.into_iter().zip(1..) {
+    let invalid = |problem: String| Error::invalid(file, problem);
+    let plan: PlanFile = toml::from_str(text).map_err(|error| invalid(error.to_string()))?;
+    let numbered = |(table, number): (StepTable, usize)| {
         let name = table.name.clone();
-        steps.push(step(table).map_err(|problem| Error::Step { file: file.to_owned(), number, name, problem })?);
-    }
-    let block_deadline_ms = plan.block_deadline_minutes.map_or(Spec::BLOCK_DEADLINE_DEFAULT_MS, |m| m * 60_000);
+        step(table).map_err(|problem| invalid(format!("step {number} (`{name}`): {problem}")))
+    };
+    let steps = plan.steps.into_iter().zip(1..).map(numbered).collect::<Result<_, _>>()?;
     let throttle = limits("throttle", &plan.throttle).map_err(invalid)?;
     let thresholds = limits("thresholds", &plan.thresholds).map_err(invalid)?;
+    let to_ms = |minutes: u64| minutes.saturating_mul(60_000);
     let spec = Spec {
-        name: plan.name.unwrap_or_else(|| stem.to_owned()),
-        engine: plan.engine,
         description: plan.description,
-        steps,
-        block_deadline_ms,
-        retention_ms: plan.retention_minutes.map(|minutes| minutes * 60_000),
-        source: None,
+        block_deadline_ms: plan.block_deadline_minutes.map_or(Spec::BLOCK_DEADLINE_DEFAULT_MS, to_ms),
+        retention_ms: plan.retention_minutes.map(to_ms),
         limits: Limits { throttle, thresholds },
         footprint: plan.touches.as_deref().map(|names| crate::footprint::of_names(plan.engine, names)),
-        is_urgent: false,
-        canary: None,
+        ..Spec::new(plan.name.as_deref().unwrap_or(stem), plan.engine, steps)
     };
     spec.problem().map_or(Ok(spec), |problem| Err(invalid(problem.to_string())))
 }
@@ -195,7 +156,7 @@ fn step(table: StepTable) -> Result<Step, String> {
     if revert.is_some() && table.irreversible {
         return Err("it has a revert, so it is not `irreversible`: drop one of the two".into());
     }
-    let usual = Draft::new(&table.name, table.phase, forward, revert).step;
+    let usual = Step::new(table.name, table.phase, forward, revert);
     Ok(Step {
         preconditions: assertions(table.preconditions),
         targets: table.targets,

@@ -13,9 +13,7 @@ use crate::{name, rules};
 ///
 /// See [`Error`]; never retryable. The catalog is then somewhere in between.
 pub fn replay(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result<(), Error> {
-    read(target, file, text, catalog)?;
-    catalog.end_change();
-    Ok(())
+    read(target, file, text, catalog).map(|()| catalog.end_change())
 }
 
 /// The same for the SQL files of a whole history. Nobody used their tables in between, so nothing is refused for the sake of clients.
@@ -39,8 +37,8 @@ fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
         match drafts {
-            Err(refusal) if !is_of_no_table(statement) => {
-                return Err(Error::Refused { file: file.to_owned(), line: statement.line, refusal });
+            Err(why) if !is_of_no_table(statement) => {
+                return Err(Error::refused(target, file, (statement.line, why)));
             }
             _ => rest = &rest[taken.max(1)..],
         }

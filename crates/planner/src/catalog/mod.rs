@@ -49,7 +49,7 @@ pub struct Catalog {
 
 /// What is known of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Known<'a> {
+pub(crate) enum Known<'a> {
     /// The present table.
     Table(&'a Table),
     /// It is not there.
@@ -72,8 +72,7 @@ impl Catalog {
     }
 
     /// What is known of a table.
-    #[must_use]
-    pub fn table(&self, name: &str) -> Known<'_> {
+    pub(crate) fn table(&self, name: &str) -> Known<'_> {
         match self.schema.tables.get(name) {
             Some(table) => Known::Table(table),
             None if self.is_complete && !self.formless.contains(name) => Known::Absent,
@@ -82,19 +81,18 @@ impl Catalog {
     }
 
     /// True for a table that this change itself made: no client uses it, and it holds what the change put into it.
-    #[must_use]
-    pub fn is_created_here(&self, name: &str) -> bool {
+    pub(crate) fn is_created_here(&self, name: &str) -> bool {
         self.created.contains(name)
     }
 
     /// Notes that the change made a table.
-    pub fn create_table(&mut self, name: &str, table: Table) {
+    pub(crate) fn create_table(&mut self, name: &str, table: Table) {
         self.created.insert(name.to_owned());
         self.schema.tables.insert(name.to_owned(), table);
     }
 
     /// Notes that the change made a table whose columns its statement does not say.
-    pub fn create_formless_table(&mut self, name: &str) {
+    pub(crate) fn create_formless_table(&mut self, name: &str) {
         self.created.insert(name.to_owned());
         self.formless.insert(name.to_owned());
     }
@@ -105,30 +103,28 @@ impl Catalog {
     }
 
     /// Notes that a table is gone.
-    pub fn drop_table(&mut self, name: &str) -> Option<Table> {
+    pub(crate) fn drop_table(&mut self, name: &str) -> Option<Table> {
         self.formless.remove(name);
         self.schema.tables.remove(name)
     }
 
     /// Notes that the change added a column to a table that was there; its name folded as the engine compares names.
-    pub fn create_column(&mut self, table: &str, column: &str) {
+    pub(crate) fn create_column(&mut self, table: &str, column: &str) {
         self.created_columns.insert((table.to_owned(), column.to_owned()));
     }
 
     /// True for a column that this change itself added.
-    #[must_use]
-    pub fn is_column_created_here(&self, table: &str, column: &str) -> bool {
+    pub(crate) fn is_column_created_here(&self, table: &str, column: &str) -> bool {
         self.created_columns.contains(&(table.to_owned(), column.to_owned()))
     }
 
     /// Notes that the change made an object that is no table.
-    pub fn create_object(&mut self, kind: &str, name: &str) {
+    pub(crate) fn create_object(&mut self, kind: &str, name: &str) {
         self.created_objects.insert((kind.to_owned(), name.to_owned()));
     }
 
     /// True for an object that is no table and that this change itself made.
-    #[must_use]
-    pub fn is_object_created_here(&self, kind: &str, name: &str) -> bool {
+    pub(crate) fn is_object_created_here(&self, kind: &str, name: &str) -> bool {
         self.created_objects.contains(&(kind.to_owned(), name.to_owned()))
     }
 
@@ -183,7 +179,7 @@ impl Catalog {
     }
 
     /// A new change begins: what the one before made is in use now.
-    pub fn end_change(&mut self) {
+    pub(crate) fn end_change(&mut self) {
         self.created.clear();
         self.created_columns.clear();
         self.created_objects.clear();

@@ -2,10 +2,11 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
+use crate::name;
 use crate::script::Statement;
+use crate::tokens::plain_words;
 use crate::wording::hazard;
 use lockstep_core::Engine;
-use lockstep_sql::Kind;
 use std::collections::BTreeSet;
 
 /// Pairs of a table and a column; an empty column stands for the table itself.
@@ -21,7 +22,7 @@ pub(super) struct Copies {
 impl Copies {
     /// Notes what the statement copies from, if it copies rows of tables in use.
     pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &Drafts) {
-        let words = words(self.engine, &statement.sql);
+        let words = plain_words(self.engine, &statement.sql);
         let says = |word: &str| words.iter().any(|said| said == word);
         let first = words.first().map(String::as_str);
         let is_update = first == Some("update");
@@ -33,11 +34,10 @@ impl Copies {
             return;
         }
         let written = drafts.subject();
-        let bare = |table: &str| table.rsplit('.').next().unwrap_or(table).trim_matches('"').to_lowercase();
         let is_read = |(table, column): &&(String, String)| {
             !catalog.is_created_here(table)
                 && (is_update || Some(table) != written)
-                && says(&bare(table))
+                && says(&name::bare(table).to_lowercase())
                 && (column.is_empty() || says(&column.to_lowercase()) || says("*"))
         };
         self.read.push((statement.line, names.iter().filter(is_read).cloned().collect()));
@@ -51,7 +51,7 @@ impl Copies {
         now: &Names,
         drafts: &mut Drafts,
     ) {
-        if !words(self.engine, &statement.sql).iter().any(|word| word == "drop") {
+        if !plain_words(self.engine, &statement.sql).iter().any(|word| word == "drop") {
             return;
         }
         let is_gone = |name: &&(String, String)| drafts.touches.contains(&name.0) && !now.contains(*name);
@@ -65,10 +65,4 @@ impl Copies {
         }
         drafts.warn(hazard);
     }
-}
-
-/// Words, names and symbols, in lower case and without quotes; no texts.
-fn words(engine: Engine, sql: &str) -> Vec<String> {
-    let tokens = lockstep_sql::tokens(engine, sql).filter(|token| token.kind != Kind::Text);
-    tokens.map(|token| lockstep_sql::unquoted(token.text).to_lowercase()).collect()
 }

@@ -72,13 +72,13 @@ pub struct Explained {
 /// The file cannot be planned. Nothing was submitted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// The text is no list of statements.
-    #[error("{file}: {source}")]
-    Script {
+    /// The text is no list of statements or no plan file, or its steps make no change that a cluster takes.
+    #[error("{file}: {problem}")]
+    Invalid {
         /// The file's name.
         file: String,
         /// What is wrong, and where.
-        source: script::Error,
+        problem: String,
     },
     /// A statement that cannot be made safe as written.
     #[error("{file}: line {line}: {refusal}")]
@@ -90,17 +90,19 @@ pub enum Error {
         /// Why, and what would make it safe.
         refusal: Refusal,
     },
-    /// The steps make no change that a cluster takes.
-    #[error("{file}: {problem}")]
-    Change {
-        /// The file's name.
-        file: String,
-        /// What is wrong.
-        problem: String,
-    },
-    /// A plan file with its steps written by hand that is not valid. The text names the file.
-    #[error("{0}")]
-    PlanFile(String),
+}
+
+impl Error {
+    pub(crate) fn invalid(file: &str, problem: impl ToString) -> Self {
+        Self::Invalid { file: file.to_owned(), problem: problem.to_string() }
+    }
+
+    pub(crate) fn refused(target: Target, file: &str, (line, refused): (usize, Refused)) -> Self {
+        let [reason, remedy] = refused.sentences();
+        // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
+        let finding = refused.finding().filter(|_| target.engine == Engine::Postgres);
+        Self::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding } }
+    }
 }
 
 /// Why a statement is not planned, and what would make it so.
@@ -142,16 +144,16 @@ pub(crate) fn plan_script(
     catalog: &mut Catalog,
 ) -> Result<Plan, Error> {
     let Script { statements, left_out, is_blank } = script;
-    let invalid = |problem: String| Error::Change { file: file.to_owned(), problem };
     if *is_blank {
-        return Err(invalid("it is empty: what is the change?".to_owned()));
+        return Err(Error::invalid(file, "it is empty: what is the change?"));
     }
+    let refused = |refused| Error::refused(target, file, refused);
     let before = catalog.clone();
     let mut created = BTreeSet::new();
-    let drafted =
-        draft(target, file, statements, catalog, |now| created.extend(footprint::created(&before, now)))?;
+    let drafted = draft(target, statements, catalog, |now| created.extend(footprint::created(&before, now)))
+        .map_err(refused)?;
     let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
-    let mut steps = arrange::arrange(&drafted).map_err(|refused| refused_at(file, refused))?;
+    let mut steps = arrange::arrange(&drafted).map_err(refused)?;
     let explained = explain(drafted, &steps);
     if steps.is_empty() {
         // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
@@ -163,28 +165,11 @@ pub(crate) fn plan_script(
     let with_note =
         |Draft { step, lines, why, impact, .. }| (step, Note { lines: Vec::from_iter(lines), why, impact });
     let (steps, notes) = steps.into_iter().map(with_note).unzip();
-    let change = Spec {
-        name: name.to_owned(),
-        engine: target.engine,
-        description: String::new(),
-        steps,
-        block_deadline_ms: Spec::BLOCK_DEADLINE_DEFAULT_MS,
-        retention_ms: None,
-        source: None,
-        limits: Default::default(),
-        footprint,
-        is_urgent: false,
-        canary: None,
-    };
+    let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
     match change.problem() {
-        Some(problem) => Err(invalid(problem.to_string())),
+        Some(problem) => Err(Error::invalid(file, problem)),
         None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
     }
-}
-
-fn refused_at(file: &str, (line, refused): (usize, Refused)) -> Error {
-    let [reason, remedy] = refused.sentences();
-    Error::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding: None } }
 }
 
 /// True for a step that goes through all rows of a table, unless the table is known to be small.
@@ -196,25 +181,24 @@ fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
 
 /// Reads a file.
 pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Error> {
-    script::parse(target.engine, text).map_err(|source| Error::Script { file: file.to_owned(), source })
+    script::parse(target.engine, text).map_err(|error| Error::invalid(file, error))
 }
 
 /// Drafts each statement by its engine's rules. Afterwards the catalog treats what the file created as in use.
+/// Fails with the line of a refused statement.
 fn draft<'a>(
     target: Target,
-    file: &str,
     statements: &'a [Statement],
     catalog: &mut Catalog,
     mut after_each: impl FnMut(&Catalog),
-) -> Result<Vec<(&'a Statement, Drafts)>, Error> {
+) -> Result<Vec<(&'a Statement, Drafts)>, (usize, Refused)> {
     let mut drafted = Vec::with_capacity(statements.len());
     let mut names = names(catalog, catalog.schema.tables.keys());
     let mut copies = Copies { engine: target.engine, read: Vec::new() };
     let mut rest = statements;
     while let Some(statement) = rest.first() {
-        let refused = |refusal| Error::Refused { file: file.to_owned(), line: statement.line, refusal };
         let (taken, drafts) = rules::plan(target, rest, catalog);
-        let mut drafts = drafts.map_err(refused)?;
+        let mut drafts = drafts.map_err(|refused| (statement.line, refused))?;
         after_each(catalog);
         let now = self::names(catalog, &drafts.touches);
         copies.warn_of_lost_writes(statement, &names, &now, &mut drafts);
@@ -229,7 +213,7 @@ fn draft<'a>(
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    replace_object::join(target.engine, &mut drafted).map_err(|refused| refused_at(file, refused))?;
+    replace_object::join(target.engine, &mut drafted)?;
     replace_index::build_first(&mut drafted);
     catalog.end_change();
     Ok(drafted)

@@ -7,6 +7,7 @@ use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
+use crate::tokens::plain_words;
 use std::collections::BTreeSet;
 
 /// Keywords whose value is fixed for one statement.
@@ -28,34 +29,32 @@ pub(crate) fn whole_because<D: Dialect>(
     found: &Found<D>,
     assigned: &[String],
 ) -> Option<String> {
-    let (table, key) = (&found.to_string(), &found.batch_key().ok()?);
-    let (sql, reverts) = (&rule.statement.sql, &rule.statement.reverts());
-    let known = &found.table;
-    Written { catalog: rule.catalog, table, known, sql, assigned, reverts, key, words: D::words }.whole_because()
+    let (catalog, statement, table, known) = (&*rule.catalog, rule.statement, &found.to_string(), &found.table);
+    Written { engine: D::ENGINE, catalog, statement, table, known, assigned }
+        .whole_because(&found.batch_key().ok()?)
 }
 
 /// An UPDATE or DELETE of a table.
 struct Written<'a> {
+    engine: Engine,
     catalog: &'a Catalog,
+    statement: &'a Statement,
     /// As the catalog names it.
     table: &'a str,
     known: &'a Table,
-    sql: &'a str,
     /// Columns that an UPDATE assigns; none: it is a DELETE.
     assigned: &'a [String],
-    /// Its `revert` directives.
-    reverts: &'a [String],
-    /// Columns by which batches would be cut.
-    key: &'a [String],
-    /// SQL as words: names without quotes, symbols, no literals; all in lower case.
-    words: fn(&str) -> Vec<String>,
 }
 
 impl Written<'_> {
-    /// Why it must run at once; `None` when batches do the same.
-    fn whole_because(&self) -> Option<String> {
+    fn words(&self, sql: &str) -> Vec<String> {
+        plain_words(self.engine, sql)
+    }
+
+    /// `key` has the columns by which batches would be cut.
+    fn whole_because(&self, key: &[String]) -> Option<String> {
         let changed = self.changed();
-        if let Some(column) = self.key.iter().find(|key| changed.contains(&key.to_lowercase())) {
+        if let Some(column) = key.iter().find(|key| changed.contains(&key.to_lowercase())) {
             return Some(format!("it changes {column}, by which batches would be cut"));
         }
         if let Some(name) = self.checked_at_end(&changed) {
@@ -64,7 +63,7 @@ impl Written<'_> {
         if self.is_undone_by_row() {
             return Some("what undoes it would also change rows that an unfinished run has not reached".into());
         }
-        let words = (self.words)(self.sql);
+        let words = self.words(&self.statement.sql);
         let (own, table) = (bare(self.table), self.table);
         if let Some(function) = self.evaluated_once(&words) {
             return Some(format!(
@@ -101,7 +100,7 @@ impl Written<'_> {
             self.known.columns.iter().partition(|column| column.generated.is_some());
         for column in plain.into_iter().chain(computed) {
             let name = column.name.to_lowercase();
-            let sources = (self.words)(column.generated.as_deref().unwrap_or_default());
+            let sources = self.words(column.generated.as_deref().unwrap_or_default());
             if Attributes::of(column).on_update.is_some()
                 || sets_in_new_row(&triggers, &name)
                 || sources.iter().any(|word| changed.contains(word))
@@ -115,7 +114,7 @@ impl Written<'_> {
     /// A constraint between rows of the table that is checked after the statement, and not after each row.
     fn checked_at_end(&self, changed: &BTreeSet<String>) -> Option<&String> {
         let found = self.known.constraints.iter().find(|(_, constraint)| {
-            let words = (self.words)(&constraint.definition);
+            let words = self.words(&constraint.definition);
             let from = |word: &str| &words[words.iter().position(|one| one == word).unwrap_or(words.len())..];
             let columns = match constraint.kind {
                 ConstraintKind::ForeignKey if from("references").contains(&bare(self.table)) => from("references"),
@@ -139,7 +138,7 @@ impl Written<'_> {
             let assigned = |column: &&Column| self.assigned.iter().any(|name| same(name, &column.name));
             let defaults =
                 self.known.columns.iter().filter(assigned).filter_map(|column| column.default.as_deref());
-            values.extend(defaults.flat_map(self.words));
+            values.extend(defaults.flat_map(|default| self.words(default)));
         }
         values.extend(self.behind(&values));
         subqueries.extend(self.behind(&subqueries));
@@ -148,9 +147,9 @@ impl Written<'_> {
             found.map(|pair| format!("{}()", pair[0]))
         };
         // Words have no literals.
-        let sql = self.sql.to_lowercase();
+        let sql = self.statement.sql.to_lowercase();
         let spelled = ["'now'", "unix_timestamp()", "unixepoch()"].into_iter().find(|text| {
-            let before = sql.split_once(text).map(|(before, _)| (self.words)(before));
+            let before = sql.split_once(text).map(|(before, _)| self.words(before));
             !values.is_empty() && before.is_some_and(|before| !before.iter().any(|word| word == "where"))
         });
         (values.iter().find(|word| is_listed(TIME_KEYWORDS, word)).cloned())
@@ -161,8 +160,8 @@ impl Written<'_> {
 
     /// True when it matters whether a row that is undone was changed: it is for `c = c - 1`, and not for `c = NULL`.
     fn is_undone_by_row(&self) -> bool {
-        self.reverts.iter().any(|revert| {
-            let words = (self.words)(revert);
+        self.statement.reverts().iter().any(|revert| {
+            let words = self.words(revert);
             let given: Vec<&String> = words.iter().take_while(|word| *word != "where").collect();
             self.assigned.iter().any(|column| given.iter().filter(|word| same(word, column)).count() > 1)
         })
@@ -183,7 +182,7 @@ impl Written<'_> {
         let mut open: BTreeSet<String> = words.iter().cloned().collect();
         while !open.is_empty() {
             let named = left.extract_if(.., |(object, _)| open.contains(&bare(object)));
-            let next: Vec<String> = named.flat_map(|(_, definition)| (self.words)(definition)).collect();
+            let next: Vec<String> = named.flat_map(|(_, definition)| self.words(definition)).collect();
             open = next.iter().cloned().collect();
             found.extend(next);
         }
@@ -194,12 +193,16 @@ impl Written<'_> {
     fn fired(&self, is_meant: fn(&[String]) -> bool) -> Vec<String> {
         let event = if self.assigned.is_empty() { Event::Delete } else { Event::Update };
         let body = |definition: &String| {
-            let mut head = (self.words)(definition);
+            let mut head = self.words(definition);
             let begin = head.iter().position(|word| ["row", "begin", "execute"].contains(&word.as_str()));
             let body = head.split_off(begin.unwrap_or(0));
             if is_meant(&head) { body } else { Vec::new() }
         };
-        let fired = self.known.triggers.values().filter(|definition| triggers::fires(definition, event, self.sql));
+        let fired = self
+            .known
+            .triggers
+            .values()
+            .filter(|definition| triggers::fires(definition, event, &self.statement.sql));
         let mut words: Vec<String> = fired.flat_map(body).collect();
         words.extend(self.behind(&words));
         words
@@ -209,8 +212,7 @@ impl Written<'_> {
     fn follows(&self, known: &Table, is_own: bool) -> bool {
         let foreign =
             known.constraints.values().filter(|constraint| constraint.kind == ConstraintKind::ForeignKey);
-        let words = |definition: &String| (self.words)(definition);
-        foreign.map(|constraint| words(&constraint.definition)).any(|words| {
+        foreign.map(|constraint| self.words(&constraint.definition)).any(|words| {
             let changes = words
                 .windows(3)
                 .any(|part| part[..2] == ["on", "delete"] && ["cascade", "set"].contains(&part[2].as_str()));
@@ -224,13 +226,13 @@ fn sets_in_new_row(words: &[String], column: &str) -> bool {
     (0..words.len()).filter(|at| words[*at] == "new").any(|at| {
         let next = match &words[at + 1..] {
             [point, name, ..] if point == "." && name != column => return false,
-            [point, _, rest @ ..] if point == "." => rest.first(),
-            rest => rest.first(),
+            [point, _, rest @ ..] if point == "." => rest,
+            rest => rest,
         };
         // `SELECT ... INTO a, NEW.b`, and the OUT parameters of a procedure.
         let clauses = [";", "into", "call", "values", "select", "from", "where"];
         let clause = words[..at].iter().rev().find(|word| clauses.contains(&word.as_str()));
-        next.is_some_and(|next| ["=", ":", ":="].contains(&next.as_str()))
+        matches!(next, [first, second, ..] if first == "=" || (first == ":" && second == "="))
             || clause.is_some_and(|clause| clause == "into" || clause == "call")
     })
 }

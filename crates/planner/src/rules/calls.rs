@@ -2,7 +2,8 @@
 
 use crate::name::is_listed;
 use crate::rules::prelude::*;
-use lockstep_sql::{Kind, tokens, unquoted};
+use crate::tokens::plain_words as words;
+use lockstep_sql::{tokens, unquoted};
 use std::collections::BTreeSet;
 
 /// Words by which the body of a function writes.
@@ -101,15 +102,4 @@ fn bare(engine: Engine, key: &str) -> String {
     name.filter(|_| engine == Engine::Postgres)
         .map_or_else(|| key.to_owned(), |name| unquoted(name.text))
         .to_lowercase()
-}
-
-/// Words, names and symbols in lower case and without quotes, also those of a body in dollar quotes.
-fn words(engine: Engine, sql: &str) -> Vec<String> {
-    let opened = tokens(engine, sql).flat_map(|token| {
-        match token.text.strip_prefix('$').and_then(|rest| rest.split_once('$')) {
-            Some((_, body)) if token.kind == Kind::Text => tokens(engine, body).collect(),
-            _ => vec![token],
-        }
-    });
-    opened.filter(|token| token.kind != Kind::Text).map(|token| unquoted(token.text).to_lowercase()).collect()
 }

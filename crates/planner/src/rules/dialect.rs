@@ -3,6 +3,7 @@
 use crate::draft::{Draft, Mode, Revert, Sql};
 use crate::name;
 use crate::wording::{Refused, refusal};
+use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use std::fmt::Display;
@@ -11,6 +12,8 @@ use std::fmt::Display;
 pub(crate) trait Dialect: Clone {
     /// A table's name. It displays as the catalog has it.
     type Name: Clone + Display;
+    /// Says how its SQL is read, and how names are quoted and compared.
+    const ENGINE: Engine;
     /// The lock of DDL that only changes the server's catalog.
     const DDL_LOCK: Mode;
     /// The lock of statements that write rows.
@@ -20,7 +23,7 @@ pub(crate) trait Dialect: Clone {
 
     /// A name, quoted.
     fn quote(name: &str) -> String {
-        name::quote(name)
+        lockstep_sql::quote(Self::ENGINE, name)
     }
 
     /// A table's name as a statement writes it.
@@ -34,7 +37,9 @@ pub(crate) trait Dialect: Clone {
     }
 
     /// True when the engine takes two column names for the same.
-    fn same(one: &str, other: &str) -> bool;
+    fn same(one: &str, other: &str) -> bool {
+        name::is_same(Self::ENGINE, one, other)
+    }
 
     /// A step of DDL statements.
     fn ddl(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
@@ -46,9 +51,6 @@ pub(crate) trait Dialect: Clone {
 
     /// Columns by which batches can go through a table: its primary key, or a unique key without NULL.
     fn batch_key(table: &Table) -> Option<Vec<String>>;
-
-    /// SQL as words: names without quotes, and symbols, in lower case; no literals.
-    fn words(sql: &str) -> Vec<String>;
 
     /// The refusal for a column that does not exist.
     fn no_column(table: &Self::Name, column: &str) -> Refused {

@@ -14,25 +14,15 @@ mod strategy;
 mod triggers;
 
 use crate::draft::EVERYTHING;
-use crate::plan::Refusal;
 use crate::rules::prelude::*;
+use crate::tokens::{Token, tokens};
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<Drafts, Refusal>) {
-    let (taken, planned) = by_engine(target, rest, catalog);
-    let in_words = |refused: Refused| {
-        let [reason, remedy] = refused.sentences();
-        // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
-        Refusal { reason, remedy, finding: refused.finding().filter(|_| target.engine == Engine::Postgres) }
-    };
-    (taken, planned.map_err(in_words))
-}
-
-fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let first = name::first_word(&rest[0].sql);
     let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
-    if writes_rows && let Some(function) = asks_its_session(&rest[0].sql) {
+    if writes_rows && let Some(function) = asks_its_session(target.engine, &rest[0].sql) {
         return (1, Err(refusal!(SessionFunction(function))));
     }
     let (taken, mut planned) = match target.engine {
@@ -55,21 +45,13 @@ fn by_engine(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usiz
 
 /// True when a written INSERT, UPDATE or DELETE may look at rows of other tables: by a query, a join or a function of the application.
 fn reads_more(catalog: &Catalog, sql: &str) -> bool {
-    let sql = sql.to_lowercase();
-    let words = name::words_in(&sql);
-    let joins = |at: usize| match words[at] {
-        "select" | "using" | "join" | "table" => true,
-        // That of DELETE names the table itself.
-        "from" => at != 1,
-        _ => false,
+    // The FROM of a DELETE names the table itself.
+    let joins = |(at, word): (usize, &str)| {
+        let word = word.to_lowercase();
+        name::is_listed("select using join table", &word) || (word == "from" && at != 1)
     };
-    let functions = catalog.objects("function").map(|(name, _)| name);
-    let mut names =
-        functions.map(|name| name.split('(').next().unwrap_or(name).rsplit('.').next().unwrap_or(name));
-    // A quoted name may consist of several words.
-    let is_called =
-        |name: &str| name::words_in(&name.to_lowercase()).iter().all(|part| words.iter().any(|word| word == part));
-    (0..words.len()).any(joins) || names.any(is_called)
+    name::words_in(sql).into_iter().enumerate().any(joins)
+        || catalog.objects("function").any(|(function, _)| name::has_word(sql, name::bare(function)))
 }
 
 /// Functions of all engines whose answer depends on what the same session did before.
@@ -77,24 +59,19 @@ const OF_THE_SESSION: &str =
     "changes currval found_rows last_insert_id last_insert_rowid lastval row_count total_changes";
 
 /// The first call of such a function. PostgreSQL's `currval` may follow a `nextval` of the same statement.
-fn asks_its_session(sql: &str) -> Option<&'static str> {
-    let sql = sql.to_lowercase();
-    let is_called = |function: &&str| {
-        let called = |(at, _): (usize, &str)| {
-            let is_whole = !sql[..at].ends_with(|before: char| before.is_alphanumeric() || before == '_');
-            let arguments = sql[at + function.len()..].trim_start().strip_prefix('(');
-            // A table may be called so, and have its columns behind it.
-            let is_call = |arguments: &str| *function == "currval" || arguments.trim_start().starts_with(')');
-            is_whole && arguments.is_some_and(is_call)
-        };
-        sql.match_indices(*function).any(called) && !(*function == "currval" && sql.contains("nextval"))
+fn asks_its_session(engine: Engine, sql: &str) -> Option<String> {
+    let tokens = tokens(engine, sql);
+    // A table may be called so, and have its columns behind it.
+    let is_call = |near: &&[Token]| match near[0].value.to_lowercase().as_str() {
+        "currval" => near[1].is_symbol("(") && !name::has_word(sql, "nextval"),
+        word => name::is_listed(OF_THE_SESSION, word) && near[1].is_symbol("(") && near[2].is_symbol(")"),
     };
-    OF_THE_SESSION.split(' ').find(is_called)
+    tokens.windows(3).find(is_call).map(|near| near[0].value.to_lowercase())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::asks_its_session;
+    use super::{Engine, asks_its_session};
 
     #[test]
     fn calls_are_told_from_tables_of_the_same_name() {
@@ -104,7 +81,7 @@ mod tests {
             ("INSERT INTO changes (id) VALUES (1)", None),
             ("UPDATE users SET my_changes = 1", None),
         ] {
-            assert_eq!(asks_its_session(sql), expected, "{sql}");
+            assert_eq!(asks_its_session(Engine::Mysql, sql).as_deref(), expected, "{sql}");
         }
     }
 }

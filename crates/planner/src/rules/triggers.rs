@@ -22,11 +22,8 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             Action::Backfill(Backfill { write: RowWrite::Copy(set), .. }) => Some((set.clone(), true)),
             _ => None,
         };
-        let forward = backfill(&draft.step.forward);
-        let Some((set, is_copy)) = forward.clone().or_else(|| draft.step.revert.as_ref().and_then(backfill))
-        else {
-            continue;
-        };
+        let (forward, revert) = (backfill(&draft.step.forward), draft.step.revert.as_ref().and_then(backfill));
+        let Some((set, is_copy)) = forward.clone().or(revert) else { continue };
         let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &set);
         let can_silence = is_copy && !fires_for_replicas(catalog, &draft.step.targets);
         if can_silence && catalog.silences_triggers {

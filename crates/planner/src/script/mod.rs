@@ -14,7 +14,6 @@ pub use session::LeftOut;
 pub use statement::{Kind, Statement};
 
 use lockstep_core::Engine;
-use sqlparser::dialect::{Dialect, MySqlDialect, PostgreSqlDialect, SQLiteDialect};
 
 /// The text cannot be read as a list of statements.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -35,15 +34,6 @@ pub struct Script {
     pub left_out: Vec<LeftOut>,
     /// True: it has only white space.
     pub is_blank: bool,
-}
-
-/// The parser's dialect for an engine.
-fn dialect(engine: Engine) -> &'static dyn Dialect {
-    match engine {
-        Engine::Postgres => &PostgreSqlDialect {},
-        Engine::Sqlite => &SQLiteDialect {},
-        Engine::Mariadb | Engine::Mysql => &MySqlDialect {},
-    }
 }
 
 /// Reads a file. A byte order mark before it is no part of it.

@@ -3,8 +3,9 @@
 //! Each step has a transaction and time limits of its own, on every node; a file cannot control them.
 
 use super::cut::Piece;
-use super::{Error, dialect, session_mysql, time_zone};
-use crate::name::is_listed;
+use super::{Error, session_mysql, time_zone};
+use crate::name::{is_listed, words_in};
+use crate::tokens::{Reader, tokens};
 use lockstep_core::Engine;
 use lockstep_sql::is_mysql;
 use serde::Serialize;
@@ -68,7 +69,7 @@ pub(super) fn leave_out<'a>(
 ) -> Result<(Vec<Piece<'a>>, Vec<LeftOut>), Error> {
     check_transactions(&pieces)?;
     let zone_matters = engine != Engine::Sqlite
-        && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(dialect(engine), &piece.sql));
+        && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(engine, &piece.sql));
     let zero_matters = is_mysql(engine) && pieces.iter().any(session_mysql::may_number_zero);
     let (mut kept, mut left_out) = (Vec::with_capacity(pieces.len()), Vec::new());
     for piece in pieces {
@@ -112,8 +113,7 @@ fn check_transactions(pieces: &[Piece<'_>]) -> Result<(), Error> {
 
 /// The first words, in lower case.
 fn words(piece: &Piece<'_>) -> Vec<String> {
-    let words = piece.sql.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty());
-    words.take(4).map(str::to_ascii_lowercase).collect()
+    words_in(&piece.sql).into_iter().take(4).map(str::to_ascii_lowercase).collect()
 }
 
 /// True when the statement starts with one of these phrases.
@@ -176,25 +176,22 @@ fn postgres_setting(piece: &Piece<'_>, zone_matters: bool) -> Result<&'static st
 
 /// Name and value of a setting; no value: it is reset. Both in lower case and without quotes around them.
 fn setting(sql: &str) -> (String, Option<String>) {
-    let lower = sql.to_lowercase();
-    if let Some((_, arguments)) = lower.split_once("set_config") {
-        let mut quoted = arguments.split('\'').skip(1).step_by(2);
-        let name = quoted.next().unwrap_or_default().to_owned();
-        return (name, Some(quoted.next().unwrap_or_default().to_owned()));
+    let tokens = tokens(Engine::Postgres, &sql.to_lowercase());
+    let mut reader = Reader::new(&tokens);
+    let unquoted = |text: String| text.trim_matches('\'').to_owned();
+    if reader.skip_past("set_config") {
+        let mut arguments = reader.group().into_iter().flat_map(Reader::items).map(|item| unquoted(item.text()));
+        return (arguments.next().unwrap_or_default(), arguments.next());
     }
-    let mut rest = lower.trim_start_matches(|c: char| c.is_alphabetic()).trim_start();
-    for scope in ["session ", "local "] {
-        rest = rest.strip_prefix(scope).map_or(rest, str::trim_start);
+    reader.take(1);
+    reader.one_of(&["session", "local"]);
+    if reader.word("time zone") {
+        return ("timezone".to_owned(), Some(reader.text()));
     }
-    let zone = rest.strip_prefix("time").and_then(|rest| rest.trim_start().strip_prefix("zone"));
-    if let Some(zone) = zone.filter(|zone| !zone.starts_with(|c: char| c.is_alphanumeric() || c == '_')) {
-        return ("timezone".to_owned(), Some(zone.trim().to_owned()));
-    }
-    let end = rest.find(|c: char| !(c.is_alphanumeric() || c == '_' || c == '.')).unwrap_or(rest.len());
-    let (name, value) = (rest[..end].to_owned(), rest[end..].trim_start());
-    let value = value.strip_prefix('=').or_else(|| value.strip_prefix("to ")).map(str::trim);
-    let value = value.filter(|value| *value != "default").map(|value| value.trim_matches('\'').to_owned());
-    (name, value)
+    // A name with a dot is the application's own.
+    let name = reader.name().filter(|_| !reader.is_symbol(".")).unwrap_or_default();
+    let has_value = (reader.symbol("=") || reader.word("to")) && !reader.is_word("default");
+    (name, has_value.then(|| unquoted(reader.text())))
 }
 
 #[cfg(test)]

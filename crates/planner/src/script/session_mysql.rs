@@ -4,6 +4,8 @@ use super::Error;
 use super::cut::Piece;
 use super::session::{NO_EFFECT, OWN_LIMITS, needs_session};
 use crate::name::is_listed;
+use crate::tokens::{Reader, tokens};
+use lockstep_core::Engine;
 
 const OWN_CHECKS: &str = "each step says itself which checks it needs";
 const DUMPS: &str = "it is what dumps write around rows; InnoDB does not need it";
@@ -36,8 +38,8 @@ pub(super) fn without_bearing(
         _ => return Ok(None),
     }
     let mut why = NO_EFFECT;
-    for one in assignments(lower.trim_start_matches("set").trim()) {
-        why = of_one(one, zone_matters, zero_matters).ok_or_else(|| needs_session(piece, REMEDY))?;
+    for one in Reader::new(&tokens(Engine::Mysql, &lower)[1..]).items() {
+        why = of_one(&one.text(), zone_matters, zero_matters).ok_or_else(|| needs_session(piece, REMEDY))?;
     }
     Ok(Some(why))
 }
@@ -47,22 +49,6 @@ pub(super) fn may_number_zero(piece: &Piece<'_>) -> bool {
     let text: String = piece.sql.to_lowercase().split_whitespace().collect();
     let inserts = text.starts_with("insert") || text.starts_with("replace");
     inserts && ["(0,", "(0)", "('0',", "('0')"].iter().any(|row| text.contains(row))
-}
-
-/// The parts between commas that stand outside of quotes and brackets.
-fn assignments(text: &str) -> impl Iterator<Item = &str> {
-    let (mut depth, mut quote) = (0_i32, None);
-    let is_separator = move |character| {
-        match (quote, character) {
-            (Some(open), _) if open == character => quote = None,
-            (None, '\'' | '"' | '`') => quote = Some(character),
-            (None, '(') => depth += 1,
-            (None, ')') => depth -= 1,
-            _ => {}
-        }
-        character == ',' && depth == 0 && quote.is_none()
-    };
-    text.split(is_separator).map(str::trim)
 }
 
 fn of_one(assignment: &str, zone_matters: bool, zero_matters: bool) -> Option<&'static str> {

@@ -5,6 +5,7 @@ use super::{Directive, Error};
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
+use sqlparser::dialect::PostgreSqlDialect;
 use sqlparser::parser::Parser;
 
 /// Nesting that the parser follows before it gives up.
@@ -45,8 +46,7 @@ impl Statement {
     }
 
     /// What existing rows of a column are to get, by directive. `column` is unquoted.
-    #[must_use]
-    pub fn backfill_of(&self, column: &str) -> Option<&str> {
+    pub(crate) fn backfill_of(&self, column: &str) -> Option<&str> {
         self.backfill_where(|named| crate::name::same(named, column))
     }
 
@@ -93,8 +93,7 @@ impl Statement {
     }
 
     /// What it has to do with, by directive.
-    #[must_use]
-    pub fn touches(&self) -> Option<&[String]> {
+    pub(crate) fn touches(&self) -> Option<&[String]> {
         self.directives.iter().find_map(|directive| match directive {
             Directive::Touches { names } => Some(&names[..]),
             _ => None,
@@ -102,8 +101,7 @@ impl Statement {
     }
 
     /// True when a directive says exactly this.
-    #[must_use]
-    pub fn says(&self, directive: &Directive) -> bool {
+    pub(crate) fn says(&self, directive: &Directive) -> bool {
         self.directives.contains(directive)
     }
 }
@@ -116,7 +114,11 @@ fn column_not_named<'a>(directive: &'a Directive, sql: &str) -> Option<&'a str> 
 }
 
 fn parse(engine: Engine, sql: &str) -> Kind {
-    let parsed = Parser::new(super::dialect(engine))
+    // The rules of the other engines read tokens.
+    if engine != Engine::Postgres {
+        return Kind::Opaque(String::new());
+    }
+    let parsed = Parser::new(&PostgreSqlDialect {})
         .with_recursion_limit(NESTING_MAX)
         .try_with_sql(without_data(sql))
         .and_then(|mut parser| parser.parse_statements());

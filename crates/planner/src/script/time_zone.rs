@@ -1,7 +1,8 @@
 //! Whether a statement depends on the session's time zone. If one does, a file's SET TIME ZONE cannot be left out.
 
-use sqlparser::dialect::Dialect;
-use sqlparser::tokenizer::{Token, Tokenizer};
+use crate::tokens::{Token, tokens};
+use lockstep_core::Engine;
+use lockstep_sql::Kind;
 
 /// Functions and keywords that produce or convert times.
 const OF_TIMES: &str = "age cast clock_timestamp current_date current_time current_timestamp date date_bin date_part \
@@ -12,21 +13,17 @@ const OF_TIMES: &str = "age cast clock_timestamp current_date current_time curre
 const MOMENTS: [&str; 5] = ["now", "today", "tomorrow", "yesterday", "allballs"];
 
 /// True when the statement may depend on the zone; what is not known may.
-pub(super) fn matters(dialect: &dyn Dialect, sql: &str) -> bool {
-    let Ok(tokens) = Tokenizer::new(dialect, sql).tokenize() else { return true };
-    let is_time = |token: &Token| match token {
-        Token::SingleQuotedString(text) | Token::EscapedStringLiteral(text) => reads_as_local_time(text),
-        _ => false,
+pub(super) fn matters(engine: Engine, sql: &str) -> bool {
+    let tokens = tokens(engine, sql);
+    let is_time = |token: &Token| {
+        let is_string = token.kind == Kind::Text && token.dollar_body().is_none();
+        is_string && reads_as_local_time(&lockstep_sql::unquoted(token.text.trim_start_matches(['e', 'E'])))
     };
-    let bare_word = |token: &Token| match token {
-        Token::Word(word) if word.quote_style.is_none() => Some(word.value.to_lowercase()),
-        _ => None,
-    };
-    let words: Vec<String> = tokens.iter().filter_map(bare_word).collect();
-    let says = |word: &str| words.iter().any(|said| said == word);
+    let says = |word: &str| tokens.iter().any(|token| token.is_word(word));
     let says_times = || OF_TIMES.split(' ').any(says);
+    let verb = tokens.iter().find(|token| token.kind == Kind::Word).map(|token| token.text.to_lowercase());
     tokens.iter().any(is_time)
-        || match words.first().map(String::as_str) {
+        || match verb.as_deref() {
             // What is selected is computed now.
             Some("create") => says("materialized") || (says("table") && says("select")),
             Some("alter") => says("type") || says("using") || (says_times() && says("default")),
@@ -56,8 +53,7 @@ fn reads_as_local_time(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::matters;
-    use sqlparser::dialect::PostgreSqlDialect;
+    use super::{Engine, matters};
 
     #[test]
     fn what_means_another_moment_in_another_zone_is_found() {
@@ -72,7 +68,7 @@ mod tests {
             "UPDATE a SET b = c",
             "CREATE VIEW a AS SELECT 'May 5 2020'::timestamptz",
         ] {
-            assert!(matters(&PostgreSqlDialect {}, sql), "{sql}");
+            assert!(matters(Engine::Postgres, sql), "{sql}");
         }
         for sql in [
             "CREATE TABLE a (b timestamp with time zone DEFAULT now() NOT NULL)",
@@ -82,7 +78,7 @@ mod tests {
             "INSERT INTO a VALUES (1, 'one', '2020-01-01 10:00:00+00', '2020-01-01T10:00:00Z')",
             "COMMENT ON TABLE a IS 'x'",
         ] {
-            assert!(!matters(&PostgreSqlDialect {}, sql), "{sql}");
+            assert!(!matters(Engine::Postgres, sql), "{sql}");
         }
     }
 }

@@ -49,12 +49,9 @@ pub struct Change {
 /// Files that are no list of changes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// A name that fits no layout.
-    #[error("{file}: the name fits no layout. Those that there are:{LAYOUTS}")]
-    NoLayout {
-        /// The file.
-        file: String,
-    },
+    /// The name of this file fits no layout.
+    #[error("{0}: the name fits no layout. Those that there are:{LAYOUTS}")]
+    NoLayout(String),
     /// Two changes cannot be told apart or put in an order.
     #[error("{one} and {other} have the same {what}: rename one of them")]
     Twice {
@@ -65,18 +62,12 @@ pub enum Error {
         /// Another one.
         other: String,
     },
-    /// A file that undoes something, and nothing that it undoes.
-    #[error("{file} undoes a change that is not there: write the change beside it, or take the file out")]
-    OnlyDown {
-        /// The file.
-        file: String,
-    },
-    /// One file was named, and it is the one that undoes a change.
-    #[error("{file} undoes a change, and is none itself: name the file beside it that does it")]
-    Down {
-        /// The file.
-        file: String,
-    },
+    /// This file undoes a change that does not exist.
+    #[error("{0} undoes a change that is not there: write the change beside it, or take the file out")]
+    OnlyDown(String),
+    /// Only this file was named, and it undoes a change.
+    #[error("{0} undoes a change, and is none itself: name the file beside it that does it")]
+    Down(String),
     /// Sections in an order that cannot be meant.
     #[error("{file}: line {line}: {problem}")]
     Sections {
@@ -87,12 +78,9 @@ pub enum Error {
         /// What is wrong.
         problem: &'static str,
     },
-    /// Nothing to do.
-    #[error("{folder} has no change in it; the layouts that there are:{LAYOUTS}")]
-    Empty {
-        /// As it was named.
-        folder: String,
-    },
+    /// This folder has no change.
+    #[error("{0} has no change in it; the layouts that there are:{LAYOUTS}")]
+    Empty(String),
 }
 
 /// The change that one file is. `parent` is the name of the folder that it lies in, which names a file called `up.sql` or
@@ -103,9 +91,9 @@ pub enum Error {
 /// [`Error::Down`], [`Error::NoLayout`] for what is neither SQL nor TOML, [`Error::Sections`].
 pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     let name = file.path.clone();
-    let (stem, part) = layout::kind(&name).ok_or_else(|| Error::NoLayout { file: file.shown.clone() })?;
+    let (stem, part) = layout::kind(&name).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
     if part == Part::Down {
-        return Err(Error::Down { file: file.shown });
+        return Err(Error::Down(file.shown));
     }
     let folder = parent.filter(|parent| layout::is_named_by_folder(&name) && layout::number(parent).is_some());
     if let Some(folder) = folder {
@@ -122,8 +110,7 @@ pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
 pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
     let mut changes: BTreeMap<(Number, String), Parts> = BTreeMap::new();
     for file in files.into_iter().filter(|file| !layout::is_ignored(&file.path)) {
-        let (number, name, part) =
-            layout::place(&file.path).ok_or_else(|| Error::NoLayout { file: file.shown.clone() })?;
+        let (number, name, part) = layout::place(&file.path).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
         let (up, down) = changes.entry((number, name)).or_default();
         let before = match part {
             Part::Down => down.replace(file.clone()),
@@ -134,7 +121,7 @@ pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
         }
     }
     if changes.is_empty() {
-        return Err(Error::Empty { folder: shown.to_owned() });
+        return Err(Error::Empty(shown.to_owned()));
     }
     in_order(changes)
 }
@@ -147,7 +134,7 @@ fn in_order(changes: BTreeMap<(Number, String), Parts>) -> Result<Vec<Change>, E
     let mut ordered = Vec::with_capacity(changes.len());
     for ((number, name), (up, down)) in changes {
         let Some((part, file)) = up else {
-            return Err(Error::OnlyDown { file: down.map(|file| file.shown).unwrap_or_default() });
+            return Err(Error::OnlyDown(down.map(|file| file.shown).unwrap_or_default()));
         };
         if let Some((_, one)) = before.take().filter(|(before, _)| *before == number) {
             return Err(Error::Twice { what: "number", one, other: file.shown });

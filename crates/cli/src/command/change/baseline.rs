@@ -6,10 +6,9 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
 use lockstep_core::change::Spec;
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{Action, Phase, Step};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::Catalog;
-use lockstep_planner::draft::Draft;
 use lockstep_planner::source::{Change, Language};
 use lockstep_proto::view;
 use std::path::PathBuf;
@@ -110,19 +109,12 @@ fn missing(made: &Schema, found: &Schema) -> Vec<String> {
 
 /// A change that does nothing, and says from which file it is.
 fn marked(engine: Engine, change: &Change) -> Spec {
-    let step = Draft::new("already applied", Phase::Expand, Action::Nothing, Some(Action::Nothing)).step;
+    let step = Step::new("already applied", Phase::Expand, Action::Nothing, Some(Action::Nothing));
     Spec {
-        name: change.name.clone(),
-        engine,
         description: "applied before, by another tool".to_owned(),
-        steps: vec![step],
-        block_deadline_ms: Spec::BLOCK_DEADLINE_DEFAULT_MS,
         retention_ms: Some(0),
         source: Some(change.source.clone()),
-        limits: Default::default(),
-        footprint: None,
-        is_urgent: false,
-        canary: None,
+        ..Spec::new(&change.name, engine, vec![step])
     }
 }
 

@@ -5,7 +5,7 @@ use crate::view::{Basis, ClusterCheck, Conflict, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
 use lockstep_core::{Engine, Source, Version};
-use lockstep_planner::draft::{Draft, Impact, Lock, Stall};
+use lockstep_planner::draft::{Impact, Lock, Stall};
 use lockstep_planner::plan::{self, Explained, Note};
 use lockstep_planner::script::LeftOut;
 use lockstep_planner::source::{self, File};
@@ -64,39 +64,34 @@ fn lock((mode, blocks): (&'static str, &'static str)) -> Lock {
 
 /// Steps made of DDL, planned against the database of a node: what rules could say, not what they say today.
 pub(crate) fn explained_plan() -> Plan {
-    let drafts = drafts();
-    let notes = drafts.iter().map(|(lines, draft)| note(lines, draft)).collect();
-    let steps: Vec<Step> = drafts.into_iter().map(|(_, draft)| draft.step).collect();
-    let change = Spec {
-        name: "0043_users_team".to_owned(),
-        engine: Engine::Postgres,
-        description: String::new(),
-        steps,
-        block_deadline_ms: Spec::BLOCK_DEADLINE_DEFAULT_MS,
-        retention_ms: None,
-        source: Some(Source::of("0043_users_team/up.sql", b"...")),
-        limits: Default::default(),
-        footprint: None,
-        is_urgent: false,
-        canary: None,
-    };
+    let (steps, notes) = steps().into_iter().unzip();
+    let source = Some(Source::of("0043_users_team/up.sql", b"..."));
+    let change = Spec { source, ..Spec::new("0043_users_team", Engine::Postgres, steps) };
     let planned = plan::Plan { change, notes, statements: statements(), left_out: left_out(), remarks: remarks() };
     let basis = Basis::Database { node: "shard-a".to_owned(), version: Version(7), is_complete: true };
     let file = "migrations/0043_users_team/up.sql".to_owned();
     Plan { basis, engine_version: Some(15), cluster: Some(check(Engine::Postgres)), ..Plan::of(file, planned) }
 }
 
-fn note(lines: &[usize], draft: &Draft) -> Note {
-    Note { lines: lines.to_vec(), why: draft.why.clone(), impact: draft.impact.clone() }
+/// A step with its note. Under a lock that stalls nobody, it scans the table.
+fn noted(mut step: Step, lines: &[usize], lock: Option<Lock>, why: &str) -> (Step, Note) {
+    step.targets.extend(lock.as_ref().map(|lock| lock.table.clone()));
+    let scans = lock.as_ref().is_some_and(|lock| lock.stall == Stall::Never);
+    let rows_estimate = scans.then_some(1_200_000);
+    let impact = Impact { locks: Vec::from_iter(lock), scans, rewrites: false, rows_estimate };
+    (step, Note { lines: lines.to_vec(), why: why.to_owned(), impact })
 }
 
-fn drafts() -> Vec<(Vec<usize>, Draft)> {
-    let sql = |sql: &str| vec![sql.to_owned()];
-    let add = Draft::statements(
+fn steps() -> Vec<(Step, Note)> {
+    let run = |sql: &[&str], transactional| Action::Statements {
+        statements: sql.iter().map(|&sql| sql.to_owned()).collect(),
+        transactional,
+    };
+    let add = Step::new(
         "add users.team and orders",
         Phase::Expand,
-        vec!["ALTER TABLE users ADD COLUMN team integer".to_owned(), "CREATE TABLE orders (id bigint)".to_owned()],
-        Some(vec!["DROP TABLE orders".to_owned(), "ALTER TABLE users DROP COLUMN team".to_owned()]),
+        run(&["ALTER TABLE users ADD COLUMN team integer", "CREATE TABLE orders (id bigint)"], true),
+        Some(run(&["DROP TABLE orders", "ALTER TABLE users DROP COLUMN team"], true)),
     );
     let fill = Action::Backfill(Backfill {
         table: "users".to_owned(),
@@ -105,31 +100,28 @@ fn drafts() -> Vec<(Vec<usize>, Draft)> {
         only_where: Some("team IS NULL".to_owned()),
         batch_rows_max: 1_000,
     });
-    let validate = Draft::statements(
+    let fill = Step::new("fill users.team", Phase::Backfill, fill, Some(Action::Nothing));
+    let validate = Step::new(
         "validate team",
         Phase::Validate,
-        sql("ALTER TABLE users VALIDATE CONSTRAINT users_team_not_null"),
-        Some(sql("ALTER TABLE users ALTER COLUMN team DROP NOT NULL")),
+        run(&["ALTER TABLE users VALIDATE CONSTRAINT users_team_not_null"], true),
+        Some(run(&["ALTER TABLE users ALTER COLUMN team DROP NOT NULL"], true)),
     );
-    let index = Draft::alone(
+    let index = Step::new(
         "index users_team",
         Phase::Expand,
-        "CREATE INDEX CONCURRENTLY users_team ON users (team)".to_owned(),
-        Some("DROP INDEX CONCURRENTLY users_team".to_owned()),
+        run(&["CREATE INDEX CONCURRENTLY users_team ON users (team)"], false),
+        Some(run(&["DROP INDEX CONCURRENTLY users_team"], false)),
     );
     let drop =
-        Draft::statements("drop users.fax", Phase::Contract, sql("ALTER TABLE users DROP COLUMN fax"), None);
-    let weak = || Lock { stall: Stall::Never, ..lock(("SHARE UPDATE EXCLUSIVE", "other schema changes")) };
+        Step::new("drop users.fax", Phase::Contract, run(&["ALTER TABLE users DROP COLUMN fax"], true), None);
+    let weak = || Some(Lock { stall: Stall::Never, ..lock(("SHARE UPDATE EXCLUSIVE", "other schema changes")) });
     vec![
-        (vec![3, 9], add.locks(lock(EXCLUSIVE)).why("A column without a default is only noted.")),
-        (
-            vec![3],
-            Draft::new("fill users.team", Phase::Backfill, fill, Some(Action::Nothing))
-                .why("Rows in small batches."),
-        ),
-        (vec![3], validate.locks(weak()).scans(Some(1_200_000)).why("Writes go on meanwhile.")),
-        (vec![6], index.locks(weak()).scans(Some(1_200_000)).why("Built beside the writes.")),
-        (vec![7], drop.locks(lock(EXCLUSIVE)).why("Only once nobody reads it.")),
+        noted(add, &[3, 9], Some(lock(EXCLUSIVE)), "A column without a default is only noted."),
+        noted(fill, &[3], None, "Rows in small batches."),
+        noted(validate, &[3], weak(), "Writes go on meanwhile."),
+        noted(index, &[6], weak(), "Built beside the writes."),
+        noted(drop, &[7], Some(lock(EXCLUSIVE)), "Only once nobody reads it."),
     ]
 }
 

@@ -19,16 +19,9 @@ pub(crate) type Found = rule::Found<Mysql>;
 
 impl Dialect for Mysql {
     type Name = String;
+    const ENGINE: Engine = Engine::Mysql;
     const DDL_LOCK: Mode = EXCLUSIVE;
     const ROW_LOCK: Mode = ROWS;
-
-    fn quote(name: &str) -> String {
-        q(name)
-    }
-
-    fn same(one: &str, other: &str) -> bool {
-        same(one, other)
-    }
 
     fn ddl(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
         step(name, phase, forward, revert)
@@ -44,11 +37,6 @@ impl Dialect for Mysql {
         let whole = keys.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
         let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| schema::are_not_null(table, key));
         schema::primary_key(table).map(<[String]>::to_vec).or_else(filled)
-    }
-
-    fn words(sql: &str) -> Vec<String> {
-        let words = text::tokens(sql).into_iter().filter(|token| !matches!(token.kind, Kind::Text | Kind::Number));
-        words.map(|token| token.value.to_lowercase()).collect()
     }
 
     fn no_batch_key(table: &String) -> Refused {

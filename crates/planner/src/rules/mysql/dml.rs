@@ -140,7 +140,9 @@ fn changed(
     let assigned = set.map(assigned).unwrap_or_default();
     let is_new = |column: &String| rule.catalog.is_column_created_here(table, column);
     let revert = row_writes::revert(rule, set.is_some() && assigned.iter().all(is_new));
-    if found.batch_key().is_ok() && Mysql::words(&rule.statement.sql).iter().any(|word| word.starts_with('@')) {
+    if found.batch_key().is_ok()
+        && crate::tokens::plain_words(Engine::Mysql, &rule.statement.sql).iter().any(|word| word.starts_with('@'))
+    {
         return Ok(whole(rule, verb, tables, "a variable goes from row to row", revert));
     }
     let write = set.map_or(RowWrite::Delete, |mut set| RowWrite::Set(set.take_text()));

@@ -37,6 +37,7 @@ pub(crate) type Found = rule::Found<Postgres>;
 
 impl Dialect for Postgres {
     type Name = Name;
+    const ENGINE: Engine = Engine::Postgres;
     const DDL_LOCK: Mode = ACCESS_EXCLUSIVE;
     const ROW_LOCK: Mode = ROW_EXCLUSIVE;
 
@@ -48,10 +49,6 @@ impl Dialect for Postgres {
         as_printed(column)
     }
 
-    fn same(one: &str, other: &str) -> bool {
-        one == other
-    }
-
     fn rename_table(from: &Name, to: &Name) -> String {
         from.alter(format!("RENAME TO {}", q(&to.name)))
     }
@@ -61,10 +58,6 @@ impl Dialect for Postgres {
         let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
         let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(nullable));
         of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
-    }
-
-    fn words(sql: &str) -> Vec<String> {
-        words::plain(sql)
     }
 
     fn no_batch_key(table: &Name) -> Refused {

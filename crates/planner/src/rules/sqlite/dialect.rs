@@ -23,13 +23,10 @@ pub(crate) type Found = rule::Found<Sqlite>;
 
 impl Dialect for Sqlite {
     type Name = String;
+    const ENGINE: Engine = Engine::Sqlite;
     const DDL_LOCK: Mode = LOCK;
     const ROW_LOCK: Mode = LOCK;
     const BATCH_ROWS_MAX: u32 = 1_000;
-
-    fn same(one: &str, other: &str) -> bool {
-        one.eq_ignore_ascii_case(other)
-    }
 
     fn rename_table(from: &String, to: &String) -> String {
         renaming(from, to)
@@ -37,14 +34,6 @@ impl Dialect for Sqlite {
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
         definition::key(table)
-    }
-
-    fn words(sql: &str) -> Vec<String> {
-        let word = |token: Token| match token {
-            Token::Word(word) | Token::Quoted(word) | Token::Symbol(word) => Some(word.to_lowercase()),
-            Token::Literal(_) => None,
-        };
-        tokens(sql).into_iter().filter_map(word).collect()
     }
 
     fn no_column(table: &String, column: &str) -> Refused {

@@ -95,7 +95,7 @@ fn no_orphans(rule: &Rule<'_>, found: &Found, condition: &str) -> Vec<Assertion>
             }
             _ => false,
         };
-        rule.later.iter().any(|statement| repairs(Sqlite::words(&statement.sql)))
+        rule.later.iter().any(|statement| repairs(crate::tokens::plain_words(Engine::Sqlite, &statement.sql)))
     };
     let children = rule.catalog.schema.tables.iter().filter(|(child, _)| !is_written_later(child));
     let keys = children.flat_map(|(child, table)| table.constraints.values().map(move |key| (child, key)));

@@ -4,6 +4,7 @@
 use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
+use crate::tokens::plain_words;
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {
@@ -120,8 +121,9 @@ pub(crate) fn of_column<D: Dialect>(
 /// The constraints and unique indexes of a column, or the foreign keys of a table (`None`). Hidden with it, they would still reject
 /// writes and delete rows.
 fn in_force<D: Dialect>(found: &Found<D>, column: Option<&str>) -> Vec<String> {
-    let is_on_it =
-        |definition: &str| column.is_some_and(|column| D::words(definition).contains(&column.to_lowercase()));
+    let is_on_it = |definition: &str| {
+        column.is_some_and(|column| plain_words(D::ENGINE, definition).contains(&column.to_lowercase()))
+    };
     let constraints = found.table.constraints.iter().filter(|(_, known)| match (column, known.kind) {
         (None, kind) => kind == ConstraintKind::ForeignKey,
         (Some(_), ConstraintKind::PrimaryKey) => false,
