@@ -179,7 +179,7 @@ fn setting(sql: &str) -> (String, Option<String>) {
     let tokens = tokens(Engine::Postgres, &sql.to_lowercase());
     let mut reader = Reader::new(&tokens);
     let unquoted = |text: String| text.trim_matches('\'').to_owned();
-    if reader.skip_past("set_config") {
+    if reader.is_word("select") && reader.skip_past("set_config") {
         let mut arguments = reader.group().into_iter().flat_map(Reader::items).map(|item| unquoted(item.text()));
         return (arguments.next().unwrap_or_default(), arguments.next());
     }
