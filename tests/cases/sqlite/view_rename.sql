@@ -1,5 +1,5 @@
 -- A view shows the column under its name: refused, with what to do.
--- refused: view `names`
+-- refused: view names
 
 CREATE TABLE people (id INTEGER PRIMARY KEY, name TEXT);
 CREATE TABLE log (id INTEGER PRIMARY KEY, who TEXT);

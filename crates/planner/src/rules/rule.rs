@@ -166,7 +166,12 @@ impl<D: Dialect> Found<D> {
 
 /// Drafts that touch one table.
 pub(crate) fn on(table: impl Display, steps: Vec<Draft>) -> Drafts {
-    Drafts { steps, ..Drafts::default() }.touching([table])
+    on_all([table], steps)
+}
+
+/// Drafts that touch several.
+pub(crate) fn on_all(tables: impl IntoIterator<Item: Display>, steps: Vec<Draft>) -> Drafts {
+    Drafts { steps, ..Drafts::default() }.touching(tables)
 }
 
 /// Drafts that may touch any table: no statement overtakes them.

@@ -220,23 +220,17 @@ messages! {
 
     // SQLite.
     BatchesMissWrites: "rows that clients write while the batches run may be missed or met in their new form";
-    DuplicateFails: "a client that writes a duplicate fails from this step on";
     GoesWithOldTable(what):
         "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
-    IndexKept(name): "index `{name}` is there already: nothing is done, whatever its columns";
     InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";
     InsertsGetDefault(name): "rows that clients insert without `{name}` get its default, not the backfill's value";
-    NoObject(kind, name): "there is no {kind} `{name}`";
-    ObjectKept(what): "{what} is there already: nothing is done, whatever its text";
     PragmaIgnored(sql): "`{sql}` is left out: it is about one connection only, and the executor has its own";
     QueriesScan: "queries that used the index read the table";
     ConflictClausesDiffer(column): "meanwhile OR IGNORE and OR REPLACE mishandle a value that breaks NOT NULL or a CHECK of \
          {column}";
     StaleReturning(name):
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
-    TableKept(name): "`{name}` is there already: nothing is done, whatever its columns";
     TakenTogether(count): "the {count} statements from here on are taken together";
     TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
-    UnknownEffect: "nothing is known of what it does, and later statements are planned without it";
     UnknownUsers(name): "whether foreign keys, views or triggers name `{name}` is not known";
 }

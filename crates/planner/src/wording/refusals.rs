@@ -483,25 +483,12 @@ messages! {
     UnreadableIndex(name): "the definition of index {name} cannot be read", "{RECREATE}";
 
     // SQLite.
-    AddMandatoryColumn(table, name, quoted): "`{table}.{name}` is NOT NULL without a default: rows that are there have \
-         no value for it, and old releases insert none",
-        "put `-- lockstep: backfill {quoted} = EXPRESSION` above it, or give it a constant DEFAULT";
     AddStoredColumn: "SQLite cannot add a STORED generated column to a table with rows",
         "make it VIRTUAL (an index on it keeps its values), or rebuild the table";
     AddUniqueColumn(table, quoted): "SQLite cannot add a column that is UNIQUE or PRIMARY KEY",
         "add it without, and then `CREATE UNIQUE INDEX ... ON {table} ({quoted})`";
-    Analyze: "ANALYZE reads all indexes under the write lock, and changes no schema",
-        "leave it out, and let the application run `PRAGMA optimize`";
-    Attach: "ATTACH and DETACH last for one connection only",
-        "leave it out; a change is about the one file of its node";
-    ColumnUsed(user, table, column): "{user} uses `{table}.{column}`",
-        "drop that one first, in the same file or in an earlier change";
     CopyChangesKey(table, columns): "the key of `{table}` ({columns}) would not be the key of its copy",
         "make a new table with the other key, move clients to it, and drop this one later";
-    CopyWithoutKey(table): "table `{table}` has no primary key, by which rows of a copy could be found",
-        "rename it in a maintenance window, and accept that with `-- lockstep: opaque`";
-    CreateTableAs: "CREATE TABLE AS copies all rows under the write lock, and its columns are whatever the query gives",
-        "write CREATE TABLE with its columns, then INSERT INTO it with the query";
     DanglingForeignKey(child, name): "a foreign key of table `{child}` names `{name}`, which is not there: on the way \
          back it would follow the rename",
         "drop `{child}` before and make it again after; to give `{name}` another form write all of it in one file: \
@@ -509,35 +496,19 @@ messages! {
     DropMandatoryColumn(table, name, quoted): "`{table}.{name}` is NOT NULL without a default: a release that does not \
          know it any more inserts rows without it, and old releases must read something there",
         "put `-- lockstep: backfill {quoted} = VALUE` above it: what they read";
-    DropUnknown(kind): "nothing is known that undoes a {kind} of which nothing is known",
-        "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted";
-    HasColumn(table, name): "`{table}` has a column `{name}`", "choose another name";
     InConstraint(table, column, what): "`{table}.{column}` is part of {what}, which SQLite cannot drop",
         "rebuild the table without it: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO";
-    NameTaken(name): "the name `{name}` is taken", "choose another name";
+    IsView(name): "{name} is a view, not a table", "write the name of a table";
     NoIndexOnOldTable(index, table): "there is no index `{index}` on `{table}`, which is to be dropped with it",
         "leave that DROP INDEX out, or write it before the new definition";
-    NoObject(kind, name): "there is no {kind} `{name}`", "correct the name";
-    NoPrimaryKey(table): "table `{table}` has no primary key, by which batches could go through it",
-        "rebuild the table with a primary key first, or accept the statement with `-- lockstep: opaque`";
-    NotAColumn(table, column): "table `{table}` has no column `{column}`", "write the name of one of its columns";
-    NotATable(name, what): "table `{name}` {what}", "write the name of a table, or make it first";
-    NotAnIndex(name): "there is no index `{name}`", "write the name of an index";
-    NotInCatalog(what, why): "nothing is known of {what}, and {why}",
-        "plan against the cluster, or give the schema with the files that made it";
+    NoObject(kind, name): "there is no {kind} {name}", "{CORRECT_NAME}";
+    NoPrimaryKey(table): "table {table} has no primary key by which its rows could be copied or filled in batches",
+        "do it {IN_A_WINDOW}";
     NumericAffinity(column, expression):
         "`{column}` would keep no text that looks like a number as it is: '007' becomes 7",
         "if that is meant, say so in the SELECT: CAST({expression} AS NUMERIC)";
-    ObjectNameTaken(name): "the name `{name}` is taken", "choose another name, or drop what has it first";
-    OpaqueWithoutRevert: "nothing is known that undoes a statement that the planner does not look into",
-        "put `-- lockstep: revert STATEMENT` above it, or `-- lockstep: irreversible` if that is accepted";
     Pragma(name): "PRAGMA {name} is a setting of the file or of a connection, not of the schema",
         "leave it out, and set it where the application opens its connections";
-    Query: "a query changes nothing", "leave it out";
-    Reindex: "REINDEX rebuilds indexes under a lock that blocks all writes, and changes no schema",
-        "leave it out; to replace an index, CREATE the new one and DROP the old one";
-    RenameGenerated(name): "{name} is computed: it cannot be kept under two names by triggers",
-        "add a generated column of the new name, and drop the old one in a later change";
     RenameKeyColumn(name): "{name} is part of the primary key: a row has one, under one name",
         "keep the name, or make a new table with the other key and move to that";
     RenameShownByView(view, name): "{view} shows {name}: its own column would change its name in one moment for all",
@@ -551,25 +522,11 @@ messages! {
     RenameUniqueWithDefault(name):
         "{name} is in a unique key and has a default: a new row would collide with others by the name that it leaves out",
         "rebuild the table without that default first, in a change of its own";
-    TableNameTaken(name): "the name `{name}` is taken",
-        "choose another name, or drop what has it first, in a change of its own";
     TableNamed(user, name): "{user} names `{name}`: its users would fail once `{name}` is gone",
         "drop that one first, in the same file or in an earlier change; to give `{name}` another form write all of it \
          in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
-    TemporaryObject: "what is temporary lives in one connection, and goes with it",
-        "leave it out, or make an ordinary table and drop it in the same file";
-    Transaction: "transactions are the executor's work: each step is one",
-        "leave it out; what must be one step is planned as one";
-    UnknownSyntax(beginning): "the planner does not understand `{beginning} ...`",
-        "correct it, or accept it as it is with `-- lockstep: opaque` and `-- lockstep: revert STATEMENT` above it";
-    UnreadableTable(table): "the new definition of `{table}` is not understood", "correct it";
     Unwritable(what, why): "`{what}` would have to be rewritten, and the planner cannot write {why}",
         "write the steps by hand in a plan file";
-    Vacuum: "VACUUM rewrites the whole file under a lock that blocks everybody",
-        "leave it out; `PRAGMA incremental_vacuum` or a VACUUM in a maintenance window is an operator's work";
     ValueCount(table, values, columns): "the copy of `{table}` gives {values} values to {columns} columns",
         "name the columns in INSERT INTO and in SELECT";
-    ViewNamed(user, name): "{user} names view `{name}`", "drop that one first";
-    With: "a statement that begins with WITH cannot be cut into batches",
-        "write it as UPDATE, DELETE or INSERT with subqueries, or accept it as it is with `-- lockstep: opaque`";
 }

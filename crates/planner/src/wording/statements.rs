@@ -151,3 +151,18 @@ pub(crate) const MYSQL: &[Entry] = &[
     (&["KILL"], "it is a matter of the server, not of a change", BY_HAND),
     (&["BEGIN", "COMMIT", "ROLLBACK"], "a step commits what it does", "leave it out"),
 ];
+
+pub(crate) const SQLITE: &[Entry] = &[
+    (&["VACUUM"], "it rewrites the whole file while everybody waits", "run it by hand, in a maintenance window"),
+    (&["ANALYZE"], MAINTENANCE, "leave it out, and let the application run `PRAGMA optimize`"),
+    (&["REINDEX"], MAINTENANCE, "leave it out; to replace an index, CREATE the new one and DROP the old one"),
+    (&["ATTACH", "DETACH"], "it lasts for one connection only", "leave it out"),
+    (
+        &["CREATE TEMP", "CREATE TEMPORARY"],
+        "it lasts for one connection only",
+        "leave that word out, and drop it later",
+    ),
+    (&["SELECT", "VALUES", "EXPLAIN"], "a query changes nothing", "leave it out"),
+    (&["WITH"], "it cannot be cut into batches", "write subqueries, or accept it with `-- lockstep: opaque`"),
+    (&["BEGIN", "COMMIT", "END", "ROLLBACK", "SAVEPOINT", "RELEASE"], "a step is a transaction", "leave it out"),
+];

@@ -20,6 +20,18 @@ pub(crate) fn rows<T: Lexeme>(mut reader: Reader<'_, T>, literal: fn(&[T]) -> Op
     reader.is_empty().then_some(rows)
 }
 
+/// Reads what follows VALUES; `None` if there is more than rows.
+pub(crate) fn values(
+    mut reader: crate::tokens::Reader<'_>,
+    literal: fn(&[crate::tokens::Token]) -> Option<String>,
+) -> Option<Rows> {
+    let mut rows = Vec::new();
+    while rows.is_empty() || reader.symbol(",") {
+        rows.push(reader.group()?.items().into_iter().map(|item| literal(item.rest)).collect());
+    }
+    reader.is_empty().then_some(rows)
+}
+
 /// A foreign key whose rows are deleted or changed with their parent. All of it is SQL.
 pub(crate) struct Cascade {
     pub(crate) table: String,

@@ -1,149 +1,113 @@
 //! Views and triggers: definitions only, no data.
 
-use crate::rules::sqlite::dialect::{self, User, named, object, touched};
+use crate::draft::Revert;
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::create_table::surely;
-use crate::rules::sqlite::text::{Reader, definition_of};
+use crate::rules::sqlite::text::definition_of;
 
 /// `CREATE VIEW [IF NOT EXISTS] name [(...)] AS ...`.
-pub(crate) fn create_view(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object().ok_or(Unreadable)?;
-    let _ = reader.bracketed();
-    reader.expect(&["as"])?;
-    if if_not_exists && object(rule.catalog, "view", &name).is_some() {
-        return Ok(nothing_at_all(hazard!(ObjectKept(format!("view `{name}`")))));
+pub(crate) fn create_view(rule: &mut Rule<'_>, head: &Head) -> Planned {
+    let (name, mut reader) = (&head.name, head.reader());
+    reader.group();
+    reader.expect("as")?;
+    if rule.is_taken(name) {
+        return head.name_taken(rule.view(name).is_some());
     }
-    if dialect::is_taken(rule.catalog, &name) {
-        return Err(refusal!(ObjectNameTaken(name)));
-    }
-    let mut touches = touched(rule.catalog, &tokens(&rule.statement.sql));
-    touches.push(name.clone());
-    let sql = surely(&rule.statement.sql, if_not_exists);
-    rule.catalog.put_object("view", &name, sql.clone());
-    let draft = step(format!("create view {name}"), Phase::Expand, sql, format!("DROP VIEW {}", quote(&name)))
-        .makes("view", &name, None)
-        .why("A view is a definition only; nobody uses it yet.");
-    Ok(drafts(vec![draft], touches))
+    let touches = touched(rule.catalog, &head.sql);
+    rule.catalog.put_object("view", name, head.sql.clone());
+    let create = step(format!("create view {name}"), Phase::Expand, head.sql.clone(), head.drop_sql());
+    let create = create.makes("view", name, None).why("A view is a definition only; nobody uses it yet.");
+    Ok(on_all(touches, vec![create]).touching([name]))
 }
 
 /// `DROP VIEW [IF EXISTS] name`.
-pub(crate) fn drop_view(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
-    let Some((known, definition)) = object(rule.catalog, "view", name) else {
-        return not_found(rule, "view", name, if_exists);
-    };
-    let triggers = triggers_of(rule.catalog, name);
-    let is_own = |user: &User<'_>| match user.kind {
-        "view" => user.name.eq_ignore_ascii_case(name),
-        kind => kind == "trigger" && triggers.iter().any(|(trigger, _)| trigger == user.name),
-    };
-    if let Some(user) = dialect::users_of(rule.catalog, &[name], None).iter().find(|user| !is_own(user)) {
-        return Err(refusal!(ViewNamed(user, name)));
+pub(crate) fn drop_view(rule: &mut Rule<'_>, head: &Head) -> Planned {
+    let (name, leave) = (&head.name, Some(Phase::SwitchReads));
+    let Some((known, definition)) = rule.view(name) else { return drop_unknown(rule, head, leave) };
+    let is_on_it = |text: &str| Head::read(text).is_some_and(|trigger| trigger.table.eq_ignore_ascii_case(name));
+    let triggers = rule.catalog.objects("trigger").filter(|(_, text)| is_on_it(text));
+    let (mut gone, mut revert) = (Vec::new(), Vec::new());
+    for (kind, (name, text)) in
+        [("view", (known, definition))].into_iter().chain(triggers.map(|one| ("trigger", one)))
+    {
+        gone.push((kind, name.clone()));
+        revert.push(definition_of(name, text));
     }
-    let mut revert = vec![definition_of(known, definition)];
-    revert.extend(triggers.iter().map(|(trigger, text)| definition_of(trigger, text)));
-    let mut touches = touched(rule.catalog, &tokens(definition));
-    touches.push(name.to_owned());
-    forget(rule.catalog, "view", name);
-    triggers.iter().for_each(|(trigger, _)| forget(rule.catalog, "trigger", trigger));
-    let tell = removal::do_without(format!("view {name}")).why("Clients stop using the view before it goes.");
-    let draft = step(format!("drop view {name}"), Phase::Contract, format!("DROP VIEW {}", quote(name)), revert)
-        .why("Nobody uses it any more; its text is kept to make it again.");
-    Ok(drafts(vec![tell, draft], touches).drop_object("view", name, None))
-}
-
-/// Triggers on a view, with their texts.
-fn triggers_of(catalog: &Catalog, view: &str) -> Vec<(String, String)> {
-    let on_view =
-        |definition: &str| trigger_table(definition).is_some_and(|table| table.eq_ignore_ascii_case(view));
-    let triggers = catalog.objects("trigger");
-    triggers.filter(|(_, text)| on_view(text)).map(|(name, text)| (name.clone(), text.clone())).collect()
-}
-
-fn trigger_table(definition: &str) -> Option<String> {
-    Reader::new(&tokens(definition)).on_table()
-}
-
-fn forget(catalog: &mut Catalog, kind: &str, name: &str) {
-    if let Some(objects) = catalog.schema.objects.get_mut(kind) {
-        objects.retain(|known, _| !known.eq_ignore_ascii_case(name));
+    if let Some(user) = user_of(rule.catalog, &[name], |kind, user| !gone.contains(&(kind, user.to_owned()))) {
+        return Err(refusal!(DropUsed(user, format!("view {name}"))));
     }
+    let drafts = on_all(touched(rule.catalog, definition), drop_steps(head, None, leave, revert));
+    for (kind, name) in gone {
+        rule.catalog.drop_object(kind, &name);
+    }
+    Ok(drafts.touching([name]).drop_object("view", name, None))
 }
 
 /// `CREATE TRIGGER [IF NOT EXISTS] name ... ON table ... BEGIN ... END`.
-pub(crate) fn create_trigger(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.object().ok_or(Unreadable)?;
-    let table = reader.on_table().ok_or(Unreadable)?;
-    match find_trigger(rule.catalog, &name) {
-        Some(_) if if_not_exists => return Ok(nothing_at_all(hazard!(ObjectKept(format!("trigger `{name}`"))))),
-        Some(_) => return Err(refusal!(ObjectNameTaken(name))),
-        None => {}
+pub(crate) fn create_trigger(rule: &mut Rule<'_>, head: &Head) -> Planned {
+    let Head { name, table, sql, .. } = head;
+    if find_trigger(rule.catalog, name).is_some() {
+        return head.name_taken(true);
     }
-    let sql = surely(&rule.statement.sql, if_not_exists);
-    let touches = touched(rule.catalog, &tokens(&sql));
-    let (title, revert) = (format!("create trigger {name}"), format!("DROP TRIGGER {}", quote(&name)));
-    let draft = if object(rule.catalog, "view", &table).is_some() {
-        rule.catalog.put_object("trigger", &name, sql.clone());
-        step(title, Phase::Expand, sql, revert)
+    let mut create = step(format!("create trigger {name}"), Phase::Expand, sql.clone(), head.drop_sql());
+    if rule.view(table).is_some() {
+        rule.catalog.put_object("trigger", name, sql.clone());
     } else {
-        let found = dialect::table(rule, &table)?;
-        if let Some(known) = rule.catalog.schema.tables.get_mut(&found.name) {
-            known.triggers.insert(name.clone(), sql.clone());
+        let found = rule.table(table)?;
+        if found.is_known {
+            head.add_to(rule.table_mut(&found));
         }
-        found.step(title, Phase::Expand, sql, revert)
-    };
-    let draft = draft.makes("trigger", &name, Some(&table)).why("A trigger is a definition only.");
-    Ok(drafts(vec![draft], touches).with_hazard(hazard!(TriggerFiresForAll(table))))
+        create = create.holds_all((!found.is_new).then_some(found), LOCK);
+    }
+    let create = create.makes("trigger", name, Some(table)).why("A trigger is a definition only.");
+    Ok(on_all(touched(rule.catalog, sql), vec![create]).with_hazard(hazard!(TriggerFiresForAll(table))))
 }
 
-/// Where a trigger is (a table, or a view), and its text.
-fn find_trigger(catalog: &Catalog, name: &str) -> Option<(String, String)> {
-    let of_table = catalog.schema.tables.iter().find_map(|(table, known)| {
-        let (name, text) = named(&known.triggers, name)?;
-        Some((table.clone(), definition_of(name, text)))
-    });
-    let of_view = || {
-        let (name, text) = object(catalog, "trigger", name)?;
-        Some((trigger_table(text)?, definition_of(name, text)))
+/// The table or view of a trigger, its name, and its text.
+fn find_trigger(catalog: &Catalog, name: &str) -> Option<(String, String, String)> {
+    let of_table = |(table, known): (&String, &Table)| {
+        named(&known.triggers, name).map(|(name, text)| (table.clone(), name.clone(), text.clone()))
     };
-    of_table.or_else(of_view)
+    catalog.schema.tables.iter().find_map(of_table).or_else(|| {
+        let (name, text) = named(catalog.schema.objects.get("trigger")?, name)?;
+        Some((Head::read(text)?.table, name.clone(), text.clone()))
+    })
 }
 
 /// `DROP TRIGGER [IF EXISTS] name`.
-pub(crate) fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
-    let Some((table, revert)) = find_trigger(rule.catalog, name) else {
-        return not_found(rule, "trigger", name, if_exists);
+pub(crate) fn drop_trigger(rule: &mut Rule<'_>, head: &Head) -> Planned {
+    let Some((table, name, definition)) = find_trigger(rule.catalog, &head.name) else {
+        return drop_unknown(rule, head, Some(Phase::SwitchReads));
     };
-    let touches = touched(rule.catalog, &tokens(&revert));
-    for known in rule.catalog.schema.tables.values_mut() {
-        known.triggers.retain(|known, _| !known.eq_ignore_ascii_case(name));
+    if rule.catalog.drop_object("trigger", &name).is_none() {
+        rule.table_mut(&table).triggers.remove(&name);
     }
-    forget(rule.catalog, "trigger", name);
-    let (title, forward) = (format!("drop trigger {name}"), format!("DROP TRIGGER {}", quote(name)));
-    if rule.catalog.is_created_here(&table) {
-        let draft = step(title, Phase::Expand, forward, revert).why("The table is new.");
-        return Ok(drafts(vec![draft], touches));
-    }
-    let why = "Clients stop relying on what the trigger does before it goes.";
-    let tell = switch(Phase::SwitchWrites, format!("do without trigger {name}")).why(why);
-    let draft = step(title, Phase::Contract, forward, revert)
-        .holds(&table, LOCK)
-        .why("Nobody relies on it any more; its text is kept to make it again.");
-    Ok(drafts(vec![tell, draft], touches).drop_object("trigger", name, Some(&table)))
+    let (found, revert) = (rule.assumed(table), definition_of(&name, &definition));
+    let steps = drop_steps(head, Some(&found), (!found.is_new).then_some(Phase::SwitchWrites), revert);
+    let drafts = on_all(touched(rule.catalog, &definition), steps);
+    Ok(if found.is_new { drafts } else { drafts.drop_object("trigger", &head.name, Some(&found.name)) })
 }
 
-fn not_found(rule: &Rule<'_>, kind: &str, name: &str, if_exists: bool) -> Planned {
-    if rule.catalog.is_complete && if_exists {
-        return Ok(nothing_at_all(hazard!(NoObject(kind, name))));
-    }
+/// The steps that drop a view, a trigger or an index. Clients that rely on it do without it in the phase `leave`.
+pub(crate) fn drop_steps(
+    head: &Head,
+    table: Option<&Found>,
+    leave: Option<Phase>,
+    revert: impl Revert,
+) -> Vec<Draft> {
+    let what = format!("{} {}", head.kind, head.name);
+    let phase = if leave.is_some() { Phase::Contract } else { Phase::Expand };
+    let drop = step(format!("drop {what}"), phase, head.drop_sql(), revert)
+        .holds_all(table.filter(|table| !table.is_new), LOCK)
+        .why("No rows are lost: a rollback creates it again from its definition.");
+    leave.map(|phase| switch(phase, format!("do without {what}"))).into_iter().chain([drop]).collect()
+}
+
+/// A DROP of what the catalog does not have.
+pub(crate) fn drop_unknown(rule: &Rule<'_>, head: &Head, leave: Option<Phase>) -> Planned {
     if rule.catalog.is_complete {
-        return Err(refusal!(NoObject(kind, name)));
+        return head.absent();
     }
-    let revert = rule.statement.revert_or(refusal!(DropUnknown(kind)))?;
-    let tell = removal::do_without(format!("{kind} {name}")).why("Clients stop using it before it goes.");
-    let forward = format!("DROP {} {}", kind.to_uppercase(), quote(name));
-    let draft =
-        step(format!("drop {kind} {name}"), Phase::Contract, forward, revert).why("Nobody uses it any more.");
-    Ok(drafts(vec![tell, draft], rule.catalog.schema.tables.keys().cloned().collect()))
+    let revert = rule.statement.revert_or(refusal!(UnknownPrevious(head.kind, head.name)))?;
+    // Which table it belongs to is not known: nothing that follows may overtake it.
+    Ok(on_all(rule.catalog.schema.tables.keys(), drop_steps(head, None, leave, revert)))
 }

@@ -4,12 +4,11 @@
 //! own triggers notice.
 
 use crate::catalog::trigger::Event;
-use crate::rules::reader::{Lexeme, find_word};
-use crate::rules::sqlite::dialect::renaming;
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::definition::{key, keys, primary_key};
-use crate::rules::sqlite::text::{self, Reader, Token, for_all, index_terms};
+use crate::rules::sqlite::table::definition::{IndexKey, is_row_id, keys};
+use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;
+use crate::tokens::is_syntax;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -48,18 +47,15 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
 
 /// The same, with the rowid where it is no column: full-text indexes refer to it.
 pub(crate) fn values_with_rowid(table: &Table) -> Vec<Value> {
-    let is_key = |column: &Column| primary_key(table).is_some_and(|key| *key == [&*column.name]);
-    let is_rowid = |column: &Column| {
-        column.name.eq_ignore_ascii_case("rowid") || column.data_type == "integer" && is_key(column)
-    };
+    let is_rowid = |column: &Column| column.name.eq_ignore_ascii_case("rowid") || is_row_id(table, column);
     let is_hidden = !table.options.contains_key("without rowid") && !table.columns.iter().any(is_rowid);
     let rowid = is_hidden.then(|| Value { column: "rowid".to_owned(), expression: quote("rowid") });
     plain_values(table).into_iter().chain(rowid).collect()
 }
 
-/// What makes a copy possible: a key, and nothing that a second table would do twice.
-pub(crate) fn key_for_copy(found: &Found) -> Result<Vec<String>, Refused> {
-    key(&found.table).ok_or_else(|| refusal!(CopyWithoutKey(found)))
+/// `text` for each of the columns, quoted, with AND between.
+fn for_all(columns: &[String], text: impl Fn(String) -> String) -> String {
+    joined(columns, " AND ", |column| text(quote(column)))
 }
 
 /// `"a" IS row."a" AND ...`
@@ -96,40 +92,26 @@ impl Copy {
     }
 
     /// Before a row is written, the rows that it may replace are noted in a table: SQLite fires no DELETE trigger for them
-    /// (`recursive_triggers` is off).
-    fn noted(&self) -> Vec<String> {
+    /// (`recursive_triggers` is off). Returns what creates that table and its triggers, and the statements by which what the row did
+    /// replace goes from the second table too.
+    fn noted(&self) -> (Vec<String>, Vec<String>) {
         if self.replaces.is_empty() {
-            return Vec::new();
+            return Default::default();
         }
-        let (replaced, from) = (self.helper("replaced"), quote(&self.from));
-        let key = quoted_list(&self.key);
-        let body = |also: &str| {
-            let note =
-                |row: &String| format!("INSERT INTO {replaced} SELECT {key} FROM {from} WHERE {row}{also}; ");
-            self.replaces.iter().map(note).collect::<String>()
-        };
-        let [insert, update] = NOTING.map(|purpose| self.helper(purpose));
+        let (replaced, from, to) = (self.helper("replaced"), quote(&self.from), quote(&self.to));
+        let (key, [insert, update]) = (quoted_list(&self.key), NOTING.map(|purpose| self.helper(purpose)));
+        let note = format!("INSERT INTO {replaced} SELECT {key} FROM {from} WHERE");
+        let body = |also: &str| joined(&self.replaces, "", |row| format!("{note} {row}{also}; "));
         let is_other = format!(" AND NOT ({})", is_row(&self.key, "OLD"));
-        vec![
+        let create = vec![
             format!("CREATE TABLE {replaced} ({key})"),
             format!("CREATE TRIGGER {insert} BEFORE INSERT ON {from} BEGIN {}END", body("")),
             format!("CREATE TRIGGER {update} BEFORE UPDATE ON {from} BEGIN {}END", body(&is_other)),
-        ]
-    }
-
-    /// After a row is written, what it did replace goes from the second table too.
-    fn without_replaced(&self) -> Vec<String> {
-        if self.replaces.is_empty() {
-            return Vec::new();
-        }
-        let (replaced, from, to) = (self.helper("replaced"), quote(&self.from), quote(&self.to));
-        let key = quoted_list(&self.key);
+        ];
         let is_there = for_all(&self.key, |column| format!("one.{column} IS {to}.{column}"));
         let is_gone = format!("NOT EXISTS (SELECT 1 FROM {from} AS one WHERE {is_there})");
-        vec![
-            format!("DELETE FROM {to} WHERE ({key}) IN (SELECT {key} FROM {replaced}) AND {is_gone}"),
-            format!("DELETE FROM {replaced}"),
-        ]
+        let delete = format!("DELETE FROM {to} WHERE ({key}) IN (SELECT {key} FROM {replaced}) AND {is_gone}");
+        (create, vec![delete, format!("DELETE FROM {replaced}")])
     }
 
     fn trigger_name(&self, event: Event) -> String {
@@ -145,8 +127,8 @@ impl Copy {
     /// a trigger holds in the trigger too, so the trigger cannot have one of its own.
     pub(crate) fn triggers(&self) -> Vec<String> {
         let [old, new] = ["OLD", "NEW"].map(|row| self.delete(row));
-        let write = |gone| [self.without_replaced(), gone, vec![self.insert(&is_row(&self.key, "NEW"))]].concat();
-        let mut statements = self.noted();
+        let (mut statements, without_replaced) = self.noted();
+        let write = |gone| [without_replaced.clone(), gone, vec![self.insert(&is_row(&self.key, "NEW"))]].concat();
         statements.extend([
             self.trigger(Event::Insert, &write(vec![new.clone()])),
             self.trigger(Event::Update, &write(vec![old.clone(), new])),
@@ -201,109 +183,78 @@ impl Copy {
     pub(crate) fn steps(&self, found: &Found, make: Vec<String>) -> TableCopy {
         let forward = [make, self.start()].concat();
         let revert = [self.stop(), vec![format!("DROP TABLE {}", quote(&self.to))]].concat();
-        let name = &found.name;
-        let make = step(format!("make a copy of {name}"), Phase::Expand, forward, revert)
-            .holds(name, LOCK)
-            .why("SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.");
-        let make = with_whole_key(make, found, &self.key);
-        TableCopy { make, fill: self.fill(found), attach: Vec::new(), compare: self.proof(name) }
-    }
-
-    fn fill(&self, found: &Found) -> Draft {
-        let write = RowWrite::Set(format!("{COPIED} = 1"));
+        let why = "SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.";
+        let mut make = found.ddl(format!("make a copy of {found}"), Phase::Expand, forward, revert).why(why);
+        make.require(whole_key(found));
         let view = Found::unknown(own("copy", &[&self.from, &self.to]));
-        let batches = view.batches(self.key.clone(), write, None);
-        Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
+        let batches = view.batches(self.key.clone(), RowWrite::Set(format!("{COPIED} = 1")), None);
+        let fill = Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
             .goes_through(found.rows)
-            .why("Rows that are there are copied in small batches, between which others write.")
+            .why("Rows that are there are copied in small batches, between which others write.");
+        TableCopy { make, fill, attach: Vec::new(), compare: self.proof(&found.name) }
     }
 
     fn proof(&self, name: &str) -> Draft {
         let (key, from, to) = (quoted_list(&self.key), quote(&self.from), quote(&self.to));
         let is_row = for_all(&self.key, |column| format!("other.{column} IS one.{column}"));
         let missing = |of: &str, other: &str, equal: &str| {
-            format!(
-                "SELECT {key} FROM {of} AS one WHERE NOT EXISTS (SELECT 1 FROM {other} AS other WHERE {is_row}{equal})"
-            )
+            let same_row = format!("SELECT 1 FROM {other} AS other WHERE {is_row}{equal}");
+            format!("SELECT {key} FROM {of} AS one WHERE NOT EXISTS ({same_row})")
         };
-        let complete =
-            assertion(format!("every row of {name} is in its copy"), missing(&from, &to, &self.equal_values()));
+        let is_plain = |value: &&Value| tokens(&value.expression).len() == 1 && value.expression.starts_with('"');
+        let equal = joined(self.values.iter().filter(is_plain), "", |Value { column, expression }| {
+            let (copied, original) = (format!("other.{}", quote(column)), format!("one.{expression}"));
+            // The signs take the types of the columns away, by which '007' would equal 7. A number may have become text.
+            let as_text = format!("CAST({copied} AS TEXT) IS CAST({original} AS TEXT)");
+            format!(" AND ((+{copied}) COLLATE BINARY IS +{original} OR {as_text})")
+        });
+        let complete = assertion(format!("every row of {name} is in its copy"), missing(&from, &to, &equal));
         let exact = assertion(format!("the copy has no other row than {name}"), missing(&to, &from, ""));
         Draft::proof(format!("check the copy of {name}"), vec![complete, exact])
             .why("Nothing goes on unless the copy holds exactly the same rows.")
     }
-
-    /// Conditions on the values that are columns as they are.
-    fn equal_values(&self) -> String {
-        let is_plain = |value: &&Value| tokens(&value.expression).len() == 1 && value.expression.starts_with('"');
-        let equal = |value: &Value| {
-            // The signs take the types of the columns away, by which '007' would equal 7. A number may have become text.
-            let (copied, original) = (quote(&value.column), &value.expression);
-            format!(
-                " AND ((+other.{copied}) COLLATE BINARY IS +one.{original} OR CAST(other.{copied} AS TEXT) IS CAST(one.{original} AS TEXT))"
-            )
-        };
-        self.values.iter().filter(is_plain).map(equal).collect()
-    }
 }
 
-/// Columns of a key that can hold NULL: SQLite allows it in every primary key but an `INTEGER PRIMARY KEY`.
-pub(crate) fn may_be_null(table: &Table, key: &[String]) -> Vec<String> {
-    let is_row_id = |column: &Column| key.len() == 1 && column.data_type == "integer";
-    let is_open = |column: &&Column| includes(key, &column.name) && column.nullable && !is_row_id(column);
-    table.columns.iter().filter(is_open).map(|column| column.name.clone()).collect()
+/// Rows without a value in their key are in no batch, and SQLite allows NULL in every primary key but an `INTEGER PRIMARY KEY`.
+/// Asserts that there are no such rows; `None` where there cannot be any.
+pub(crate) fn whole_key(found: &Found) -> Option<Assertion> {
+    let (table, key) = (&found.table, definition::primary_key(&found.table)?);
+    let is_open = |column: &&Column| includes(key, &column.name) && column.nullable && !is_row_id(table, column);
+    let open = Vec::from_iter(table.columns.iter().filter(is_open).map(|column| column.name.as_str()));
+    let name = format!("every row of {found} has a value in its key ({})", open.join(", "));
+    let is_null = joined(&open, " OR ", |column| format!("{} IS NULL", quote(column)));
+    (!open.is_empty()).then(|| assertion(name, format!("SELECT rowid FROM {} WHERE {is_null}", found.sql())))
 }
 
-/// Rows without a value in their key are in no batch: a step that goes through the table by it is begun where there are none.
-pub(crate) fn with_whole_key(draft: Draft, found: &Found, key: &[String]) -> Draft {
-    let open = may_be_null(&found.table, key);
-    if open.is_empty() {
-        return draft;
-    }
-    let is_null = open.iter().map(|column| format!("{} IS NULL", quote(column))).collect::<Vec<_>>();
-    draft.only_if(
-        &format!("every row of {found} has a value in its key ({})", open.join(", ")),
-        format!("SELECT rowid FROM {} WHERE {}", found.sql(), is_null.join(" OR ")),
-    )
+/// Clients may write and read a new name from here on; none has to yet.
+pub(crate) fn offers(name: &str) -> Vec<Draft> {
+    let mut steps =
+        shadow_column::switches(name).map(|step| step.why("Clients may use the new name from here on."));
+    steps.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
+    steps.into()
 }
 
 /// For each unique key of a table beside `key`: which rows have the values that a row NEW brings.
 pub(crate) fn replaceable(table: &Table, key: &[String]) -> Vec<String> {
-    let names = |columns: &[String]| columns.iter().map(|column| column.to_lowercase()).collect::<Vec<_>>();
-    let is_unique = |constraint: &&Constraint| {
-        matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::PrimaryKey)
-            && names(&constraint.columns) != names(key)
+    let all = keys(table, ConstraintKind::PrimaryKey).chain(keys(table, ConstraintKind::Unique));
+    let others = all.filter(|other| !quoted_list(other).eq_ignore_ascii_case(&quoted_list(key)));
+    let same_term = |term: &[Token]| {
+        let of_new = joined(term.iter().enumerate(), " ", |(at, token)| {
+            let is_column = table.columns.iter().any(|column| token.names(&column.name)) && !is_syntax(term, at);
+            format!("{}{}", if is_column { "NEW." } else { "" }, token.text)
+        });
+        format!("({}) = ({})", render(term), text::executable(&of_new))
     };
-    let same = |key: &Constraint| for_all(&key.columns, |column| format!("{column} = NEW.{column}"));
-    let indexes = table.indexes.values().filter(|index| index.unique);
-    let of_indexes = indexes.filter_map(|index| same_in_index(table, &after_table(&index.definition)?));
-    table.constraints.values().filter(is_unique).map(same).chain(of_indexes).collect()
-}
-
-/// `(a, lower(b)) WHERE c` as a condition on the rows that stand where NEW would.
-fn same_in_index(table: &Table, rest: &[Token]) -> Option<String> {
-    let mut reader = Reader::new(rest);
-    let of_new = |part: &[Token]| {
-        let is_column = |token: &Token| table.columns.iter().any(|column| token.names(&column.name));
-        let is_call = |at: usize| part.get(at + 1).is_some_and(|next| next.is_symbol("("));
-        let one = |(at, token): (usize, &Token)| match is_column(token) && !is_call(at) {
-            true => vec![Token::Word("NEW".to_owned()), Token::Symbol(".".to_owned()), token.clone()],
-            false => vec![token.clone()],
-        };
-        part.iter().enumerate().flat_map(one).collect::<Vec<_>>()
-    };
-    let same = |term| format!("({}) = ({})", render(term), render(&of_new(term)));
-    let mut conditions: Vec<String> = index_terms(reader.bracketed()?).map(same).collect();
-    conditions.extend(reader.word("where").then(|| format!("({})", render(reader.rest))));
-    Some(conditions.join(" AND "))
+    let indexes =
+        table.indexes.values().filter(|index| index.unique).filter_map(|one| Head::read(&one.definition));
+    let of_indexes = indexes.filter_map(|index| Some(IndexKey::read(index.reader())?.rows_where(same_term)));
+    others.map(|other| for_all(other, |column| format!("{column} = NEW.{column}"))).chain(of_indexes).collect()
 }
 
 /// Renames that leave alone what other definitions say: they name the table that has the name, whichever that is.
 pub(crate) fn rename_silently(renames: &[(&str, &str)]) -> Vec<String> {
-    let mut statements = vec!["PRAGMA legacy_alter_table = ON".to_owned()];
-    statements.extend(renames.iter().map(|(from, to)| renaming(from, to)));
-    statements.push("PRAGMA legacy_alter_table = OFF".to_owned());
-    statements
+    let [on, off] = ["ON", "OFF"].map(|state| format!("PRAGMA legacy_alter_table = {state}"));
+    [on].into_iter().chain(renames.iter().map(|(from, to)| text::renaming(from, to))).chain([off]).collect()
 }
 
 /// Gives a copy the same next row id, also after rows that are deleted.
@@ -312,42 +263,25 @@ pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> 
         return Vec::new();
     }
     let [from, to] = [from, to].map(|name| lockstep_sql::literal(Engine::Sqlite, name));
-    vec![
-        format!("DELETE FROM sqlite_sequence WHERE name = {to}"),
-        format!(
-            "INSERT INTO sqlite_sequence (name, seq) SELECT {to}, seq FROM sqlite_sequence WHERE name = {from}"
-        ),
-    ]
+    let select = format!("SELECT {to}, seq FROM sqlite_sequence WHERE name = {from}");
+    let delete = format!("DELETE FROM sqlite_sequence WHERE name = {to}");
+    vec![delete, format!("INSERT INTO sqlite_sequence (name, seq) {select}")]
 }
 
-/// Indexes for a copy, under names of their own; `column` renamed in them if given.
+/// Indexes for a copy, under names of their own. If columns are `renamed`: the keys of those, on the new names.
 pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]) -> Vec<String> {
-    let mut statements = Vec::new();
-    let to = joined(renamed.iter(), ",", |(_, to)| (*to).to_owned());
-    for (name, index) in &found.table.indexes {
-        let Some(rest) = after_table(&index.definition) else { continue };
-        if !renamed.is_empty() && !renamed.iter().any(|(from, _)| text::mentions(&rest, from)) {
-            continue;
-        }
-        let rest = renamed.iter().fold(rest, |rest, (from, to)| text::renamed(&rest, from, to));
-        let unique = if index.unique { "UNIQUE " } else { "" };
-        let name = own("copy", &[copy, name, &to]);
-        statements.push(format!("CREATE {unique}INDEX {} ON {}{}", quote(&name), quote(copy), render(&rest)));
-    }
-    let new_name =
-        |column: &str| renamed.iter().find(|(from, _)| column.eq_ignore_ascii_case(from)).map(|(_, to)| *to);
-    let is_renamed = |key: &&Vec<String>| key.iter().any(|column| new_name(column).is_some());
-    for key in keys(&found.table, ConstraintKind::Unique).filter(is_renamed) {
-        let columns = joined(key, ", ", |column| quote(new_name(column).unwrap_or(column)));
-        let name = own("copy", &[copy, &columns, &to]);
-        statements.push(format!("CREATE UNIQUE INDEX {} ON {} ({columns})", quote(&name), quote(copy)));
-    }
-    statements
-}
-
-/// What stands after the name of the table in CREATE INDEX.
-fn after_table(definition: &str) -> Option<Vec<Token>> {
-    let tokens = tokens(definition);
-    let on = find_word(&tokens, &["on"])?;
-    Some(tokens.get(on + 2..)?.to_vec())
+    let is_renamed = |key: &str| renamed.iter().any(|(from, _)| uses(key, from));
+    let on_new_names = |key: String| renamed.iter().fold(key, |key, (from, to)| text::renamed(&key, from, to));
+    let create = |kind: &str, name: &str, key: String| {
+        let name = own("copy", &[copy, name, &joined(renamed, ",", |(_, to)| (*to).to_owned())]);
+        format!("CREATE {kind} {} ON {}{key}", quote(&name), quote(copy))
+    };
+    let indexes = found.table.indexes.iter().filter_map(|(name, index)| {
+        let key = render(Head::read(&index.definition)?.reader().rest);
+        let kind = if index.unique { "UNIQUE INDEX" } else { "INDEX" };
+        (renamed.is_empty() || is_renamed(&key)).then(|| create(kind, name, on_new_names(key)))
+    });
+    let unique =
+        keys(&found.table, ConstraintKind::Unique).map(|key| quoted_list(key)).filter(|key| is_renamed(key));
+    indexes.chain(unique.map(on_new_names).map(|key| create("UNIQUE INDEX", &key, format!(" ({key})")))).collect()
 }

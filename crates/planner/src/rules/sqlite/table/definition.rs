@@ -2,45 +2,32 @@
 
 use crate::name::quote;
 use crate::rules::prelude::*;
-use crate::rules::reader::{Lexeme, items};
-use crate::rules::sqlite::text::{self, Reader, Token, includes, names_of, quoted_list, render};
-use std::fmt;
-
-/// A column's definition.
-pub(crate) struct ColumnRead {
-    pub(crate) column: Column,
-    /// Its own PRIMARY KEY, UNIQUE, REFERENCES and CHECK.
-    pub(crate) constraints: Vec<Constraint>,
-}
-
-impl ColumnRead {
-    pub(crate) fn has(&self, kind: ConstraintKind) -> bool {
-        self.constraints.iter().any(|constraint| constraint.kind == kind)
-    }
-
-    pub(crate) fn add_to(self, table: &mut Table) {
-        table.columns.push(self.column);
-        table.constraints.extend(self.constraints.into_iter().map(|own| (own.describe(), own)));
-    }
-}
+use crate::rules::sqlite::text::{self, includes, names_of, quoted_list, render};
+use crate::tokens::{Reader, Token};
+use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 
 /// Words that end the type of a column.
 const AFTER_TYPE: &str = "constraint primary not null unique check default collate references generated as on";
 
-/// Reads what stands between the brackets of a CREATE TABLE, and after them.
-pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
-    const TABLE_CONSTRAINTS: [&str; 5] = ["constraint", "primary", "unique", "check", "foreign"];
+/// Reads what follows the name in CREATE TABLE.
+pub(crate) fn read_table(mut reader: Reader<'_>) -> Option<Table> {
     let mut table = Table::default();
-    for item in items(body) {
-        // A quoted word is a name.
-        if TABLE_CONSTRAINTS.iter().any(|word| item.first().is_some_and(|first| first.is_word(word))) {
-            read_constraints(item, &mut table)?;
-        } else {
-            read_column(item)?.add_to(&mut table);
+    for item in reader.group()?.items() {
+        if item.find(&["constraint", "primary", "unique", "check", "foreign"]) != Some(0) {
+            read_column(item, &mut table)?;
+            continue;
+        }
+        // Constraints need no comma between them.
+        let mut rest = item;
+        while !rest.is_empty() {
+            if read_option(&mut rest).is_some() {
+                table.options.insert("clauses".to_owned(), render(item.rest));
+            } else {
+                read_constraint(&mut rest, None, &mut table)?;
+            }
         }
     }
-    let options = items(after).into_iter().filter(|option| !option.is_empty());
-    table.options.extend(options.map(|option| (render(option).to_lowercase(), String::new())));
+    table.options.extend(reader.items().iter().map(|option| (render(option.rest).to_lowercase(), String::new())));
     if table.options.contains_key("without rowid") {
         let key = primary_key(&table).cloned().unwrap_or_default();
         table.columns.iter_mut().for_each(|column| column.nullable &= !includes(&key, &column.name));
@@ -48,158 +35,99 @@ pub(crate) fn read_table(body: &[Token], after: &[Token]) -> Option<Table> {
     Some(table)
 }
 
-/// Reads a column: its name, its type, what it must be.
-pub(crate) fn read_column(item: &[Token]) -> Option<ColumnRead> {
-    let mut reader = Reader::new(item);
+/// Adds a column to the table, with its own constraints, and returns it.
+pub(crate) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<Column> {
     let name = reader.name()?;
     let data_type = render(reader.take_until(&Vec::from_iter(AFTER_TYPE.split(' '))).rest).to_lowercase();
-    let column = Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
-    let mut read = ColumnRead { column, constraints: Vec::new() };
+    let mut column =
+        Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
     while !reader.is_empty() {
-        read_clause(&mut reader, &mut read)?;
+        if reader.word("not null") {
+            column.nullable = false;
+        } else if reader.word("default") {
+            column.default = Some(read_expression(&mut reader).or_else(|| read_value(&mut reader))?);
+        } else if reader.word("collate") {
+            column.options.push(format!("collate {}", reader.name()?));
+        } else if reader.word("generated always as") || reader.word("as") {
+            let (expression, kept) = (read_expression(&mut reader)?, reader.one_of(&["stored", "virtual"]));
+            column.generated = Some(format!("{expression} {}", kept.unwrap_or("virtual")));
+        } else if let Some(option) = read_option(&mut reader) {
+            column.options.push(option);
+        } else {
+            read_constraint(&mut reader, Some(&column.name), table)?;
+        }
     }
-    Some(read)
+    table.columns.push(column.clone());
+    Some(column)
 }
 
-fn read_clause(reader: &mut Reader<'_>, read: &mut ColumnRead) -> Option<()> {
-    let own = || vec![read.column.name.clone()];
-    if reader.word("constraint") {
-        reader.name()?;
-    } else if reader.words(&["primary", "key"]) {
-        reader.one_of(&["asc", "desc"]);
-        read.constraints.push(constraint(ConstraintKind::PrimaryKey, own(), String::new()));
-    } else if reader.words(&["not", "null"]) {
-        read.column.nullable = false;
-    } else if reader.word("unique") {
-        read.constraints.push(constraint(ConstraintKind::Unique, own(), String::new()));
-    } else if reader.word("check") {
-        read.constraints.push(constraint(ConstraintKind::Check, Vec::new(), read_expression(reader)?));
-    } else if reader.word("default") {
-        read.column.default = Some(read_default(reader)?);
-    } else if reader.word("collate") {
-        read.column.options.push(format!("collate {}", reader.name()?));
-    } else if reader.word("references") {
-        let definition = read_references(reader)?;
-        read.constraints.push(constraint(ConstraintKind::ForeignKey, own(), definition));
-    } else if reader.words(&["generated", "always"]) || reader.word("as") {
-        reader.word("as");
-        let expression = read_expression(reader)?;
-        let kept = reader.one_of(&["stored"]).unwrap_or("virtual");
-        reader.word("virtual");
-        read.column.generated = Some(format!("{expression} {kept}"));
-    } else {
-        read.column.options.push(read_option(reader)?);
-    }
+/// Adds a constraint to the table, or skips the name before one. `own` is the column in whose definition it stands.
+fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
+    let columns =
+        |reader: &mut Reader<'_>| own.map(|own| vec![own.clone()]).or_else(|| reader.group().map(names_of));
+    let (kind, columns, definition) =
+        match reader.one_of(&["constraint", "primary key", "unique", "check", "foreign key"]) {
+            Some("constraint") => return reader.name().map(drop),
+            Some("primary key") => (PrimaryKey, columns(reader)?, String::new()),
+            Some("unique") => (Unique, columns(reader)?, String::new()),
+            Some("check") => (Check, Vec::new(), read_expression(reader)?),
+            _ => (ForeignKey, columns(reader)?, References::read(reader)?.definition()),
+        };
+    reader.one_of(&["asc", "desc"]);
+    let constraint = Constraint { kind, columns, definition };
+    table.constraints.insert(constraint.describe(), constraint);
     Some(())
 }
 
 fn read_option(reader: &mut Reader<'_>) -> Option<String> {
-    const OPTIONS: [&[&str]; 8] = [
-        &["null"],
-        &["autoincrement"],
-        &["deferrable", "initially", "deferred"],
-        &["deferrable", "initially", "immediate"],
-        &["not", "deferrable", "initially", "deferred"],
-        &["not", "deferrable", "initially", "immediate"],
-        &["not", "deferrable"],
-        &["deferrable"],
-    ];
-    if reader.words(&["on", "conflict"]) {
-        return Some(format!("on conflict {}", reader.name()?.to_lowercase()));
-    }
-    OPTIONS.iter().find(|words| reader.words(words)).map(|words| words.join(" "))
+    let option = reader.one_of(&["null", "autoincrement", "on conflict", "deferrable", "not deferrable"])?;
+    let when = reader.one_of(&["initially deferred", "initially immediate"]);
+    let detail = when.or_else(|| reader.one_of(&["rollback", "abort", "fail", "ignore", "replace"]));
+    Some(detail.map_or_else(|| option.to_owned(), |detail| format!("{option} {detail}")))
 }
 
 /// An expression, with its brackets.
 fn read_expression(reader: &mut Reader<'_>) -> Option<String> {
-    Some(format!("({})", render(reader.bracketed()?)))
+    Some(format!("({})", render(reader.group()?.rest)))
 }
 
-fn read_default(reader: &mut Reader<'_>) -> Option<String> {
-    read_expression(reader).or_else(|| {
-        let sign = ["-", "+"].into_iter().find(|sign| reader.symbol(sign)).unwrap_or_default();
-        (!reader.is_empty()).then(|| format!("{sign}{}", render(reader.take(1).rest)))
-    })
-}
-
-/// As introspection has it.
-fn read_references(reader: &mut Reader<'_>) -> Option<String> {
-    let parent = reader.name()?;
-    let columns = reader.bracketed().map_or_else(String::new, |group| names_of(group).join(", "));
-    let (mut update, mut delete) = ("no action".to_owned(), "no action".to_owned());
-    loop {
-        if reader.words(&["on", "update"]) {
-            update = read_foreign_action(reader)?;
-        } else if reader.words(&["on", "delete"]) {
-            delete = read_foreign_action(reader)?;
-        } else if reader.word("match") {
-            reader.name()?;
-        } else {
-            break;
-        }
-    }
-    Some(format!("references {parent} ({columns}) on update {update} on delete {delete} match none"))
-}
-
-fn read_foreign_action(reader: &mut Reader<'_>) -> Option<String> {
-    const ACTIONS: [&[&str]; 5] =
-        [&["set", "null"], &["set", "default"], &["no", "action"], &["cascade"], &["restrict"]];
-    ACTIONS.iter().find(|words| reader.words(words)).map(|words| words.join(" "))
-}
-
-/// Reads constraints of the table that no comma separates.
-fn read_constraints(item: &[Token], table: &mut Table) -> Option<()> {
-    let mut reader = Reader::new(item);
-    while !reader.is_empty() {
-        let read = if reader.word("constraint") {
-            reader.name()?;
-            continue;
-        } else if reader.words(&["primary", "key"]) {
-            constraint(ConstraintKind::PrimaryKey, names_of(reader.bracketed()?), String::new())
-        } else if reader.word("unique") {
-            constraint(ConstraintKind::Unique, names_of(reader.bracketed()?), String::new())
-        } else if reader.word("check") {
-            constraint(ConstraintKind::Check, Vec::new(), read_expression(&mut reader)?)
-        } else if reader.words(&["foreign", "key"]) {
-            let columns = names_of(reader.bracketed()?);
-            reader.word("references").then_some(())?;
-            constraint(ConstraintKind::ForeignKey, columns, read_references(&mut reader)?)
-        } else {
-            read_option(&mut reader)?;
-            table.options.insert("clauses".to_owned(), render(item));
-            continue;
-        };
-        table.constraints.insert(read.describe(), read);
-    }
-    Some(())
-}
-
-fn constraint(kind: ConstraintKind, columns: Vec<String>, definition: String) -> Constraint {
-    Constraint { kind, columns, definition }
+/// A literal or a word, with its sign.
+fn read_value(reader: &mut Reader<'_>) -> Option<String> {
+    let sign = ["-", "+"].into_iter().find(|sign| reader.symbol(sign)).unwrap_or_default();
+    (!reader.is_empty()).then(|| format!("{sign}{}", render(reader.take(1).rest)))
 }
 
 /// True when `ALTER TABLE ADD COLUMN` takes it as a default for rows that are there.
 pub(crate) fn is_constant(default: &str) -> bool {
-    let text = default.trim();
-    let inner = text.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(text);
-    let tokens = text::tokens(inner);
-    match tokens.as_slice() {
-        [Token::Word(word)] => !word.to_lowercase().starts_with("current_"),
-        [Token::Literal(_) | Token::Quoted(_)] => true,
-        [sign, Token::Word(_)] => sign.is_symbol("-") || sign.is_symbol("+"),
-        _ => false,
-    }
+    let tokens = text::tokens(default);
+    let mut reader = Reader::new(&tokens);
+    let mut value = reader.group().filter(|_| reader.is_empty()).unwrap_or(Reader::new(&tokens));
+    read_value(&mut value).is_some_and(|value| !is_clock(&value)) && value.is_empty()
 }
 
-/// The columns that identify a row: a primary key, or else a unique key without NULL.
-pub(crate) fn key(table: &Table) -> Option<Vec<String>> {
-    let is_filled =
-        |key: &&Vec<String>| table.columns.iter().all(|column| !column.nullable || !includes(key, &column.name));
-    primary_key(table).or_else(|| keys(table, ConstraintKind::Unique).find(is_filled)).cloned()
+/// True for CURRENT_TIMESTAMP and its kin.
+pub(crate) fn is_clock(default: &str) -> bool {
+    default.to_lowercase().starts_with("current_")
+}
+
+/// True when an INSERT must give the column a value.
+pub(crate) fn is_mandatory(column: &Column) -> bool {
+    !column.nullable && column.default.is_none() && column.generated.is_none()
+}
+
+/// True for an `INTEGER PRIMARY KEY`, which is never NULL.
+pub(crate) fn is_row_id(table: &Table, column: &Column) -> bool {
+    column.data_type == "integer"
+        && primary_key(table).is_some_and(|key| key.len() == 1 && includes(key, &column.name))
+}
+
+/// The table's column of this name.
+pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
+    table.columns.iter().find(|known| known.name.eq_ignore_ascii_case(name))
 }
 
 pub(crate) fn primary_key(table: &Table) -> Option<&Vec<String>> {
-    keys(table, ConstraintKind::PrimaryKey).next()
+    keys(table, PrimaryKey).next()
 }
 
 /// The columns of each constraint of a kind.
@@ -211,8 +139,8 @@ pub(crate) fn keys(table: &Table, kind: ConstraintKind) -> impl Iterator<Item = 
 pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> {
     // Primary and foreign keys of one column are written with that column.
     let is_inline = |key: &&Constraint| match (key.kind, &key.columns[..]) {
-        (ConstraintKind::PrimaryKey, [own]) => table.columns.iter().any(|column| column.name == *own),
-        (kind, columns) => kind == ConstraintKind::ForeignKey && columns.len() == 1,
+        (PrimaryKey, [own]) => table.columns.iter().any(|column| column.name == *own),
+        (kind, columns) => kind == ForeignKey && columns.len() == 1,
     };
     let (inline, others): (Vec<_>, Vec<_>) = table.constraints.values().partition(is_inline);
     let columns = table.columns.iter().map(|column| write_column(column, &inline));
@@ -224,10 +152,10 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
     Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
 }
 
-/// A default, as it can stand after DEFAULT.
-pub(crate) fn write_default(default: &str) -> String {
-    let text = text::executable(default);
-    let is_bare = is_constant(default) || text.to_lowercase().starts_with("current_") || text.starts_with('(');
+/// What a column gets unless it is given a value, as it can stand after DEFAULT.
+pub(crate) fn default_of(column: &Column) -> String {
+    let text = text::executable(column.default.as_deref().unwrap_or("NULL"));
+    let is_bare = is_constant(&text) || is_clock(&text) || text.starts_with('(');
     if is_bare { text.replace("- ", "-").replace("+ ", "+") } else { format!("({text})") }
 }
 
@@ -238,10 +166,10 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
     let (mut deferrable, others): (Vec<_>, Vec<_>) = column.options.iter().cloned().partition(is_deferrable);
     let mut parts = vec![quote(&column.name)];
     parts.extend((!column.data_type.is_empty()).then(|| text::executable(&column.data_type)));
-    parts.extend(own(ConstraintKind::PrimaryKey).map(|_| "PRIMARY KEY".to_owned()));
+    parts.extend(own(PrimaryKey).map(|_| "PRIMARY KEY".to_owned()));
     parts.extend(others.iter().find(|option| *option == "autoincrement").map(|option| option.to_uppercase()));
     parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
-    parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {}", write_default(default))));
+    parts.extend(column.default.as_ref().map(|_| format!("DEFAULT {}", default_of(column))));
     parts.extend(column.generated.as_ref().map(|text| format!("GENERATED ALWAYS AS {}", text::executable(text))));
     for option in others.into_iter().filter(|option| option != "autoincrement" && option != "null") {
         if !option.starts_with("collate ") {
@@ -249,7 +177,7 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
         }
         parts.push(option);
     }
-    for key in own(ConstraintKind::ForeignKey) {
+    for key in own(ForeignKey) {
         parts.push(write_references(key)?);
     }
     // Introspection has them in alphabetical order, which is the order in which SQL wants them.
@@ -260,15 +188,14 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
 fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
     let columns = quoted_list(&constraint.columns);
     Ok(match constraint.kind {
-        ConstraintKind::PrimaryKey => format!("PRIMARY KEY ({columns})"),
-        ConstraintKind::Unique => format!("UNIQUE ({columns})"),
-        ConstraintKind::Check => format!("CHECK {}", text::executable(&constraint.definition)),
-        ConstraintKind::ForeignKey => format!("FOREIGN KEY ({columns}) {}", write_references(constraint)?),
-        ConstraintKind::Exclusion => return Err(refusal!(Unwritable("a constraint", "exclusions"))),
+        PrimaryKey => format!("PRIMARY KEY ({columns})"),
+        Unique => format!("UNIQUE ({columns})"),
+        Check => format!("CHECK {}", text::executable(&constraint.definition)),
+        _ => format!("FOREIGN KEY ({columns}) {}", write_references(constraint)?),
     })
 }
 
-/// What a foreign key points at. It displays as the catalog has it.
+/// What a foreign key points at.
 pub(crate) struct References {
     pub(crate) parent: String,
     /// None for the parent's primary key.
@@ -278,37 +205,54 @@ pub(crate) struct References {
 }
 
 impl References {
+    /// Reads the clause REFERENCES.
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        reader.expect("references").ok()?;
+        let (parent, columns) = (reader.name()?, reader.group().map(names_of).unwrap_or_default());
+        let (mut update, mut delete) = ("no action", "no action");
+        while let Some(clause) = reader.one_of(&["on update", "on delete", "match"]) {
+            match (clause, reader.one_of(&["set null", "set default", "no action", "cascade", "restrict"])) {
+                ("on update", action) => update = action?,
+                ("on delete", action) => delete = action?,
+                _ => drop(reader.name()?),
+            }
+        }
+        Some(Self { parent, columns, actions: format!("{update} on delete {delete} match none") })
+    }
+
+    /// As the catalog has it.
+    fn definition(&self) -> String {
+        format!("references {} ({}) on update {}", self.parent, self.columns.join(", "), self.actions)
+    }
+
     /// `None` for a constraint of another kind.
-    pub(crate) fn of(constraint: &Constraint) -> Option<Self> {
+    fn of(constraint: &Constraint) -> Option<Self> {
         let (head, actions) = constraint.definition.strip_prefix("references ")?.rsplit_once(") on update ")?;
         let (parent, columns) = head.rsplit_once(" (")?;
         let columns = columns.split(", ").filter(|column| !column.is_empty()).map(str::to_owned).collect();
         Some(Self { parent: parent.to_owned(), columns, actions: actions.to_owned() })
     }
 
-    pub(crate) fn all(table: &Table) -> impl Iterator<Item = Self> {
-        table.constraints.values().filter_map(Self::of)
+    /// The foreign keys that point at a table, its own too, each with the table that has it.
+    pub(crate) fn to<'a>(
+        catalog: &'a Catalog,
+        parent: &str,
+    ) -> impl Iterator<Item = (&'a String, &'a Constraint, Self)> {
+        let tables = catalog.schema.tables.iter();
+        let all = tables.flat_map(|(name, table)| table.constraints.values().map(move |key| (name, key)));
+        let foreign = all.filter_map(|(name, key)| Some((name, key, Self::of(key)?)));
+        foreign.filter(move |(.., key)| key.parent.eq_ignore_ascii_case(parent))
     }
 
     /// Changes the table's foreign keys that point at `parent`. Every constraint is then listed under its new description.
     pub(crate) fn edit(table: &mut Table, parent: &str, edit: impl Fn(&mut Self)) {
         for mut constraint in std::mem::take(&mut table.constraints).into_values() {
-            if let Some(mut key) = Self::of(&constraint).filter(|key| key.is_at(parent)) {
+            if let Some(mut key) = Self::of(&constraint).filter(|key| key.parent.eq_ignore_ascii_case(parent)) {
                 edit(&mut key);
-                constraint.definition = key.to_string();
+                constraint.definition = key.definition();
             }
             table.constraints.insert(constraint.describe(), constraint);
         }
-    }
-
-    pub(crate) fn is_at(&self, table: &str) -> bool {
-        self.parent.eq_ignore_ascii_case(table)
-    }
-}
-
-impl Display for References {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "references {} ({}) on update {}", self.parent, self.columns.join(", "), self.actions)
     }
 }
 
@@ -317,4 +261,64 @@ fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
     let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
     Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))
+}
+
+/// What follows the table in CREATE INDEX.
+pub(crate) struct IndexKey<'a> {
+    /// Without ASC and DESC.
+    pub(crate) terms: Vec<&'a [Token]>,
+    /// What follows WHERE.
+    condition: Option<Reader<'a>>,
+}
+
+impl<'a> IndexKey<'a> {
+    pub(crate) fn read(mut reader: Reader<'a>) -> Option<Self> {
+        let terms = reader.group()?.items().into_iter().map(|term| match term.rest {
+            [term @ .., order] if order.is_word("asc") || order.is_word("desc") => term,
+            term => term,
+        });
+        let condition = if reader.is_empty() { None } else { Some(reader.after("where")?) };
+        Some(Self { terms: terms.collect(), condition })
+    }
+
+    /// A condition: the row is in the index, and `test` holds for each term.
+    pub(crate) fn rows_where(&self, test: impl Fn(&[Token]) -> String) -> String {
+        let condition = self.condition.map(|condition| format!(" AND ({})", render(condition.rest)));
+        joined(&self.terms, " AND ", |term| test(term)) + &condition.unwrap_or_default()
+    }
+}
+
+/// What a column converts values to. SQLite's manual has the rules under "type affinity".
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Affinity {
+    Integer,
+    Text,
+    Blob,
+    Real,
+    Numeric,
+}
+
+impl Affinity {
+    pub(crate) fn of(column: &Column) -> Self {
+        let name = column.data_type.to_lowercase();
+        let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
+        match () {
+            () if has(&["int"]) => Self::Integer,
+            () if has(&["char", "clob", "text"]) => Self::Text,
+            () if has(&["blob"]) || name.is_empty() => Self::Blob,
+            () if has(&["real", "floa", "doub"]) => Self::Real,
+            () => Self::Numeric,
+        }
+    }
+
+    /// True when it turns text into numbers where it can.
+    pub(crate) fn is_number(self) -> bool {
+        !matches!(self, Self::Text | Self::Blob)
+    }
+}
+
+/// What makes a table's indexes and triggers.
+pub(crate) fn belongings(table: &Table) -> Vec<String> {
+    let indexes = table.indexes.iter().map(|(name, index)| text::definition_of(name, &index.definition));
+    indexes.chain(table.triggers.iter().map(|(name, trigger)| text::definition_of(name, trigger))).collect()
 }

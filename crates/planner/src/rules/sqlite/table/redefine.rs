@@ -1,13 +1,8 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::rules::reader::Lexeme;
-use crate::rules::sqlite::dialect::{column_of, without_orphans};
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::copy::{
-    Copy, Value, key_for_copy, plain_values, rename_silently, replaceable, same_sequence, values_with_rowid,
-};
-use crate::rules::sqlite::table::definition::{self, write_default, write_table};
-use crate::rules::sqlite::text::{self, definition_of};
+use crate::rules::sqlite::table::copy::{self, Copy, Value};
+use crate::rules::sqlite::table::definition::{Affinity, belongings, column_of, is_mandatory, is_row_id};
 use crate::rules::strategy::shadow_column;
 
 /// What a table becomes.
@@ -29,18 +24,20 @@ pub(crate) fn copy_name(table: &str) -> String {
 impl Redefinition<'_> {
     /// The steps; `create` makes the copy under [`copy_name`].
     pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refused> {
-        let copy = self.copy()?;
-        let name = &self.found.name;
-        let mut steps = Vec::new();
-        let tighter = self.tighter();
+        let (name, key) = (&self.found.name, self.found.batch_key()?);
+        if !key.iter().all(|column| self.is_copied(column)) {
+            return Err(refusal!(CopyChangesKey(name, key.join(", "))));
+        }
+        let replaces = copy::replaceable(&self.found.table, &key);
+        let copy = Copy { replaces, ..Copy::new(name, &copy_name(name), &key, self.values.clone(), "forth") };
+        let (tighter, mut steps) = (self.tighter(), Vec::new());
         if !tighter.is_empty() {
             let why = format!("Clients write only what the new definition takes: {}.", tighter.join(", "));
-            steps.push(switch(Phase::SwitchWrites, format!("write {name} as it will be")).why(&why));
+            steps.push(switch(Phase::SwitchWrites, format!("write {name} as it will be")).why(why));
         }
         let mut made = copy.steps(self.found, vec![create.clone()]);
-        for (column, expression) in self.must_be_filled() {
-            let key = quoted_list(&copy.key);
-            let query = format!("SELECT {key} FROM {} WHERE ({expression}) IS NULL", quote(name));
+        for (column, value) in self.must_be_filled() {
+            let query = format!("SELECT {} FROM {} WHERE ({value}) IS NULL", quoted_list(&key), quote(name));
             made.make.require([assertion(format!("no row of {name} would have NULL in {column}"), query)]);
         }
         steps.extend(made.steps());
@@ -57,32 +54,20 @@ impl Redefinition<'_> {
         Ok(steps)
     }
 
-    fn copy(&self) -> Result<Copy, Refused> {
-        let key = key_for_copy(self.found)?;
-        if !key.iter().all(|column| self.is_copied(column)) {
-            return Err(refusal!(CopyChangesKey(self.found.name, key.join(", "))));
-        }
-        let (from, to) = (self.found.name.clone(), copy_name(&self.found.name));
-        let replaces = replaceable(&self.found.table, &key);
-        Ok(Copy { from, to, key, values: self.values.clone(), replaces, purpose: "forth" })
-    }
-
     fn swap(&self, copy: &Copy, create: String) -> Draft {
-        let name = &self.found.name;
         let forward = [copy.stop(), replace(copy, self.becomes)].concat();
-        let revert = self.back(copy, create);
-        let mut draft = without_orphans(step(&self.purpose, Phase::Contract, forward, revert)).holds(name, LOCK);
-        draft.step.needs_approval = draft.step.revert.is_none() || !self.is_harmless();
+        let mut draft = self.found.contract(&self.purpose, forward, self.back(copy, create));
         if self.is_harmless() {
+            draft.step.needs_approval = draft.step.revert.is_none();
             draft.step.requires = ClientRequirement::Nothing;
         }
-        if self.becomes.indexes.is_empty() {
-            return draft
-                .why("The copy takes the table's place in one transaction; readers see the one or the other.");
+        let why = "The copy takes the table's place in one transaction";
+        match self.becomes.indexes.is_empty() {
+            true => draft.why(format!("{why}; readers see the one or the other.")),
+            false => {
+                draft.scans(self.found.rows).why(format!("{why}. Its indexes are built in it, under their names."))
+            }
         }
-        let why =
-            "The copy takes the table's place in one transaction. Its indexes are built in it, under their names.";
-        draft.scans(self.found.rows).why(why)
     }
 
     /// The way back from the new definition to the old one; `None` when rows could stand in its way.
@@ -94,21 +79,24 @@ impl Redefinition<'_> {
         let is_looser = old.columns.iter().all(is_filled)
             && new_constraints(self.becomes, old).is_empty()
             && old.options.keys().all(|option| self.becomes.options.contains_key(option));
-        if !is_looser || !old.columns.iter().all(|column| self.is_kept(column)) {
-            return None;
-        }
-        let Ok(create) = write_table(&copy.to, old) else { return None };
-        let keeps_rowids = self.values.iter().any(|value| value.column == "rowid");
-        let values = if keeps_rowids { values_with_rowid(old) } else { plain_values(old) };
+        let is_whole = old.columns.iter().all(|column| self.is_kept(column));
+        let create = write_table(&copy.to, old).ok().filter(|_| is_looser && is_whole)?;
+        let keeps_rowids = self.value_of("rowid").is_some();
+        let values = if keeps_rowids { copy::values_with_rowid(old) } else { copy::plain_values(old) };
         let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
         let table_again = [vec![create, again.insert("")], replace(&again, old)].concat();
         // The copy is restored too.
         Some([table_again, vec![create_copy, copy.insert("")], copy.start()].concat())
     }
 
+    /// The expression that a column is filled with.
+    fn value_of(&self, column: &str) -> Option<&str> {
+        Some(&self.values.iter().find(|value| value.column.eq_ignore_ascii_case(column))?.expression)
+    }
+
     /// True when the column gets its old value as it is.
     fn is_copied(&self, column: &str) -> bool {
-        self.values.iter().any(|value| value.column.eq_ignore_ascii_case(column) && is_plain(value, column))
+        self.value_of(column).is_some_and(|value| text::is_column(value, column))
     }
 
     fn is_kept(&self, column: &Column) -> bool {
@@ -121,10 +109,7 @@ impl Redefinition<'_> {
             let now = column_of(self.becomes, &column.name).filter(|now| now.data_type == column.data_type);
             now.is_some_and(|now| now.generated.is_some() == column.generated.is_some()) && self.is_kept(column)
         };
-        let is_optional = |column: &Column| {
-            let is_old = self.found.column(&column.name).is_ok();
-            is_old || column.nullable || column.default.is_some() || column.generated.is_some()
-        };
+        let is_optional = |column: &Column| self.found.column(&column.name).is_ok() || !is_mandatory(column);
         self.tighter().is_empty()
             && self.found.table.columns.iter().all(is_same)
             && self.becomes.columns.iter().all(is_optional)
@@ -132,18 +117,13 @@ impl Redefinition<'_> {
 
     /// True when the new release cannot work with the old definition, not even for a while.
     fn is_needed(&self) -> bool {
-        let is_required =
-            |column: &Column| !column.nullable && column.default.is_none() && column.generated.is_none();
-        let is_converted = |column: &Column| {
-            let value = self.values.iter().find(|value| value.column.eq_ignore_ascii_case(&column.name));
-            value.is_some_and(|value| !is_plain(value, &column.name) && !replaces_null(value))
-        };
-        let is_other = |old: &Column| match column_of(self.becomes, &old.name) {
-            None => is_required(old),
-            Some(new) => {
-                let is_looser = (new.nullable && !old.nullable) || (is_required(old) && !is_required(new));
-                Affinity::of(old) != Affinity::of(new) || is_converted(old) || (is_looser && !self.is_row_id(old))
-            }
+        let is_other = |old: &Column| {
+            let Some(new) = column_of(self.becomes, &old.name) else { return is_mandatory(old) };
+            let is_converted = self.value_of(&old.name).is_some_and(|value| !keeps_values(value, &old.name));
+            let is_looser = (new.nullable && !old.nullable) || (is_mandatory(old) && !is_mandatory(new));
+            Affinity::of(old) != Affinity::of(new)
+                || is_converted
+                || (is_looser && !is_row_id(&self.found.table, old))
         };
         self.found.table.columns.iter().any(is_other)
             || self.becomes.columns.iter().any(|new| self.found.column(&new.name).is_err())
@@ -151,94 +131,44 @@ impl Redefinition<'_> {
 
     /// What old releases may write and the new definition does not take.
     fn tighter(&self) -> Vec<String> {
-        let mut tighter: Vec<String> = new_constraints(&self.found.table, self.becomes);
-        tighter.extend(self.must_be_filled().into_iter().map(|(column, _)| format!("{column} NOT NULL")));
-        let options = self.becomes.options.keys().filter(|option| option.as_str() == "strict");
-        tighter.extend(options.filter(|option| !self.found.table.options.contains_key(*option)).cloned());
+        let mut tighter = new_constraints(&self.found.table, self.becomes);
+        tighter.extend(self.must_be_filled().map(|(column, _)| format!("{column} NOT NULL")));
+        let is_strict = |table: &Table| table.options.contains_key("strict");
+        tighter.extend((is_strict(self.becomes) && !is_strict(&self.found.table)).then(|| "strict".to_owned()));
         tighter
     }
 
-    /// Columns that must have a value, and whose value may be NULL now.
-    fn must_be_filled(&self) -> Vec<(String, String)> {
-        let may_be_null = |value: &Value| {
-            let source = self.found.table.columns.iter().find(|column| is_plain(value, &column.name));
-            source.is_none_or(|column| column.nullable && !self.is_row_id(column))
-        };
+    /// Columns that must have a value, with their expressions, where those may give NULL.
+    fn must_be_filled(&self) -> impl Iterator<Item = (&str, &str)> {
+        let old = &self.found.table;
         let must = self.becomes.columns.iter().filter(|column| !column.nullable && column.generated.is_none());
         must.filter_map(|column| {
-            let value = self.values.iter().find(|value| value.column.eq_ignore_ascii_case(&column.name))?;
-            let is_default = column.default.as_deref().map(|text| format!("({})", write_default(text)));
-            if is_default.as_ref() == Some(&value.expression) {
-                return None;
-            }
-            may_be_null(value).then(|| (column.name.clone(), value.expression.clone()))
+            let value = self.value_of(&column.name)?;
+            let is_default = column.default.is_some() && value == format!("({})", definition::default_of(column));
+            let source = old.columns.iter().find(|source| text::is_column(value, &source.name));
+            let may_be_null = source.is_none_or(|source| source.nullable && !is_row_id(old, source));
+            (may_be_null && !is_default).then_some((column.name.as_str(), value))
         })
-        .collect()
-    }
-
-    /// An `INTEGER PRIMARY KEY` is never NULL.
-    fn is_row_id(&self, column: &Column) -> bool {
-        column.data_type == "integer"
-            && definition::key(&self.found.table).is_some_and(|key| key.len() == 1 && key[0] == column.name)
     }
 }
 
 /// The statements by which a copy with the definition `table` replaces its original.
 fn replace(Copy { from, to, .. }: &Copy, table: &Table) -> Vec<String> {
     let drop = vec![format!("DROP TABLE {}", quote(from))];
-    [same_sequence(table, from, to), drop, rename_silently(&[(to, from)]), belongings(table)].concat()
+    [copy::same_sequence(table, from, to), drop, copy::rename_silently(&[(to, from)]), belongings(table)].concat()
 }
 
 /// Constraints of `after` that `before` has not, as people read them.
 fn new_constraints(before: &Table, after: &Table) -> Vec<String> {
     let form = |constraint: &Constraint| text::executable(&constraint.describe()).to_lowercase();
     let known: Vec<String> = before.constraints.values().map(form).collect();
-    let added = after.constraints.values().filter(|constraint| !known.contains(&form(constraint)));
-    added.map(|constraint| constraint.describe()).collect()
+    after.constraints.values().filter(|one| !known.contains(&form(one))).map(Constraint::describe).collect()
 }
 
-/// True when the value is this column as it is.
-fn is_plain(value: &Value, column: &str) -> bool {
-    matches!(text::tokens(&value.expression).as_slice(), [token] if token.names(column))
-}
-
-/// True when the value is its own column, unless that is NULL.
-fn replaces_null(value: &Value) -> bool {
-    matches!(text::tokens(&value.expression).as_slice(), [function, _, first, comma, ..]
-        if (function.names("coalesce") || function.names("ifnull")) && first.names(&value.column) && comma.is_symbol(","))
-}
-
-/// What a column converts values to. SQLite's manual has the rules under "type affinity".
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Affinity {
-    Integer,
-    Text,
-    Blob,
-    Real,
-    Numeric,
-}
-
-impl Affinity {
-    pub(crate) fn of(column: &Column) -> Self {
-        let name = column.data_type.to_lowercase();
-        let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
-        match () {
-            () if has(&["int"]) => Self::Integer,
-            () if has(&["char", "clob", "text"]) => Self::Text,
-            () if has(&["blob"]) || name.is_empty() => Self::Blob,
-            () if has(&["real", "floa", "doub"]) => Self::Real,
-            () => Self::Numeric,
-        }
-    }
-
-    /// True when it turns text into numbers where it can.
-    pub(crate) fn is_number(self) -> bool {
-        !matches!(self, Self::Text | Self::Blob)
-    }
-}
-
-/// What makes a table's indexes and triggers.
-pub(crate) fn belongings(table: &Table) -> Vec<String> {
-    let indexes = table.indexes.iter().map(|(name, index)| definition_of(name, &index.definition));
-    indexes.chain(table.triggers.iter().map(|(name, trigger)| definition_of(name, trigger))).collect()
+/// True when the expression is the column as it is, or only replaces its NULL.
+fn keeps_values(expression: &str, column: &str) -> bool {
+    let tokens = tokens(expression);
+    let mut reader = Reader::new(&tokens);
+    let arguments = reader.one_of(&["coalesce", "ifnull"]).and_then(|_| reader.group()).unwrap_or(reader);
+    arguments.items().first().is_some_and(|first| text::is_column(&first.text(), column))
 }
