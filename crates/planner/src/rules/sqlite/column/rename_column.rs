@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, statements: &[Statement]) -> Option<(usi
 /// `ALTER TABLE table RENAME [COLUMN] from TO to`: the three names.
 fn read(statement: &Statement) -> Option<(String, String, String)> {
     let head = Head::read(&statement.sql).filter(|head| (head.verb, head.kind) == ("alter", "table"))?;
-    let mut reader = head.reader().after("rename")?;
+    let mut reader = head.reader().after("rename").filter(|_| !statement.says(&Directive::Opaque))?;
     reader.word("column");
     let (from, _, to) = (reader.name()?, reader.one_of(&["to"])?, reader.name()?);
     reader.is_empty().then(|| (head.name.clone(), from, to))

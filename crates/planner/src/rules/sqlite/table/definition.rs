@@ -155,8 +155,11 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
 /// What a column gets unless it is given a value, as it can stand after DEFAULT.
 pub(crate) fn default_of(column: &Column) -> String {
     let text = text::executable(column.default.as_deref().unwrap_or("NULL"));
-    let is_bare = is_constant(&text) || is_clock(&text) || text.starts_with('(');
-    if is_bare { text.replace("- ", "-").replace("+ ", "+") } else { format!("({text})") }
+    match is_constant(&text) {
+        true if text.starts_with(['-', '+']) => text.replacen(' ', "", 1),
+        false if !is_clock(&text) && !text.starts_with('(') => format!("({text})"),
+        _ => text,
+    }
 }
 
 /// A column's definition, with those of the `keys` that are on it.
