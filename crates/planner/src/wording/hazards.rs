@@ -188,7 +188,6 @@ messages! {
     HasIndex(table, name): "{table} has an index {name} already: nothing is done";
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
-    LacksIndex(table, name): "{table} has no index {name}: nothing is done";
     LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
     NoClauses: "it says nothing of the table: nothing is done";

@@ -316,7 +316,6 @@ messages! {
         "do it {IN_A_WINDOW}";
     CheckCopies(table): "adding a check to {table} copies the whole table while writes wait",
         "accept that {IN_A_WINDOW}";
-    ColumnTaken(column): "{column} already exists", "leave the clause out, or choose another name";
     ConvertCopies(table, table_sql): "converting {table} copies the whole table while writes wait",
         "convert it column by column, `ALTER TABLE {table_sql} MODIFY ... CHARACTER SET ...`, then `DEFAULT CHARACTER \
          SET` for the table; or accept it {IN_A_WINDOW}";
@@ -324,8 +323,6 @@ messages! {
         "make it NOT NULL in a statement of its own";
     CopyAddsUniqueKey(columns): "a new unique key on {columns} would keep rows out of the copy",
         "add it in a statement of its own";
-    CopyChangesForeignKey(column): "a foreign key needs {column} to be as what it points at",
-        "{DROP_KEY_FIRST} both sides have their new form";
     CopyChangesReferenced(table, key, child, column):
         "{table} would have to be copied, and foreign key {key} of {child} needs {column} as it is",
         "{DROP_KEY_FIRST}";
@@ -374,7 +371,7 @@ messages! {
         "{DROP_KEY_FIRST} both sides have their new form";
     FulltextIndexBlocks(table): "a FULLTEXT or SPATIAL index on {table} is built while writes wait",
         "make it together with its table, or accept that {IN_A_WINDOW}";
-    GeneratedColumnCopies(column, what): "adding {column} as {what} rewrites the whole table while writes wait",
+    GeneratedColumnCopies(column): "adding {column} as a stored generated column rewrites the whole table while writes wait",
         "make it VIRTUAL, which is computed as it is read and can be indexed";
     HasPrimaryKey(table): "{table} has a primary key already", "drop it in the same statement";
     InCompositeIndex(index, table, column, table_sql, index_sql):
@@ -383,7 +380,6 @@ messages! {
     InForeignKey(key, column, table_sql, key_sql): "foreign key {key} uses {column}",
         "drop it before, by its name: `ALTER TABLE {table_sql} DROP FOREIGN KEY {key_sql}`";
     InPrimaryKey(column): "{column} is of the primary key", "make another primary key before";
-    IndexExists(table, name): "{table} has an index {name} already", "choose another name";
     IndexNeeded(key, name, table): "foreign key {key} needs index {name} of {table}",
         "drop the foreign key before, or make another index on the same columns before";
     IndexOnVirtualColumn(index, table, index_sql, table_sql):
@@ -418,10 +414,8 @@ messages! {
          new form, with a line above the statement: `-- lockstep: as {name}_new using ... back ...`";
     NewColumnCopies(column, what): "adding {column} as {what} rewrites the whole table while writes wait",
         "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
-    NoIndexToDrop(table, name): "{table} has no index {name}", "{CORRECT_NAME}";
-    NoIndexToRename(table, name): "{table} has no index {name}", "correct the name";
+    NoIndexOfTable(table, name): "{table} has no index {name}", "{CORRECT_NAME}";
     NoParentTable(target): "there is no table {target} for the foreign key to point at", "create it before";
-    NoTableForTrigger(table): "there is no table {table}", "correct the name";
     NoUniqueKey(table): "table {table} has no primary key by which its rows could be filled in batches",
         "add a primary key first, or a unique key on columns that are NOT NULL";
     NotInPrimaryKey(column): "{column} is not of the primary key", "write ADD PRIMARY KEY";
@@ -436,9 +430,9 @@ messages! {
         "make a new table and move the rows; or accept it {IN_A_WINDOW}";
     RenameWithInvisible(table): "{table} has invisible columns, and a view cannot show them as the table does",
         "rename it {IN_A_WINDOW}";
-    RenameWithNewDefault(column, table_sql, column_sql, change):
+    RenameWithNewDefault(column, table_sql, clause):
         "{column} gets another name and another default in one statement, and clients of both names share one value",
-        "change the default in a statement before it: `ALTER TABLE {table_sql} ALTER COLUMN {column_sql} {change}`";
+        "change the default in a statement before it: `ALTER TABLE {table_sql} {clause}`";
     ReplaceTable: "CREATE OR REPLACE TABLE drops a table with its rows",
         "drop the table in a statement before, or choose another name";
     RewriteWithFulltext(table, definition): "{table} has {definition}, and would be rewritten while writes wait",
@@ -479,7 +473,6 @@ messages! {
     UnknownClause(text): "the planner does not understand `{text}`", "accept it as it is {AS_OPAQUE} above it";
     UnknownStatement(beginning): "the planner does not understand this statement (`{beginning} ...`)",
         "accept it as it is {AS_OPAQUE} above it";
-    UnknownTrigger(name): "nothing is known of trigger {name}", "{GIVE_REVERT}";
     UnreadableIndex(name): "the definition of index {name} cannot be read", "{RECREATE}";
 
     // SQLite.

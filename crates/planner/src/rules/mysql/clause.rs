@@ -2,7 +2,8 @@
 
 use crate::rules::mysql::column::{self, New};
 use crate::rules::mysql::index::key::{ForeignKey, Key};
-use crate::rules::mysql::text::{Reader, same};
+use crate::rules::mysql::text::{self, same};
+use crate::tokens::Reader;
 use lockstep_core::Engine;
 
 /// One clause.
@@ -14,8 +15,8 @@ pub(crate) enum Clause {
     AddKey(Key),
     /// `ADD FOREIGN KEY`
     AddForeignKey(ForeignKey),
-    /// `ADD CHECK (expression) behind`
-    AddCheck { name: Option<String>, expression: String, behind: String },
+    /// `ADD CHECK (expression) behind`; the name may be empty.
+    AddCheck { name: String, expression: String, behind: String },
     /// `DROP COLUMN`
     DropColumn { name: String, if_exists: bool },
     /// `DROP INDEX`, `DROP KEY`
@@ -36,11 +37,13 @@ pub(crate) enum Clause {
     RenameTable { to: String },
     /// `SET DEFAULT` with the value as written, or `DROP DEFAULT`.
     Default { column: String, value: Option<String> },
-    /// `CONVERT TO CHARACTER SET`
-    Convert { charset: Option<String>, collation: Option<String> },
+    /// `CONVERT TO CHARACTER SET`, with the collation that is meant.
+    Convert(String),
     /// `ENGINE`, `COMMENT`, ...: name in lower case, value as written.
     Option { name: String, value: String },
-    /// A clause about partitions, as written.
+    /// `PARTITION BY` with what follows it, or `REMOVE PARTITIONING`; and all of it as written.
+    Repartition { by: Option<String>, text: String },
+    /// Another clause about partitions, as written.
     Partition(String),
     /// `ALGORITHM`, `LOCK`: the plan has its own.
     Hint,
@@ -49,74 +52,72 @@ pub(crate) enum Clause {
 }
 
 /// Reads what stands behind the table's name; the error is what could not be read.
-pub(crate) fn read(engine: Engine, reader: &Reader<'_>) -> Result<Vec<Clause>, String> {
-    if begins_partition(reader) {
-        return Ok(vec![Clause::Partition(reader.text().to_owned())]);
-    }
+pub(crate) fn read(engine: Engine, reader: Reader<'_>) -> Result<Vec<Clause>, String> {
+    // Lists of partitions have commas, too.
+    let items = if begins_partition(reader) { vec![reader] } else { reader.items() };
     let mut clauses = Vec::new();
-    for mut item in reader.items() {
-        let text = item.text();
+    for whole in items {
+        let mut item = whole;
         let read = one(engine, &mut item).filter(|read| !read.is_empty() && item.is_empty());
-        clauses.extend(read.ok_or(text)?);
+        clauses.extend(read.ok_or_else(|| whole.text())?);
     }
     Ok(clauses)
 }
 
-fn begins_partition(reader: &Reader<'_>) -> bool {
+fn begins_partition(mut reader: Reader<'_>) -> bool {
     const VERBS: &str =
         "add drop truncate reorganize coalesce exchange analyze check optimize rebuild repair remove convert";
-    let mut rest = *reader;
-    let has_verb = VERBS.split(' ').any(|verb| rest.word(verb));
-    rest.is_word("partition") || (has_verb && rest.is_word("partitioning"))
+    let has_verb = VERBS.split(' ').any(|verb| reader.word(verb));
+    reader.is_word("partition") || (has_verb && reader.is_word("partitioning"))
+}
+
+/// True for the first words of a [`Clause::Other`].
+fn begins_other(reader: Reader<'_>) -> bool {
+    const OTHERS: &str = "add period for, add system versioning, data directory, discard, drop system versioning, \
+        force, import, index directory, order by, with system";
+    OTHERS.split(", ").any(|words| reader.is_word(words))
 }
 
 /// What stands between two commas.
 fn one(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
-    let clause = match item.one_of(&["add", "drop", "modify", "change", "rename", "alter"]) {
-        Some("add") => return add(engine, item),
+    let verbs = ["add", "drop", "modify", "change", "rename", "alter", "convert to"];
+    let verb = if begins_partition(*item) || begins_other(*item) { None } else { item.one_of(&verbs) };
+    let clause = match verb {
+        Some("add") => return added(engine, item),
+        Some("drop") if item.word("primary key") => Clause::DropPrimaryKey,
         Some("drop") => dropped(item)?,
         Some("rename") => renamed(item)?,
         Some("alter") => altered(item)?,
+        Some("convert to") => converted(engine, item)?,
         Some(verb) => {
-            item.word("column");
-            item.words(&["if", "exists"]);
+            text::flags(item, &["column", "if exists"]);
             let from = if verb == "change" { item.name()? } else { item.clone().name()? };
-            Clause::Change { from, new: column::read(engine, item)? }
+            Clause::Change { from, new: New::read(engine, item)? }
         }
-        None if item.words(&["convert", "to"]) => converted(item)?,
-        None => return options(item),
+        // Options of the table stand behind each other without commas.
+        None => return std::iter::from_fn(|| (!item.is_empty()).then(|| table_option(item))).collect(),
     };
     Some(vec![clause])
 }
 
-fn add(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
-    if item.words(&["system", "versioning"]) || item.words(&["period", "for"]) {
-        item.take_text();
-        return Some(vec![Clause::Other("ADD SYSTEM VERSIONING".to_owned())]);
-    }
+fn added(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
     if let Some(constraint) = constraint(item) {
         return Some(vec![constraint]);
     }
-    item.word("column");
-    let if_not_exists = item.words(&["if", "not", "exists"]);
-    let added =
-        |item: &mut Reader<'_>| Some(Clause::AddColumn { new: column::read(engine, item)?, if_not_exists });
-    match item.group() {
-        Some(group) => group.items().iter_mut().map(added).collect(),
-        None => Some(vec![added(item)?]),
-    }
+    let if_not_exists = text::flags(item, &["column", "if not exists"]).contains(&"if not exists");
+    let mut columns = item.group().map_or_else(|| vec![item.take(usize::MAX)], Reader::items);
+    columns.iter_mut().map(|one| Some(Clause::AddColumn { new: New::read(engine, one)?, if_not_exists })).collect()
 }
 
 /// A key or constraint, as the clause that adds it. `None`: it is something else, and nothing is taken.
 pub(crate) fn constraint(item: &mut Reader<'_>) -> Option<Clause> {
     let mut rest = *item;
-    let is_named = rest.word("constraint")
-        && !["primary", "unique", "foreign", "check"].iter().any(|word| rest.is_word(word));
-    let name = if is_named { Some(rest.name()?) } else { None };
+    let is_named = rest.word("constraint") && rest.find(&["primary", "unique", "foreign", "check"]) != Some(0);
+    let name = if is_named { rest.name()? } else { String::new() };
     let clause = if rest.word("check") {
-        Clause::AddCheck { name, expression: rest.group()?.text().to_owned(), behind: rest.take_text() }
+        Clause::AddCheck { name, expression: rest.group()?.text(), behind: text::rest(&mut rest) }
     } else if rest.is_word("foreign") {
-        Clause::AddForeignKey(ForeignKey::read(&mut rest, name)?)
+        Clause::AddForeignKey(ForeignKey::read(&mut rest, &name)?)
     } else {
         Clause::AddKey(Key::read(&mut rest, name)?)
     };
@@ -125,22 +126,12 @@ pub(crate) fn constraint(item: &mut Reader<'_>) -> Option<Clause> {
 }
 
 fn dropped(item: &mut Reader<'_>) -> Option<Clause> {
-    if item.words(&["system", "versioning"]) {
-        return Some(Clause::Other("drop system versioning".to_owned()));
-    }
-    if item.words(&["primary", "key"]) {
-        return Some(Clause::DropPrimaryKey);
-    }
     // A word that stands alone is a column's name.
-    let kinds: &[&str] = if item.rest.len() > 1 {
-        &["constraint", "check", "index", "key", "column"]
-    } else {
-        &["constraint", "column"]
-    };
-    let kind = if item.words(&["foreign", "key"]) { Some("foreign") } else { item.one_of(kinds) };
-    let (if_exists, name) = (item.words(&["if", "exists"]), item.name()?);
+    let kinds = ["foreign key", "constraint", "check", "index", "key", "column"];
+    let kind = if item.rest.len() > 1 { item.one_of(&kinds) } else { None };
+    let (if_exists, name) = (item.word("if exists"), item.name()?);
     Some(match kind {
-        Some("foreign") => Clause::DropForeignKey { name, if_exists },
+        Some("foreign key") => Clause::DropForeignKey { name, if_exists },
         Some("constraint" | "check") => Clause::DropConstraint { name, if_exists },
         Some("index" | "key") => Clause::DropIndex { name, if_exists },
         _ => {
@@ -156,49 +147,28 @@ fn renamed(item: &mut Reader<'_>) -> Option<Clause> {
         let (from, _, to) = (item.name()?, item.one_of(&["to"])?, item.name()?);
         return Some(if is_column { Clause::RenameColumn { from, to } } else { Clause::RenameIndex { from, to } });
     }
-    if !item.word("to") {
-        item.word("as");
-        item.symbol("=");
-    }
+    let _ = item.word("to") || item.word("as") || item.symbol("=");
     Some(Clause::RenameTable { to: item.name()? })
 }
 
 fn altered(item: &mut Reader<'_>) -> Option<Clause> {
     item.word("column");
-    let column = item.name()?;
-    if item.words(&["drop", "default"]) {
-        return Some(Clause::Default { column, value: None });
-    }
-    item.words(&["set", "default"]).then_some(())?;
-    let value = column::value(item)?;
-    Some(Clause::Default { column, value: Some(value) })
+    let (column, verb) = (item.name()?, item.one_of(&["set default", "drop default"])?);
+    Some(Clause::Default { column, value: if verb == "set default" { Some(column::value(item)?) } else { None } })
 }
 
 /// `CHARACTER SET x COLLATE y`
-fn converted(item: &mut Reader<'_>) -> Option<Clause> {
+fn converted(engine: Engine, item: &mut Reader<'_>) -> Option<Clause> {
     let (mut charset, mut collation) = (None, None);
-    while !item.is_empty() {
-        let given = if charset_option(item)? == "charset" { &mut charset } else { &mut collation };
+    while let Some(option) = charset_option(item) {
+        let given = if option == "charset" { &mut charset } else { &mut collation };
         *given = Some(column::charset_name(item)?);
     }
-    Some(Clause::Convert { charset, collation })
+    Some(Clause::Convert(collation.or(charset.map(|name| column::default_collation(engine, &name)))?))
 }
 
 fn charset_option(item: &mut Reader<'_>) -> Option<&'static str> {
-    if item.words(&["character", "set"]) { Some("charset") } else { item.one_of(&["charset", "collate"]) }
-}
-
-/// Options of the table, which stand behind each other without commas.
-fn options(item: &mut Reader<'_>) -> Option<Vec<Clause>> {
-    let mut clauses = Vec::new();
-    while !item.is_empty() {
-        clauses.push(if begins_partition(item) {
-            Clause::Partition(item.take_text())
-        } else {
-            table_option(item)?
-        });
-    }
-    Some(clauses)
+    if item.word("character set") { Some("charset") } else { item.one_of(&["charset", "collate"]) }
 }
 
 /// Names of options that stand before a value.
@@ -209,32 +179,28 @@ const OPTIONS: &str = "auto_increment avg_row_length checksum comment compressio
 
 /// One option of a table.
 pub(crate) fn table_option(item: &mut Reader<'_>) -> Option<Clause> {
-    if item.word("default") || charset_option(&mut item.clone()).is_some() {
+    if let Some(by) = item.after("partition by").map(Reader::text) {
+        return Some(Clause::Repartition { by: Some(by), text: text::rest(item) });
+    } else if item.is_word("remove partitioning") {
+        return Some(Clause::Repartition { by: None, text: text::rest(item) });
+    } else if begins_partition(*item) {
+        return Some(Clause::Partition(text::rest(item)));
+    } else if begins_other(*item) {
+        return Some(Clause::Other(text::rest(item)));
+    } else if item.word("default") || charset_option(&mut item.clone()).is_some() {
         return charset_option(item).and_then(|name| valued(item, name));
-    }
-    if item.clone().one_of(&["force", "discard", "import"]).is_some() || item.clone().words(&["order", "by"]) {
-        return Some(Clause::Other(item.take_text()));
-    }
-    for words in [["data", "directory"], ["index", "directory"], ["with", "system"], ["add", "system"]] {
-        if item.words(&words) {
-            return Some(Clause::Other(format!("{} {}", words.join(" "), item.take_text())));
-        }
     }
     match item.name()?.to_lowercase().as_str() {
         "enable" | "disable" if item.word("keys") => Some(Clause::Hint),
         name @ ("algorithm" | "lock" | "wait") => valued(item, name).and(Some(Clause::Hint)),
-        name if OPTIONS.split(' ').any(|known| known == name) => valued(item, name),
+        name if crate::name::is_listed(OPTIONS, name) => valued(item, name),
         _ => None,
     }
 }
 
 fn valued(item: &mut Reader<'_>, name: &str) -> Option<Clause> {
     item.symbol("=");
-    let value = match item.group() {
-        Some(group) => format!("({})", group.text()),
-        None => column::value(item)?,
-    };
-    Some(Clause::Option { name: name.to_owned(), value })
+    Some(Clause::Option { name: name.to_owned(), value: column::value(item)? })
 }
 
 /// True when the same statement adds this column.
@@ -245,12 +211,12 @@ pub(crate) fn adds(clauses: &[Clause], column: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::{Clause, read};
-    use crate::rules::mysql::text::{Reader, tokens};
+    use crate::rules::mysql::text::tokens;
+    use crate::tokens::Reader;
     use lockstep_core::Engine;
 
     fn kinds(sql: &str) -> Vec<String> {
-        let list = tokens(sql);
-        let clauses = read(Engine::Mariadb, &Reader::over(sql, &list)).unwrap_or_else(|text| panic!("{text}"));
+        let clauses = read(Engine::Mariadb, Reader::new(&tokens(sql))).unwrap_or_else(|text| panic!("{text}"));
         let kind =
             |clause: &Clause| format!("{clause:?}").split([' ', '(', '{']).next().unwrap_or_default().to_owned();
         clauses.iter().map(kind).collect()
@@ -310,7 +276,6 @@ mod tests {
     #[test]
     fn what_is_not_understood_is_named() {
         let sql = "ADD COLUMN a int, FROB b";
-        let list = tokens(sql);
-        assert_eq!(read(Engine::Mariadb, &Reader::over(sql, &list)), Err("FROB b".to_owned()));
+        assert_eq!(read(Engine::Mariadb, Reader::new(&tokens(sql))), Err("FROB b".to_owned()));
     }
 }

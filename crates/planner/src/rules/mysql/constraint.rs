@@ -1,9 +1,6 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
-use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::schema;
 
 /// The clause that adds a constraint of the catalog.
 pub(crate) fn adding(name: &str, constraint: &Constraint) -> String {
@@ -27,11 +24,6 @@ pub(crate) fn unchecked(rule: &Rule<'_>, table: &str, clause: &str) -> Vec<Strin
     without_checks(rule.target.engine, rule.alter(table, clause, Algorithm::NoCopy))
 }
 
-/// The statement that drops a foreign key.
-pub(crate) fn key_dropped(rule: &Rule<'_>, table: &str, name: &str) -> String {
-    rule.alter(table, dropping(name, ConstraintKind::ForeignKey), Algorithm::NoCopy)
-}
-
 /// A statement for which the server does not look at foreign keys.
 pub(crate) fn without_checks(engine: Engine, statement: String) -> Vec<String> {
     if engine == Engine::Mariadb {
@@ -43,19 +35,35 @@ pub(crate) fn without_checks(engine: Engine, statement: String) -> Vec<String> {
 
 /// Indexes that the server may have made for a foreign key.
 pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<Item = (&'a String, &'a Index)> {
-    let is_for = |columns: &[String]| {
-        columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(columns, column))
+    let is_for = |index: Key| {
+        let columns = index.columns();
+        columns.len() == key.columns.len() && key.columns.iter().all(|column| includes(&columns, column))
     };
-    table.indexes.iter().filter(move |(_, index)| !index.unique && is_for(&schema::columns_of(index)))
+    table.indexes.iter().filter(move |(_, index)| !index.unique && Key::of(index).is_some_and(is_for))
 }
 
-/// The clause that adds a foreign key of the catalog once more. An index that the server made for it under another name is made again:
-/// the server would take it away for one of the key's name.
-pub(crate) fn adding_again(table: &Table, name: &str, key: &ForeignKey) -> String {
-    let other = made_for(table, key).filter(|(index, _)| !same(index, name));
-    let again: String =
-        other.map(|(index, made)| format!("DROP KEY {}, ADD {}, ", q(index), made.definition)).collect();
-    again + &key.adding(name)
+/// The clauses that make such an index again by its name. Otherwise the server would take it away for one of the key's name.
+pub(crate) fn keeping((name, index): (&String, &Index)) -> String {
+    format!("DROP KEY {}, ADD {}", q(name), index.definition)
+}
+
+/// The clause that adds a foreign key of the catalog once more, and keeps its index.
+fn adding_again(table: &Table, key: &ForeignKey) -> String {
+    let others = made_for(table, key).filter(|(index, _)| !same(index, &key.name));
+    others.map(|index| keeping(index) + ", ").chain([key.adding()]).collect()
+}
+
+/// The step that adds a foreign key by `clause`, to a table whose rows are known to have their parents.
+pub(crate) fn trusted(rule: &Rule<'_>, table: &str, key: &ForeignKey, clause: &str) -> Draft {
+    let (add, drop) = (unchecked(rule, table, clause), rule.alter(table, key.dropping(), Algorithm::NoCopy));
+    let why = "What points from the old form points from the new one too: both hold the same, so nothing is checked again.";
+    let step = step(format!("add {} of {table}", key.name), Phase::Validate, add, drop);
+    step.holds(table, ONLINE).holds(&key.target, EXCLUSIVE).why(why)
+}
+
+/// The step that takes a foreign key of the table away, and brings it back.
+pub(crate) fn without(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Draft {
+    trusted(rule, &found.name, key, &adding_again(&found.table, key)).reversed()
 }
 
 /// Rows that point at nothing.
@@ -75,11 +83,9 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
         return Err(refusal!(NoParentTable(key.target)));
     }
     let (name, index) = schema::put_foreign_key(rule.table_mut(found), &found.name, key);
-    // Without a name the server makes up those of the key and of its index.
-    let clause = key.name.as_ref().map_or_else(|| format!("ADD {}", key.definition()), |name| key.adding(name));
-    let mut revert = vec![key_dropped(rule, &found.name, &name)];
-    revert.extend(index.map(|index| rule.alter(found, format!("DROP INDEX {}", q(&index)), Algorithm::NoCopy)));
-    let (forward, orphans) = (unchecked(rule, &found.name, &clause), orphans(&found.name, key));
+    let drops = [Some(key.named(&name).dropping()), index.as_ref().map(Key::dropping)];
+    let revert = Vec::from_iter(drops.iter().flatten().map(|drop| rule.alter(found, drop, Algorithm::NoCopy)));
+    let (forward, orphans) = (unchecked(rule, &found.name, &key.adding()), orphans(&found.name, key));
     let why =
         "Counts for new rows from here on; checking those that are there would copy the table while writes wait.";
     let added = step(format!("add {name} of {found}"), Phase::Validate, forward, revert)
@@ -97,53 +103,27 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
         .with_hazard(hazard!(ForeignKeyUnchecked(name))))
 }
 
-pub(crate) fn drop_foreign_key(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let known = schema::constraint(&found.table, name);
-    let Some((name, known)) = known.filter(|(_, known)| known.kind == ConstraintKind::ForeignKey) else {
-        return absent(found, name, if_exists);
-    };
+/// DROP FOREIGN KEY, DROP CONSTRAINT and DROP CHECK, with what the catalog has under the name.
+pub(crate) fn drop_known(rule: &mut Rule<'_>, found: &Found, (name, known): (&String, &Constraint)) -> Planned {
+    let (drop, key) = (dropping(name, known.kind), ForeignKey::of(name, known));
+    let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, key));
     rule.table_mut(found).constraints.remove(name);
-    let key = ForeignKey::of(name, &known.definition);
-    let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, name, key));
-    let (forward, revert) = (key_dropped(rule, &found.name, name), unchecked(rule, &found.name, &again));
-    let target = key.map(|key| key.target);
-    let step = found
-        .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
-        .drops_object("constraint", name, Some(&found.name))
-        .why("Less is checked from here on: no row is looked at.")
-        .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
-    Ok(on(found, vec![step]).touching(target).with_hazard(hazard!(RollbackUnchecked(name))))
-}
-
-fn absent(found: &Found, name: &str, if_exists: bool) -> Planned {
-    if if_exists {
-        return Ok(nothing(found, hazard!(TableLacks(found, name))));
-    }
-    Err(refusal!(NoConstraint(found, name)))
-}
-
-pub(crate) fn add_check(target: Target, found: &Found) -> Refused {
-    match target.engine {
-        Engine::Mariadb => refusal!(TableCheckCopies(found)),
-        _ => refusal!(CheckCopies(found)),
-    }
-}
-
-/// DROP CONSTRAINT and DROP CHECK: what it is, the catalog knows.
-pub(crate) fn drop_named(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((name, known)) = schema::constraint(&found.table, name) else {
-        return absent(found, name, if_exists);
+    let dropped = |algorithm, revert: Vec<String>| {
+        let why = "Less is checked from here on: no row is looked at.";
+        let forward = rule.alter(found, drop, algorithm);
+        found.ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert).why(why)
     };
     match known.kind {
-        ConstraintKind::ForeignKey => drop_foreign_key(rule, found, name, if_exists),
         ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
+        ConstraintKind::ForeignKey => {
+            let target = key.map(|key| key.target);
+            let step = dropped(Algorithm::NoCopy, unchecked(rule, &found.name, &again))
+                .drops_object("constraint", name, Some(&found.name))
+                .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
+            Ok(on(found, vec![step]).touching(target).with_hazard(hazard!(RollbackUnchecked(name))))
+        }
         _ => {
-            rule.table_mut(found).constraints.remove(name);
-            let forward = rule.alter(found, dropping(name, known.kind), algorithm::catalog_only(rule.target));
-            let revert = rule.alter(found, adding(name, known), Algorithm::Copy);
-            let step = found
-                .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert)
-                .why("Less is checked from here on: no row is looked at.");
+            let step = dropped(rule.catalog_only(), vec![rule.alter(found, again, Algorithm::Copy)]);
             Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked(found, name))))
         }
     }

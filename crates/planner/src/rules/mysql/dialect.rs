@@ -3,12 +3,12 @@
 use crate::draft::Revert;
 use crate::name::backquote as q;
 use crate::rules::dialect::Dialect;
-use crate::rules::mysql::index::key;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::schema;
-use crate::rules::mysql::text::{self, Kind, Reader, same};
+use crate::rules::mysql::text::same;
 use crate::rules::prelude::*;
 use crate::rules::rule;
+use crate::tokens::{Reader, plain_words};
 
 /// The dialect.
 #[derive(Clone)]
@@ -39,16 +39,13 @@ impl Dialect for Mysql {
     }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let unique = table.indexes.values().filter(|index| index.unique);
-        let keys = unique.filter_map(|index| key::of_index(&index.definition));
-        let whole = keys.filter(|key| key.parts.iter().all(|part| !part.ends_with(')')));
-        let filled = || whole.filter_map(|key| key.plain_columns()).find(|key| schema::are_not_null(table, key));
+        let unique = schema::keys(table).filter(|key| key.is_unique() && key.is_of_whole_columns());
+        let filled = || unique.map(|key| key.columns()).find(|key| schema::are_not_null(table, key));
         schema::primary_key(table).map(<[String]>::to_vec).or_else(filled)
     }
 
     fn words(sql: &str) -> Vec<String> {
-        let words = text::tokens(sql).into_iter().filter(|token| !matches!(token.kind, Kind::Text | Kind::Number));
-        words.map(|token| token.value.to_lowercase()).collect()
+        plain_words(Engine::Mysql, sql)
     }
 
     fn no_batch_key(table: &String) -> Refused {
@@ -65,6 +62,18 @@ impl Rule<'_> {
     /// A table of which facts are needed.
     pub(crate) fn found(&self, name: &str) -> Result<Found, Refused> {
         self.known(name.to_owned())
+    }
+
+    /// False for MariaDB.
+    pub(crate) fn is_mysql(&self) -> bool {
+        self.target.engine == Engine::Mysql
+    }
+}
+
+impl Found {
+    /// Refuses a name that one of its columns has.
+    pub(crate) fn refuse_taken(&self, name: &str) -> Result<(), Refused> {
+        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists(self.shown(name), name))))
     }
 }
 
@@ -83,14 +92,16 @@ pub(crate) fn table_name(reader: &mut Reader<'_>) -> Result<String, Refused> {
     Err(refusal!(NamesDatabase(name, table)))
 }
 
+/// One or more of them, with commas between.
+pub(crate) fn table_names(reader: &mut Reader<'_>) -> Result<Vec<String>, Refused> {
+    let mut names = vec![table_name(reader)?];
+    while reader.symbol(",") {
+        names.push(table_name(reader)?);
+    }
+    Ok(names)
+}
+
 /// A step whose statements run one by one.
 pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
     Draft { joins: true, ..Draft::autocommit(name, phase, forward, revert) }
-}
-
-pub(crate) fn refuse_taken(found: &Found, name: &str) -> Result<(), Refused> {
-    match schema::column(&found.table, name) {
-        None => Ok(()),
-        Some(_) => Err(refusal!(ColumnTaken(found.shown(name)))),
-    }
 }

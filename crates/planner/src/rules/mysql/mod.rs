@@ -7,8 +7,8 @@
 
 mod algorithm;
 mod apply_clause;
-mod clause;
-mod column;
+pub(crate) mod clause;
+pub(crate) mod column;
 mod constraint;
 mod dialect;
 mod dml;
@@ -18,16 +18,15 @@ mod object;
 mod prelude;
 mod refused;
 mod revert_clause;
-mod schema;
+pub(crate) mod schema;
 mod sync;
 mod table;
-mod text;
+pub(crate) mod text;
 
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
-use crate::rules::mysql::text::Reader;
-use crate::rules::reader::beginning;
 use crate::rules::strategy::opaque;
+use crate::tokens::beginning;
 
 /// What to do for the first of the statements that are left.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
@@ -39,58 +38,34 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
         return opaque::plan(rule);
     }
     let tokens = text::tokens(&rule.statement.sql);
-    let reader = Reader::over(&rule.statement.sql, &tokens);
-    match of_first_word(rule, reader) {
-        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(reader.text())))),
+    match of_first_words(rule, Reader::new(&tokens)) {
+        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(&Reader::new(&tokens).text())))),
         planned => planned,
     }
 }
 
 /// The dispatch.
-fn of_first_word(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
+fn of_first_words(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
     let mut reader = whole;
-    match reader.one_of(&["create", "alter", "drop", "rename", "insert", "update", "delete"]) {
-        Some("create") => create(rule, reader),
-        Some("alter") => {
-            reader.word("online");
-            reader.word("ignore");
+    match text::keyword(&mut reader).unwrap_or_default().as_str() {
+        "create" if reader.word("temporary") => Err(Refused::SessionTable),
+        "create" if reader.word("table") => create_table::plan(rule, reader),
+        "create" if reader.word("or replace table") => Err(Refused::ReplaceTable),
+        "create" => alter_table::create_index(rule, reader).unwrap_or_else(|| object::create(rule, reader)),
+        "alter" => {
+            text::flags(&mut reader, &["online", "ignore"]);
             if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) }
         }
-        Some("drop") => dropped(rule, reader),
-        Some("rename") if reader.word("table") || reader.word("tables") => rename_table::plan(rule, reader),
-        Some("insert") => dml::insert(rule, reader),
-        Some("update") => dml::update(rule, reader),
-        Some("delete") => dml::delete(rule, reader),
-        None if reader.is_word("replace") => dml::insert(rule, reader),
-        _ => dml::truncate(rule, whole).ok_or_else(|| refused::other(&whole)),
+        "drop" if reader.one_of(&["table", "tables", "temporary table", "temporary tables"]).is_some() => {
+            drop_table::plan(rule, reader)
+        }
+        "drop" if reader.word("index") => alter_table::drop_index(rule, reader),
+        "drop" => object::dropped(rule, reader),
+        "rename" if reader.word("table") || reader.word("tables") => rename_table::plan(rule, reader),
+        verb @ ("insert" | "replace") => dml::insert(rule, reader, verb == "replace"),
+        "update" => dml::update(rule, reader),
+        "delete" => dml::delete(rule, reader),
+        "truncate" => dml::truncate(rule, reader).ok_or_else(|| refused::other(whole)),
+        _ => Err(refused::other(whole)),
     }
-}
-
-fn create(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    if reader.word("temporary") {
-        return Err(Refused::SessionTable);
-    }
-    if reader.word("table") {
-        return create_table::plan(rule, reader);
-    }
-    let before = reader;
-    let _ = reader.words(&["or", "replace"]) || reader.word("online");
-    let kind = index::key::kind(&mut reader);
-    if reader.word("index") {
-        let (table, clause) = index::create(reader, kind)?;
-        return alter_table::of_clauses(rule, &table, vec![clause]);
-    }
-    object::create(rule, before)
-}
-
-fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    reader.word("temporary");
-    if reader.word("table") || reader.word("tables") {
-        return drop_table::plan(rule, reader);
-    }
-    if reader.word("index") {
-        let (table, clause) = index::drop(reader)?;
-        return alter_table::of_clauses(rule, &table, vec![clause]);
-    }
-    object::dropped(rule, reader)
 }

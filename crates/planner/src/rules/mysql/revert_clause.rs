@@ -1,10 +1,7 @@
 //! What undoes a clause of ALTER TABLE, as clauses: for tables that nobody uses, where each is simply done.
 
-use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::column::{self, MYSQL_NOW, New, in_brackets};
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::{self, Kind};
-use crate::rules::mysql::{apply_clause, constraint, index, schema};
+use crate::rules::mysql::{apply_clause, constraint, index};
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
@@ -14,20 +11,14 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         Clause::AddColumn { new, .. } if schema::column(before, &new.name).is_none() => {
             vec![format!("DROP COLUMN {}", q(&new.name))]
         }
-        Clause::DropColumn { name, .. } => {
-            Vec::from_iter(schema::column(before, name).map(|_| back(before, name)))
-        }
-        Clause::Change { from, new } => {
-            let column = schema::column(before, from)?;
-            let definition = column::definition_of(column) + &place(before, from, new);
-            vec![format!("CHANGE COLUMN {} {} {definition}", q(&new.name), q(&column.name))]
-        }
+        Clause::DropColumn { name, .. } => Vec::from_iter(back(before, name)),
+        Clause::Change { from, new } => vec![old(before, schema::column(before, from)?, new).changing(&new.name)],
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
         Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
-        Clause::Convert { .. } => vec![format!("CONVERT TO {}", charset_of(before)?)],
+        Clause::Convert(_) => vec![format!("CONVERT TO {}", column::with_charset(Options::of(before).collation?))],
         Clause::Option { name, .. } => option(before, name),
-        Clause::Partition(_) | Clause::Other(_) => return None,
+        Clause::Repartition { .. } | Clause::Partition(_) | Clause::Other(_) => return None,
         _ => Vec::new(),
     };
     // Keys and constraints that came or went.
@@ -39,19 +30,18 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         if is_added && let Clause::AddKey(key) = clause {
             // In a table that goes with the change, an index of the same form serves a foreign key as well as the server's own.
             let again = |own: &str| before.indexes[own].definition.replacen("KEY ", "KEY IF NOT EXISTS ", 1);
-            let given_up = index::given_up(engine, before, key);
-            undone.extend(given_up.into_iter().map(|(_, own)| format!("ADD {}", again(own))));
+            undone
+                .extend(index::given_up(engine, before, key).iter().map(|(_, own)| format!("ADD {}", again(own))));
         }
         if is_added || (is_other && is_drop) {
             undone.push(format!("DROP INDEX {}", q(index)));
         }
     }
     let came = after.constraints.iter().filter(|(name, _)| !before.constraints.contains_key(*name));
-    let mut dropped: Vec<String> = came.map(|(name, known)| constraint::dropping(name, known.kind)).collect();
-    if matches!(clause, Clause::AddColumn { new, .. } if new.primary) {
-        // The key goes with its column: an AUTO_INCREMENT column cannot exist without it.
-        dropped.retain(|clause| clause != "DROP PRIMARY KEY");
-    }
+    // The key goes with its column: an AUTO_INCREMENT column cannot exist without it.
+    let is_key_column = matches!(clause, Clause::AddColumn { new, .. } if new.primary);
+    let came = came.filter(|(_, known)| !is_key_column || known.kind != ConstraintKind::PrimaryKey);
+    let dropped = came.map(|(name, known)| constraint::dropping(name, known.kind)).collect();
     let went = before.constraints.iter().filter(|(name, _)| !after.constraints.contains_key(*name));
     let mut added: Vec<String> = went.map(|(name, known)| constraint::adding(name, known)).collect();
     for (index, known) in before.indexes.iter().filter(|_| !is_rename) {
@@ -64,26 +54,26 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
 }
 
 /// The clause that brings a column back to its place.
-pub(crate) fn back(before: &Table, name: &str) -> String {
-    let definition = schema::column(before, name).map(column::definition_of).unwrap_or_default();
-    format!("ADD COLUMN {} {definition}{}", q(name), schema::position(before, name).sql())
+pub(crate) fn back(before: &Table, name: &str) -> Option<String> {
+    let position = Some(schema::position(before, name));
+    Some(New { name: name.to_owned(), position, ..New::exactly(schema::column(before, name)?) }.adding())
 }
 
-/// What puts a column back in its position, if `new` moves it.
-pub(crate) fn place(table: &Table, name: &str, new: &New) -> String {
-    if new.position.is_some() { schema::position(table, name).sql() } else { String::new() }
+/// A column as it is, with its position if `new` moves it.
+pub(crate) fn old(table: &Table, column: &Column, new: &New) -> New {
+    New { position: new.position.as_ref().map(|_| schema::position(table, &column.name)), ..New::exactly(column) }
 }
 
 /// The clause that gives a column the default that it has in the catalog.
 pub(crate) fn default(engine: Engine, column: &Column) -> String {
+    let modify = || New::exactly(column).modifying();
     match &column.default {
         // See `column::set_default`.
-        Some(default) if default.starts_with(MYSQL_NOW) => column::modify(column),
+        Some(default) if default.starts_with(column::MYSQL_NOW) => modify(),
         // To MySQL's SET DEFAULT this is a plain literal: another default, and one that TEXT and JSON cannot have.
-        Some(default) if engine == Engine::Mysql && is_bracketed_literal(default) => column::modify(column),
-        Some(default) => format!("ALTER COLUMN {} SET DEFAULT {}", q(&column.name), in_brackets(default)),
-        None if column.nullable => format!("ALTER COLUMN {} SET DEFAULT NULL", q(&column.name)),
-        None => format!("ALTER COLUMN {} DROP DEFAULT", q(&column.name)),
+        Some(default) if engine == Engine::Mysql && is_bracketed_literal(default) => modify(),
+        Some(default) => column::defaulting(&column.name, Some(&column::in_brackets(default))),
+        None => column::defaulting(&column.name, column.nullable.then_some("NULL")),
     }
 }
 
@@ -94,23 +84,16 @@ fn is_bracketed_literal(default: &str) -> bool {
         && matches!(kinds[..], [_, Kind::Text | Kind::Number, _] | [_, Kind::Word, Kind::Text, _])
 }
 
-/// The table's character set and collation, as a statement writes them.
-fn charset_of(table: &Table) -> Option<String> {
-    let collation = Options::of(table).collation?;
-    Some(format!("CHARACTER SET {} COLLATE {collation}", column::charset_of(collation)))
-}
-
 /// The clauses that restore an option.
 pub(crate) fn option(before: &Table, name: &str) -> Vec<String> {
-    match name {
-        "charset" | "collate" => charset_of(before).map(|text| format!("DEFAULT {text}")).into_iter().collect(),
-        "engine" => Options::of(before).engine.map(|engine| format!("ENGINE={engine}")).into_iter().collect(),
-        "row_format" | "key_block_size" => {
-            let known = before.options.get("options").map(String::as_str).unwrap_or_default();
-            let old = known.split(' ').find_map(|option| option.strip_prefix(&format!("{name}=")));
-            let default = if name == "row_format" { "DEFAULT" } else { "0" };
-            vec![format!("{name}={}", old.unwrap_or(default))]
-        }
-        _ => Vec::new(),
-    }
+    let Options { collation, engine, .. } = Options::of(before);
+    let mut known = before.options.get("options").into_iter().flat_map(|options| options.split(' '));
+    let old = known.find_map(|option| option.strip_prefix(&format!("{name}=")));
+    Vec::from_iter(match name {
+        "charset" | "collate" => collation.map(|collation| format!("DEFAULT {}", column::with_charset(collation))),
+        "engine" => engine.map(|engine| format!("ENGINE={engine}")),
+        "row_format" => Some(format!("{name}={}", old.unwrap_or("DEFAULT"))),
+        "key_block_size" => Some(format!("{name}={}", old.unwrap_or("0"))),
+        _ => None,
+    })
 }

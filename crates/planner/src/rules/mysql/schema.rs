@@ -2,12 +2,9 @@
 
 use crate::name::backquote as q;
 use crate::rules::mysql::column::{New, Position};
-use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
-use crate::rules::mysql::text::{self, includes, same};
+use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind, PRIMARY};
+use crate::rules::mysql::text::{includes, same, with_column};
 use crate::rules::prelude::*;
-
-/// The name under which the primary key stands.
-pub(crate) const PRIMARY: &str = "PRIMARY";
 
 pub(crate) fn column<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
     table.columns.iter().find(|known| same(&known.name, name))
@@ -31,9 +28,47 @@ pub(crate) fn is_of_key(table: &Table, column: &str) -> bool {
     primary_key(table).is_some_and(|key| includes(key, column))
 }
 
-/// The table's own foreign keys that include the column.
-pub(crate) fn foreign_keys_on(table: &Table, column: &str) -> impl Iterator<Item = (String, ForeignKey)> {
-    foreign_keys(table).into_iter().filter(move |(_, key)| includes(&key.columns, column))
+/// The indexes of a table, as far as they can be read.
+pub(crate) fn keys(table: &Table) -> impl Iterator<Item = Key> {
+    table.indexes.values().filter_map(Key::of)
+}
+
+/// The columns of the primary key, and those of each unique key.
+pub(crate) fn unique_columns(table: &Table) -> Vec<Vec<String>> {
+    let unique = keys(table).filter(Key::is_unique).map(|key| key.columns());
+    primary_key(table).map(<[String]>::to_vec).into_iter().chain(unique).collect()
+}
+
+/// The columns in whose order InnoDB keeps the rows: the primary key, or the first unique one that admits no NULL.
+pub(crate) fn clustered_by(table: &Table) -> Option<Vec<String>> {
+    unique_columns(table).into_iter().find(|key| primary_key(table).is_some() || may_order_rows(table, key))
+}
+
+/// True when InnoDB may keep the rows in the order of a unique key on these columns: none is ever NULL, and there is no primary key.
+pub(crate) fn may_order_rows(table: &Table, columns: &[String]) -> bool {
+    primary_key(table).is_none() && !columns.is_empty() && are_not_null(table, columns)
+}
+
+/// The foreign keys of a table.
+pub(crate) fn foreign_keys(table: &Table) -> impl Iterator<Item = ForeignKey> {
+    table.constraints.iter().filter_map(|(name, constraint)| ForeignKey::of(name, constraint))
+}
+
+/// Those that include the column.
+pub(crate) fn foreign_keys_on(table: &Table, column: &str) -> impl Iterator<Item = ForeignKey> {
+    foreign_keys(table).filter(move |key| includes(&key.columns, column))
+}
+
+/// The foreign keys that point at a table, each with its own table.
+pub(crate) fn foreign_keys_to(catalog: &Catalog, target: &str) -> impl Iterator<Item = (String, ForeignKey)> {
+    let tables = catalog.schema.tables.iter();
+    let keys = tables.flat_map(|(name, table)| foreign_keys(table).map(|key| (name.clone(), key)));
+    keys.filter(move |(_, key)| key.target == target)
+}
+
+/// The collation of a column.
+pub(crate) fn collation<'a>(table: &'a Table, column: &'a Column) -> Option<&'a str> {
+    Attributes::of(column).collation.or_else(|| Options::of(table).collation)
 }
 
 /// Where a column stands.
@@ -42,65 +77,38 @@ pub(crate) fn position(table: &Table, name: &str) -> Position {
     pair.map_or(Position::First, |pair| Position::After(pair[0].name.clone()))
 }
 
-/// The columns of an index, as far as they are columns.
-pub(crate) fn columns_of(index: &Index) -> Vec<String> {
-    key::of_index(&index.definition).map(|key| key.columns.into_iter().flatten().collect()).unwrap_or_default()
+fn place_of(table: &Table, name: &str) -> Option<usize> {
+    table.columns.iter().position(|known| same(&known.name, name))
 }
 
-/// The foreign keys of a table.
-pub(crate) fn foreign_keys(table: &Table) -> Vec<(String, ForeignKey)> {
-    let read = |(name, constraint): (&String, &Constraint)| {
-        let is_one = constraint.kind == ConstraintKind::ForeignKey;
-        ForeignKey::of(name, &constraint.definition).filter(|_| is_one).map(|key| (name.clone(), key))
-    };
-    table.constraints.iter().filter_map(read).collect()
-}
-
-/// The foreign keys that point at a table, each with its own table and its name.
-pub(crate) fn foreign_keys_to<'a>(
-    catalog: &'a Catalog,
-    target: &str,
-) -> impl Iterator<Item = (&'a String, String, ForeignKey)> {
-    let of_table = |(table, known)| foreign_keys(known).into_iter().map(move |(name, key)| (table, name, key));
-    catalog.schema.tables.iter().flat_map(of_table).filter(move |(.., key)| key.target == target)
-}
-
+/// Notes a column at its position; without one, in the place of the column of its name, or at the end.
 pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
-    let column = new.in_catalog(engine, Options::of(table).collation);
-    table.columns.insert(index_for(table, new.position.as_ref()), column);
-}
-
-/// Where in the list of columns a position is. Without one, that is the end.
-fn index_for(table: &Table, position: Option<&Position>) -> usize {
-    let after = |before: &str| table.columns.iter().position(|known| same(&known.name, before));
-    match position {
-        Some(Position::First) => 0,
-        Some(Position::After(before)) => after(before).map_or(table.columns.len(), |at| at + 1),
-        None => table.columns.len(),
-    }
+    let mut made = new.in_catalog(engine, Options::of(table).collation);
+    // A column of the primary key is never NULL.
+    made.nullable &= !is_of_key(table, &new.name);
+    let old = place_of(table, &new.name).inspect(|at| _ = table.columns.remove(*at));
+    let at = match &new.position {
+        Some(Position::First) => Some(0),
+        Some(Position::After(before)) => place_of(table, before).map(|at| at + 1),
+        None => old,
+    };
+    table.columns.insert(at.unwrap_or(table.columns.len()), made);
 }
 
 /// Puts another definition in the place of a column's, under the name that it gives.
 pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: &New) {
     rename_column(table, from, &new.name);
-    let made = new.in_catalog(engine, Options::of(table).collation);
-    let Some(at) = table.columns.iter().position(|known| same(&known.name, &new.name)) else { return };
-    // A column of the primary key is never NULL.
-    let made = Column { nullable: made.nullable && !is_of_key(table, &new.name), ..made };
-    table.columns.remove(at);
-    let at = if new.position.is_some() { index_for(table, new.position.as_ref()) } else { at };
-    table.columns.insert(at, made);
+    put_column(table, engine, new);
 }
 
 /// The column, and what the server drops with it.
 pub(crate) fn drop_column(table: &mut Table, name: &str) {
     table.columns.retain(|known| !same(&known.name, name));
-    table.indexes.retain(|index, known| {
-        let Some(mut key) = key::of_index(&known.definition) else { return false };
-        let mut columns = key.columns.iter();
-        key.parts.retain(|_| !columns.next().and_then(Option::as_ref).is_some_and(|column| same(column, name)));
-        if key.parts.len() < key.columns.len() {
-            known.definition = key.definition(index);
+    table.indexes.retain(|_, known| {
+        let Some(mut key) = Key::of(known) else { return false };
+        if includes(&key.columns(), name) {
+            key.parts.retain(|(column, _)| !column.as_ref().is_some_and(|column| same(column, name)));
+            known.definition = key.definition();
         }
         !key.parts.is_empty()
     });
@@ -114,7 +122,7 @@ pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
     if from == to {
         return;
     }
-    let renamed = |text: &str| text::with_columns(text, "", |name| same(name, from).then(|| q(to)));
+    let renamed = |text: &str| with_column(text, from, &q(to));
     for column in &mut table.columns {
         if same(&column.name, from) {
             to.clone_into(&mut column.name);
@@ -126,56 +134,47 @@ pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
         column.default = column.default.as_deref().map(renamed);
     }
     for index in table.indexes.values_mut() {
-        if let Some((head, parts)) = index.definition.split_once(" (") {
-            index.definition = format!("{head} ({}", renamed(parts));
+        if let Some(key) = Key::of(index) {
+            index.definition = key.with_column(from, to).written();
         }
     }
-    for constraint in table.constraints.values_mut() {
-        for column in constraint.columns.iter_mut().filter(|column| same(column, from)) {
-            to.clone_into(column);
-        }
-        constraint.definition = match constraint.definition.split_once(" REFERENCES ") {
-            Some((own, target)) => format!("{} REFERENCES {target}", renamed(own)),
-            None => renamed(&constraint.definition),
-        };
+    for (name, known) in &mut table.constraints {
+        known.columns.iter_mut().filter(|column| same(column, from)).for_each(|column| to.clone_into(column));
+        let foreign = ForeignKey::of(name, known).map(|key| key.with_column(from, to).definition());
+        known.definition = foreign.unwrap_or_else(|| renamed(&known.definition));
     }
 }
 
-/// Notes a key, under the name that the server gives it.
-pub(crate) fn put_key(table: &mut Table, key: &Key) {
-    let name = name_of_key(table, key);
-    let definition = key.definition(&name);
-    if key.kind != KeyKind::Primary {
-        table.indexes.insert(name, Index { unique: key.kind == KeyKind::Unique, valid: true, definition });
-        return;
+/// Notes a key, and returns it under the name that the server gives it.
+pub(crate) fn put_key(table: &mut Table, key: &Key) -> Key {
+    let key = with_name(table, key);
+    let (name, definition) = (key.name.clone(), key.definition());
+    if key.kind == KeyKind::Primary {
+        let spelled = |name: &String| column(table, name).map_or(name, |known| &known.name).clone();
+        let columns: Vec<String> = key.columns().iter().map(spelled).collect();
+        table.columns.iter_mut().for_each(|column| column.nullable &= !includes(&columns, &column.name));
+        table.constraints.insert(name, Constraint { kind: ConstraintKind::PrimaryKey, columns, definition });
+    } else {
+        table.indexes.insert(name, Index { unique: key.is_unique(), valid: true, definition });
     }
-    let spelled = |name: &String| column(table, name).map_or(name, |known| &known.name).clone();
-    let columns: Vec<String> = key.columns.iter().flatten().map(spelled).collect();
-    for column in &mut table.columns {
-        column.nullable &= !includes(&columns, &column.name);
-    }
-    table.constraints.insert(name, Constraint { kind: ConstraintKind::PrimaryKey, columns, definition });
+    key
 }
 
-/// The name that the server gives a key: that of its first column, numbered, unless it has one.
-pub(crate) fn name_of_key(table: &Table, key: &Key) -> String {
-    let first = key.columns.first().cloned().flatten().unwrap_or_else(|| "functional_index".to_owned());
-    let mut names = std::iter::once(first.clone()).chain((2..).map(|number| format!("{first}_{number}")));
-    let is_free = |name: &String| !same(name, PRIMARY) && index(table, name).is_none();
-    key.name.clone().or_else(|| names.find(is_free)).unwrap_or_default()
+/// A key under the name that the server gives it: that of its first column, numbered, unless it has one.
+pub(crate) fn with_name(table: &Table, key: &Key) -> Key {
+    let first = key.parts.first().and_then(|(column, _)| column.as_deref()).unwrap_or("functional_index");
+    let mut names = std::iter::once(first.to_owned()).chain((2..).map(|number| format!("{first}_{number}")));
+    let free = names.find(|name| !same(name, PRIMARY) && index(table, name).is_none()).unwrap_or_default();
+    key.named(if key.name.is_empty() { &free } else { &key.name })
 }
 
-/// Notes a foreign key, and the index that the server makes for it where none is there. Gives the names of both.
-pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &ForeignKey) -> (String, Option<String>) {
+/// Notes a foreign key, and the index that the server makes for it where none is there. Gives the name, and that index.
+pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &ForeignKey) -> (String, Option<Key>) {
     let number = |name: &String| name.strip_prefix(table_name)?.strip_prefix("_ibfk_")?.parse::<u32>().ok();
     let last = table.constraints.keys().filter_map(number).max().unwrap_or(0);
-    let name = key.name.clone().unwrap_or_else(|| format!("{table_name}_ibfk_{}", last + 1));
-    let index = (!has_index_for(table, &key.columns, None)).then(|| {
-        let index = Key::on(KeyKind::Plain, key.name.clone(), &key.columns);
-        let index_name = name_of_key(table, &index);
-        put_key(table, &index);
-        index_name
-    });
+    let name = if key.name.is_empty() { format!("{table_name}_ibfk_{}", last + 1) } else { key.name.clone() };
+    let needs_index = !has_index_for(table, &key.columns, None);
+    let index = needs_index.then(|| put_key(table, &Key::on(KeyKind::Plain, &key.name, &key.columns)));
     let (columns, definition) = (key.columns.clone(), key.definition());
     table.constraints.insert(name.clone(), Constraint { kind: ConstraintKind::ForeignKey, columns, definition });
     (name, index)
@@ -186,34 +185,17 @@ pub(crate) fn has_index_for(table: &Table, columns: &[String], without: Option<&
     let begins = |with: &[String]| {
         with.get(..columns.len()).is_some_and(|first| columns.iter().all(|column| includes(first, column)))
     };
-    let indexes = table.indexes.iter().filter(|(name, _)| !without.is_some_and(|without| same(name, without)));
-    primary_key(table).is_some_and(begins) || indexes.into_iter().any(|(_, index)| begins(&columns_of(index)))
-}
-
-/// True when InnoDB may keep the rows in the order of a unique key on these columns: none is ever NULL, and there is no primary key.
-pub(crate) fn may_order_rows(table: &Table, columns: &[String]) -> bool {
-    primary_key(table).is_none() && !columns.is_empty() && are_not_null(table, columns)
+    let mut others = keys(table).filter(|key| !without.is_some_and(|without| same(&key.name, without)));
+    primary_key(table).is_some_and(begins) || others.any(|key| begins(&key.columns()))
 }
 
 pub(crate) fn are_not_null(table: &Table, columns: &[String]) -> bool {
     columns.iter().all(|name| column(table, name).is_some_and(|known| !known.nullable))
 }
 
-/// Notes a check of the table under the name that the server gives it.
-pub(crate) fn put_check(
-    table: &mut Table,
-    engine: Engine,
-    table_name: &str,
-    name: Option<&str>,
-    expression: &str,
-) -> String {
-    let numbered = |number: u32| match engine {
-        Engine::Mysql => format!("{table_name}_chk_{number}"),
-        _ => format!("CONSTRAINT_{number}"),
-    };
-    let first_free = || (1..).map(numbered).find(|name| constraint(table, name).is_none()).unwrap_or_default();
-    let name = name.map_or_else(first_free, str::to_owned);
-    let (kind, definition) = (ConstraintKind::Check, format!("CHECK ({expression})"));
-    table.constraints.insert(name.clone(), Constraint { kind, columns: Vec::new(), definition });
-    name
+/// The name that the server gives a check of the table, unless one is `written`.
+pub(crate) fn name_of_check(table: &Table, engine: Engine, table_name: &str, written: &str) -> String {
+    let prefix = if engine == Engine::Mysql { format!("{table_name}_chk") } else { "CONSTRAINT".to_owned() };
+    let free = (1..).map(|number| format!("{prefix}_{number}")).find(|name| constraint(table, name).is_none());
+    free.filter(|_| written.is_empty()).unwrap_or_else(|| written.to_owned())
 }

@@ -1,8 +1,6 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
-use crate::rules::mysql::column::types;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::with_columns;
 
 /// The statements that create and drop the triggers of a column.
 pub(crate) struct Triggers {
@@ -26,7 +24,7 @@ pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &s
 /// An expression over the columns of the row NEW. The table's own name may stand before a column.
 pub(crate) fn over_new(found: &Found, expression: &str) -> String {
     let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", q(&known.name)));
-    format!("({})", with_columns(expression, &found.name, of_new))
+    format!("({})", text::with_columns(expression, &found.name, of_new))
 }
 
 /// True when a value can change on its way from one column to another. MySQL passes a timestamp on as the session's local time, so
@@ -47,7 +45,7 @@ pub(crate) fn assign(column: &str, value: &str, can_shift: bool) -> String {
     )
 }
 
-/// A timestamp as a number that is the same in every time zone.
-pub(crate) fn moment(value: &str) -> String {
-    format!("UNIX_TIMESTAMP({value})")
+/// A column of a row, to compare it. One that [`can_shift`] is a number, which is the same in every time zone.
+pub(crate) fn of_row(row: &str, column: &str, can_shift: bool) -> String {
+    if can_shift { format!("UNIX_TIMESTAMP({row}.{})", q(column)) } else { format!("{row}.{}", q(column)) }
 }

@@ -1,47 +1,18 @@
-//! SQL as tokens that know where they stand: rules read these, and cut out of the text what they take over verbatim.
+//! Names, strings and expressions as these engines read and write them.
 
 use crate::name::backquote as q;
 use crate::rules::prelude::*;
-use crate::rules::reader::{self, Lexeme};
-use lockstep_sql::Piece;
-
-pub(crate) use lockstep_sql::Kind;
-
-/// A piece of SQL. Comments and white space are none.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Token {
-    pub(crate) kind: Kind,
-    /// As written, but a quoted name without its quotes.
-    pub(crate) value: String,
-    /// Where it begins and ends in the text, in bytes.
-    pub(crate) start: usize,
-    pub(crate) end: usize,
-}
-
-impl Lexeme for Token {
-    fn is_word(&self, word: &str) -> bool {
-        self.kind == Kind::Word && self.value.eq_ignore_ascii_case(word)
-    }
-
-    fn is_symbol(&self, symbol: &str) -> bool {
-        self.kind == Kind::Symbol && self.value == symbol
-    }
-}
-
-impl Token {
-    fn is_name(&self) -> bool {
-        matches!(self.kind, Kind::Word | Kind::Name)
-    }
-
-    /// True when it can be this name. Names of columns and indexes have no case to these engines.
-    pub(crate) fn names(&self, name: &str) -> bool {
-        self.is_name() && same(&self.value, name)
-    }
-}
+use crate::tokens::{Reader, Token, is_syntax};
+use lockstep_sql::Kind;
 
 /// True when two names of columns, indexes or constraints are the same to the engine.
 pub(crate) fn same(one: &str, other: &str) -> bool {
-    one == other || one.to_lowercase() == other.to_lowercase()
+    name::is_same(Engine::Mysql, one, other)
+}
+
+/// The same for two lists of them.
+pub(crate) fn same_list(one: &[String], other: &[String]) -> bool {
+    one.len() == other.len() && one.iter().zip(other).all(|(one, other)| same(one, other))
 }
 
 /// True when the name is one of these.
@@ -49,20 +20,24 @@ pub(crate) fn includes(names: &[String], name: &str) -> bool {
     names.iter().any(|other| same(other, name))
 }
 
-/// The tokens of a text. What is not closed ends at the end of the text.
+/// Both engines read a text alike.
 pub(crate) fn tokens(sql: &str) -> Vec<Token> {
-    first_tokens(sql, usize::MAX)
+    crate::tokens::tokens(Engine::Mysql, sql)
 }
 
-/// So many of them at most: where the beginning says enough, the rest need not be read.
-pub(crate) fn first_tokens(sql: &str, most: usize) -> Vec<Token> {
-    let token = |piece: Piece<'_>| {
-        let kind = piece.kind;
-        let value = if kind == Kind::Name { lockstep_sql::unquoted(piece.text) } else { piece.text.to_owned() };
-        let start = piece.text.as_ptr() as usize - sql.as_ptr() as usize;
-        Token { kind, value, start, end: start + piece.text.len() }
-    };
-    lockstep_sql::tokens(Engine::Mysql, sql).map(token).take(most).collect()
+/// Takes a bare word, in lower case.
+pub(crate) fn keyword(reader: &mut Reader<'_>) -> Option<String> {
+    Some(reader.take_if(|token| token.kind == Kind::Word)?.text.to_lowercase())
+}
+
+/// Takes any of these phrases, in any order.
+pub(crate) fn flags<'w>(reader: &mut Reader<'_>, phrases: &[&'w str]) -> Vec<&'w str> {
+    std::iter::from_fn(|| reader.one_of(phrases)).collect()
+}
+
+/// Takes all that is left, as written.
+pub(crate) fn rest(reader: &mut Reader<'_>) -> String {
+    reader.take(usize::MAX).text()
 }
 
 /// The content of a string as the server reads it.
@@ -83,10 +58,7 @@ pub(crate) fn content(literal: &str) -> String {
                 Some(other) => text.push(other),
                 None => {}
             },
-            _ if character == quote => {
-                characters.next_if_eq(&quote);
-                text.push(quote);
-            }
+            _ if character == quote => text.push(characters.next_if_eq(&quote).unwrap_or(quote)),
             _ => text.push(character),
         }
     }
@@ -109,13 +81,10 @@ const OPERATORS: [&str; 14] =
 
 /// A text of the catalog, in which white space stands between all pieces, as the server takes it.
 pub(crate) fn executable(canonical: &str) -> String {
-    let (mut text, mut before) = (String::new(), None);
-    for token in tokens(canonical) {
-        if before.is_some_and(|before| !are_joined(&before, &token, &text)) {
-            text.push(' ');
-        }
-        text.push_str(&canonical[token.start..token.end]);
-        before = Some(token);
+    let (tokens, mut text) = (tokens(canonical), String::new());
+    for (at, token) in tokens.iter().enumerate() {
+        let is_joined = at == 0 || are_joined(&tokens[at - 1], token, &text);
+        text.extend([if is_joined { "" } else { " " }, &token.text]);
     }
     text
 }
@@ -143,64 +112,23 @@ pub(crate) fn mentions(sql: &str, name: &str) -> bool {
 
 /// `sql` with each use of a column replaced by what `other` gives for its name; calls, other tables' columns and strings aside.
 pub(crate) fn with_columns(sql: &str, table: &str, other: impl Fn(&str) -> Option<String>) -> String {
-    let tokens = tokens(sql);
-    let (mut text, mut from) = (String::new(), 0);
-    let symbol = |at: usize, symbol: &str| tokens.get(at).is_some_and(|token| token.is_symbol(symbol));
-    let value = |at: Option<usize>| at.and_then(|at| tokens.get(at)).map_or("", |token| &token.value);
-    for (position, first) in tokens.iter().enumerate() {
+    let (tokens, mut text, mut at) = (tokens(sql), String::new(), 0);
+    let is_point = |at: usize| tokens.get(at).is_some_and(|token| token.is_symbol("."));
+    while let Some(first) = tokens.get(at) {
         // `table.column` is the column too.
-        let at = if first.names(table) && symbol(position + 1, ".") { position + 2 } else { position };
-        let follows_point = position > 0 && symbol(position - 1, ".");
-        let Some(column) = tokens.get(at).filter(|token| token.is_name() && !follows_point) else { continue };
-        let before = [value(at.checked_sub(2)), value(at.checked_sub(1))];
-        let is_syntax = column.kind == Kind::Word
-            && (symbol(at + 1, "(") || name::is_grammar(before, &column.value, value(Some(at + 1))));
-        if !is_syntax
-            && !symbol(at + 1, ".")
-            && let Some(replaced) = other(&column.value)
-        {
-            text.extend([&sql[from..first.start], &replaced]);
-            from = column.end;
-        }
+        let last = if first.names(table) && is_point(at + 1) { at + 2 } else { at };
+        let is_whole = !is_point(at.wrapping_sub(1)) && !is_point(last + 1);
+        let column = tokens.get(last).filter(|token| token.is_name() && is_whole && !is_syntax(&tokens, last));
+        let replaced = column.and_then(|column| other(&column.value));
+        text.extend([first.gap.as_str(), replaced.as_ref().unwrap_or(&first.text)]);
+        at = if replaced.is_some() { last + 1 } else { at + 1 };
     }
-    text.push_str(&sql[from..]);
     text
 }
 
-/// Reads tokens from the front.
-pub(crate) type Reader<'a> = reader::Reader<'a, Token>;
-
-impl<'a> Reader<'a> {
-    pub(crate) fn over(sql: &'a str, rest: &'a [Token]) -> Self {
-        Self { sql, rest }
-    }
-
-    /// A name, quoted or not.
-    pub(crate) fn name(&mut self) -> Option<String> {
-        let token = self.rest.first().filter(|token| token.is_name())?;
-        self.skip();
-        Some(token.value.clone())
-    }
-
-    /// A string; its text as written.
-    pub(crate) fn literal(&mut self) -> Option<String> {
-        let token = self.rest.first().filter(|token| token.kind == Kind::Text)?;
-        self.skip();
-        Some(token.value.clone())
-    }
-
-    /// Takes all that is left, verbatim.
-    pub(crate) fn take_text(&mut self) -> String {
-        self.take(self.rest.len()).text().to_owned()
-    }
-
-    /// What is left, verbatim.
-    pub(crate) fn text(&self) -> &'a str {
-        match (self.rest.first(), self.rest.last()) {
-            (Some(first), Some(last)) => &self.sql[first.start..last.end],
-            _ => "",
-        }
-    }
+/// The same for one column, without its table's name before it.
+pub(crate) fn with_column(sql: &str, column: &str, other: &str) -> String {
+    with_columns(sql, "", |name| same(name, column).then(|| other.to_owned()))
 }
 
 #[cfg(test)]
@@ -214,7 +142,7 @@ mod tests {
         use Kind::{Name, Number, Symbol, Text, Word};
         assert_eq!(kinds, [Word, Number, Number, Number, Number, Name, Text, Text, Word, Symbol, Symbol, Number]);
         let list = tokens("f(a, (b, c)), d");
-        assert_eq!(Reader::over("f(a, (b, c)), d", &list).items().len(), 2);
+        assert_eq!(Reader::new(&list).items().len(), 2);
     }
 
     #[test]

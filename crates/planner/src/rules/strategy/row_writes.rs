@@ -4,6 +4,7 @@ use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::reader::{Lexeme, Reader, items};
 use crate::rules::rule::{Found, Rule};
+use crate::tokens::{self, Token};
 
 /// Rows that a literal INSERT may have without a hazard.
 const LITERAL_ROWS_MAX: usize = 1_000;
@@ -16,6 +17,15 @@ pub(crate) fn rows<T: Lexeme>(mut reader: Reader<'_, T>, literal: fn(&[T]) -> Op
     let mut rows = Vec::new();
     while rows.is_empty() || reader.symbol(",") {
         rows.push(items(reader.bracketed()?).into_iter().map(literal).collect());
+    }
+    reader.is_empty().then_some(rows)
+}
+
+/// Reads what follows VALUES; `None` if there is more than rows.
+pub(crate) fn values(mut reader: tokens::Reader<'_>, literal: fn(&[Token]) -> Option<String>) -> Option<Rows> {
+    let mut rows = Vec::new();
+    while rows.is_empty() || reader.symbol(",") {
+        rows.push(reader.group()?.items().into_iter().map(|item| literal(item.rest)).collect());
     }
     reader.is_empty().then_some(rows)
 }

@@ -1,114 +1,89 @@
 //! MODIFY and CHANGE COLUMN, and defaults: at once where the server only notes it or rewrites the table online;
 //! what it would copy while writes wait goes another way.
 
-use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::apply_clause::{self, in_place};
-use crate::rules::mysql::column::{
-    self, New, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
-};
-use crate::rules::mysql::dialect::{bare, refuse_taken};
-use crate::rules::mysql::index;
-use crate::rules::mysql::index::key::{Key, KeyKind};
+use crate::rules::mysql::column::redefinition::Redefinition;
+use crate::rules::mysql::column::{bytes_max, change_type, charset_of, conversion, fill, rename_column};
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::charset;
-use crate::rules::mysql::{constraint, revert_clause, schema};
+use crate::rules::mysql::{apply_clause, index, revert_clause};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
     let there = found.column(from)?;
     if !same(from, &new.name) {
-        refuse_taken(found, &new.name)?;
+        found.refuse_taken(&new.name)?;
     }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
     if new.primary && !schema::is_of_key(&found.table, from) {
         return Err(refusal!(NotInPrimaryKey(found.shown(&there.name))));
     }
-    if new.unique {
-        drafts.append(index::add(rule, &rule.found(&found.name)?, &Key::single(KeyKind::Unique, &new.name))?);
+    for key in new.keys().filter(Key::is_unique) {
+        drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
     }
     Ok(drafts)
 }
 
 /// MODIFY and CHANGE say the whole definition: what they leave out is gone, and writes of running releases may rely on it.
-pub(crate) fn refuse_forgotten(target: Target, found: &Found, from: &str, new: &New) -> Result<(), Refused> {
-    let there = found.column(from)?;
-    let made = in_place(target, found, there, new);
-    let shown = found.shown(from);
-    if Attributes::of(there).auto_increment && !Attributes::of(&made).auto_increment {
-        return Err(refusal!(LosesAutoIncrement(shown)));
-    }
-    if Attributes::of(there).srid != Attributes::of(&made).srid {
-        return Err(refusal!(ChangesSrid(shown)));
-    }
+pub(crate) fn refuse_forgotten(change: &Redefinition<'_>) -> Result<(), Refused> {
+    let Redefinition { found, there, made, shown, .. } = change;
+    let (old, new) = (Attributes::of(there), Attributes::of(made));
     match &there.default {
-        Some(default) if made.default.is_none() && !made.nullable && !Attributes::of(&made).auto_increment => {
-            Err(refusal!(LosesDefault(shown, default, found.sql(), q(from))))
+        _ if old.auto_increment && !new.auto_increment => Err(refusal!(LosesAutoIncrement(shown))),
+        _ if old.srid != new.srid => Err(refusal!(ChangesSrid(shown))),
+        Some(default) if made.default.is_none() && !made.nullable && !new.auto_increment => {
+            Err(refusal!(LosesDefault(shown, default, found.sql(), q(&there.name))))
         }
         _ => Ok(()),
     }
 }
 
 fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
-    if let Some((called, using, back)) = rule.statement.conversion() {
-        return change_type::called(rule, found, there, new, (bare(called), using, back));
+    if let Some(conversion) = rule.statement.conversion() {
+        return rename_column::converted(rule, found, there, new, conversion.into());
     }
-    let needed = needed(rule.target, found, there, new)?;
+    let (change, engine) = (Redefinition::of(rule, found, there, new), rule.target.engine);
+    let needed = needed(&change)?;
     if !same(&there.name, &new.name) {
-        rename_column::refuse_other_default(rule.target, found, there, new)?;
-        return rename_column::beside(rule, found, there, new, &q(&there.name), &q(&new.name));
+        rename_column::refuse_other_default(&change)?;
+        return rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)]);
     }
-    if needed == Algorithm::Copy {
-        return change_type::swapped(rule, found, there, new);
-    }
-    let (drafts, engine) = (modified(rule, found, there, new, needed)?, rule.target.engine);
+    let drafts =
+        if needed == Algorithm::Copy { change_type::swapped(&change) } else { modified(&change, needed) }?;
     schema::change_column(rule.table_mut(found), engine, &there.name, new);
     Ok(drafts)
 }
 
 /// What the server needs to give the column its new definition; an error where no way is safe.
-fn needed(target: Target, found: &Found, there: &Column, new: &New) -> Result<Algorithm, Refused> {
-    let made = in_place(target, found, there, new);
-    let shown = found.shown(&there.name);
-    if there.generated.is_some() || new.generated.is_some() {
-        if made.generated == there.generated && made.data_type == there.data_type {
-            return Ok(algorithm::catalog_only(target));
-        }
-        return Err(refusal!(ComputedColumn(shown)));
+fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
+    let Redefinition { rule, found, there, new, made, shown } = change;
+    if there.generated.is_some() || made.generated.is_some() {
+        let is_kept = made.generated == there.generated && made.data_type == there.data_type;
+        return if is_kept { Ok(rule.catalog_only()) } else { Err(refusal!(ComputedColumn(shown))) };
     }
-    let mut needed = of_type(target, found, there, &made).max(of_collation(target, found, there, &made));
     if there.nullable && !made.nullable {
-        algorithm::refuse_copied_not_null(target, &shown, &made.data_type)?;
+        rule.refuse_copied_not_null(shown, &made.data_type)?;
     }
-    if there.nullable != made.nullable || (needed == Algorithm::NoCopy && new.position.is_some()) {
-        needed = needed.max(Algorithm::Inplace);
-    }
-    if Attributes::of(&made).auto_increment && !Attributes::of(there).auto_increment {
-        needed = Algorithm::Copy;
-    }
-    if target.engine == Engine::Mysql && Attributes::of(&made).check != Attributes::of(there).check {
-        return Err(constraint::add_check(target, found));
-    }
-    Ok(if needed == Algorithm::Instant && target.engine == Engine::Mysql { Algorithm::Inplace } else { needed })
-}
-
-fn of_type(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
-    let (old, new) = (&there.data_type, &made.data_type);
-    if old == new {
-        return Algorithm::Instant;
+    if rule.is_mysql() && Attributes::of(made).check != Attributes::of(there).check {
+        return Err(refusal!(CheckCopies(found)));
     }
     let bytes = bytes_max(charset_of(collation(found, made)));
-    if is_widening(old, new, bytes) { algorithm::catalog_only(target) } else { Algorithm::Copy }
+    let keeps_values = there.data_type == made.data_type || is_widening(&there.data_type, &made.data_type, bytes);
+    let needed = match of_collation(change) {
+        _ if !keeps_values || (new.auto_increment && !Attributes::of(there).auto_increment) => Algorithm::Copy,
+        Algorithm::Instant if rule.is_mysql() => Algorithm::Inplace,
+        needed => needed,
+    };
+    let rewrites = there.nullable != made.nullable || (needed == Algorithm::NoCopy && new.position.is_some());
+    Ok(if rewrites { needed.max(Algorithm::Inplace) } else { needed })
 }
 
 /// True when every value is kept unchanged.
-pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
+fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
     let ((old, old_arguments, old_behind), (new, new_arguments, new_behind)) =
         (types::parts(old), types::parts(new));
-    if old != new || old_behind != new_behind {
-        return false;
-    }
     let number = |text: &str| text.parse::<u32>().ok();
     match old {
-        "tinyint" | "smallint" | "mediumint" | "int" | "bigint" => old_behind != "zerofill",
+        _ if old != new || old_behind != new_behind => false,
+        _ if types::is_integer(old) => old_behind != "zerofill",
         "varchar" | "varbinary" => {
             let bytes = if old == "varchar" { bytes_per_character } else { 1 };
             let (Some(old), Some(new)) = (number(old_arguments), number(new_arguments)) else { return false };
@@ -127,46 +102,42 @@ pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> boo
 
 /// The collation that a column has in a table.
 fn collation<'a>(found: &'a Found, column: &'a Column) -> &'a str {
-    let own = Attributes::of(column).collation;
-    own.or_else(|| Options::of(&found.table).collation).unwrap_or("utf8mb4_general_ci")
+    schema::collation(&found.table, column).unwrap_or("utf8mb4_general_ci")
 }
 
-fn of_collation(target: Target, found: &Found, there: &Column, made: &Column) -> Algorithm {
+fn of_collation(Redefinition { rule, found, there, made, .. }: &Redefinition<'_>) -> Algorithm {
     let (old, new) = (collation(found, there), collation(found, made));
     if old == new || !types::is_text(&made.data_type) || !types::is_text(&there.data_type) {
         return Algorithm::Instant;
     }
-    let (old, new) = (charset_of(old), charset_of(new));
-    let widens = old == "utf8mb3" && new == "utf8mb4" && charset::same_length_bytes(&there.data_type);
-    let keeps_bytes = target.engine == Engine::Mariadb && (old == new || widens);
+    let keeps_bytes = !rule.is_mysql() && charset::keeps_bytes(&there.data_type, old, new);
     charset::in_place(&found.table, there).filter(|_| keeps_bytes).unwrap_or(Algorithm::Copy)
 }
 
 /// The server changes the column itself, in one statement.
-fn modified(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, algorithm: Algorithm) -> Planned {
-    let (shown, made) = (found.shown(&there.name), in_place(rule.target, found, there, new));
+fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
+    let Redefinition { rule, found, there, new, made, shown } = change;
     let (forbids_null, allows_null) = (there.nullable && !made.nullable, !there.nullable && made.nullable);
     let as_written = forbids_null.then(|| COPY.rewriting(found, found.rows));
     if forbids_null && let Some(expression) = rule.backfill_of(&there.name) {
         let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
-        return Ok(on(found, steps).instead_of(as_written).with_hazards(backfill::gaps(&shown, expression)));
+        return Ok(on(found, steps).instead_of(as_written).with_hazards(backfill::gaps(shown, expression)));
     }
-    let narrower = narrower_type(found, there, &made);
-    let is_copied_back = allows_null && algorithm::copies_for_not_null(rule.target, &there.data_type);
+    let narrower = narrower_type(found, there, made);
+    let is_copied_back = allows_null && rule.copies_for_not_null(&there.data_type);
     let back = if narrower.is_some() || is_copied_back { Algorithm::Copy } else { algorithm };
     let phase = if forbids_null { Phase::Validate } else { Phase::Expand };
     let why = if algorithm == Algorithm::Instant { "Changes the server's catalog only." } else { "Done online." };
-    let clauses = clauses(found, there, new);
+    let clause = |from: &str, to: &New| if from == to.name { to.moving() } else { to.changing(from) };
+    let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
     let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
-    step.step.can_follow_release = !conversion::is_needed(there, &made);
+    step.step.can_follow_release = !conversion::is_needed(there, made);
     step.require(forbids_null.then(|| found.no_null(&there.name)));
-    if let Some(check) = &new.check
-        && Attributes::of(there).check != Attributes::of(&made).check
-    {
+    if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(made).check) {
         let name = format!("every row of {found} fulfils the check of {shown}");
         step.require([found.no_row(name, format!("NOT ({check})"))]);
     }
-    let steps = forbids_null.then(|| backfill::forbid_null(&shown)).into_iter().chain([step]).collect();
+    let steps = forbids_null.then(|| backfill::forbid_null(shown)).into_iter().chain([step]).collect();
     Ok(on(found, steps)
         .instead_of(as_written.filter(|_| algorithm != Algorithm::Instant))
         .with_hazards(narrower.map(|old_type| hazard!(RollbackCopiesNarrower(found, old_type))))
@@ -185,38 +156,25 @@ fn narrower_type(found: &Found, there: &Column, made: &Column) -> Option<String>
     (old != new && !differs_in_display_only).then(|| old.clone())
 }
 
-/// The clause that changes the column, and the one that changes it back.
-fn clauses(found: &Found, there: &Column, new: &New) -> [String; 2] {
-    let clause = |from: &str, to: &str, definition: String| match from == to {
-        true => format!("MODIFY COLUMN {} {definition}", q(to)),
-        false => format!("CHANGE COLUMN {} {} {definition}", q(from), q(to)),
-    };
-    let old = column::definition_of(there) + &revert_clause::place(&found.table, &there.name, new);
-    [clause(&there.name, &new.name, new.definition() + &new.place()), clause(&new.name, &there.name, old)]
-}
-
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
 pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<&str>) -> Planned {
-    let there = found.column(name)?.clone();
+    let there = found.column(name)?;
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
         return Err(refusal!(DefaultClauseOnComputed(shown)));
     }
     apply_clause::set_default(rule.target.engine, rule.table_mut(found), name, value);
-    let forward = rule.set_default(found, &there.name, value);
-    let revert = rule.alter(found, revert_clause::default(rule.target.engine, &there), Algorithm::Instant);
-    let verb = if value.is_some() { "default" } else { "no default" };
-    let mut changed = found
-        .ddl(format!("{verb} {shown}"), Phase::Expand, forward, revert)
-        .why("A default counts for rows to come: no row is looked at.");
+    let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];
+    let name = format!("{} {shown}", if value.is_some() { "default" } else { "no default" });
+    let why = "A default counts for rows to come: no row is looked at.";
+    let mut changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
     if value.is_some() || there.nullable || there.default.is_none() {
         return Ok(on(found, vec![changed]));
     }
     // Clients that leave the column out would fail.
     changed.step.phase = Phase::Contract;
-    changed.step.requires = ClientRequirement::Understands;
-    let steps = vec![switch(Phase::SwitchWrites, format!("write {shown}")), changed];
-    Ok(on(found, steps)
+    let drafts = on(found, vec![fill::written(&shown), changed.requires_understanding()]);
+    Ok(drafts
         .instead_of(EXCLUSIVE.on(found))
         .with_hazard(hazard!(BreaksOmittingClients(shown)))
         .of_columns(&[&there.name]))

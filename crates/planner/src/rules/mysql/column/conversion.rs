@@ -3,10 +3,9 @@
 //! While a column or a table has two forms, every write of a running release is converted. So a conversion must keep every value that
 //! the old type can hold, and must give the same in every session.
 
-use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
+use crate::rules::mysql::column::{bytes_max, charset_of};
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::table::copy::collation;
-use crate::rules::mysql::{schema, text};
+use crate::rules::mysql::schema::collation;
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
 pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {
@@ -81,11 +80,10 @@ pub(crate) fn not_of(data_type: &str, column: &str) -> Option<String> {
 pub(crate) fn not_exactly(data_type: &str, column: &str) -> Option<String> {
     let (name, arguments, _) = types::parts(data_type);
     let brackets = if arguments.is_empty() { String::new() } else { format!("({arguments})") };
+    let rounded = |cast: &str| Some(format!("{column} <> CAST({column} AS {cast}{brackets})"));
     match name {
-        "decimal" | "datetime" | "time" => {
-            Some(format!("{column} <> CAST({column} AS {}{brackets})", name.to_uppercase()))
-        }
-        "timestamp" => Some(format!("{column} <> CAST({column} AS DATETIME{brackets})")),
+        "decimal" | "datetime" | "time" => rounded(&name.to_uppercase()),
+        "timestamp" => rounded("DATETIME"),
         "year" => Some(format!("{column} <> 0 AND {column} NOT BETWEEN 1901 AND 2155")),
         _ => not_of(data_type, column),
     }
@@ -93,9 +91,6 @@ pub(crate) fn not_exactly(data_type: &str, column: &str) -> Option<String> {
 
 /// True when every value of `from` is one of `to`, and can be told from all others there.
 fn keeps_every_value(from: &str, to: &str, bytes_per_character: u32) -> bool {
-    if from == to {
-        return true;
-    }
     let ((one, size, behind), (other, room, behind_there)) = (types::parts(from), types::parts(to));
     let numbers =
         |text: &str| text.split(',').filter_map(|number| number.trim().parse::<u64>().ok()).collect::<Vec<_>>();
@@ -108,16 +103,12 @@ fn keeps_every_value(from: &str, to: &str, bytes_per_character: u32) -> bool {
     // Before and behind the point.
     let digits = |name: &str, sizes: &[u64]| match (name, sizes) {
         ("decimal", [all, behind]) => Some((all - behind, *behind)),
-        ("tinyint", _) => Some((3, 0)),
-        ("smallint", _) => Some((5, 0)),
-        ("mediumint", _) => Some((8, 0)),
-        ("int", _) => Some((10, 0)),
-        ("bigint", _) => Some((20, 0)),
-        _ => None,
+        _ => types::integer(name).map(|(_, digits)| (digits, 0)),
     };
     let digits = digits(one, &sizes).zip(digits(other, &rooms));
     let keeps_sign = is_unsigned[0] || !is_unsigned[1];
     match (one, other) {
+        _ if from == to => true,
         (_, "decimal") => keeps_sign && digits.is_some_and(|(old, new)| old.0 <= new.0 && old.1 <= new.1),
         ("decimal", _) if types::is_integer(other) => {
             keeps_sign && digits.is_some_and(|(old, new)| old.1 == 0 && old.0 < new.0)
@@ -162,25 +153,12 @@ fn keeps_every_value(from: &str, to: &str, bytes_per_character: u32) -> bool {
 
 /// The characters of the longest value of an enum or a set: that of a set has all members, and a comma between any two.
 fn longest(name: &str, labels: &str) -> u64 {
-    let length = |label: &String| text::content(label).chars().count();
-    let lengths: Vec<usize> = types::enum_values(labels).iter().map(length).collect();
-    let longest = match name {
-        "set" => lengths.iter().sum::<usize>() + lengths.len().saturating_sub(1),
-        _ => lengths.into_iter().max().unwrap_or(0),
-    };
-    longest as u64
+    let lengths = types::enum_values(labels).into_iter().map(|label| text::content(&label).chars().count() as u64);
+    lengths.reduce(|one, other| if name == "set" { one + 1 + other } else { one.max(other) }).unwrap_or(0)
 }
 
 fn range(name: &str, is_unsigned: bool) -> Option<(i128, i128)> {
-    let bits = match name {
-        "tinyint" => 8,
-        "smallint" => 16,
-        "mediumint" => 24,
-        "int" => 32,
-        "bigint" => 64,
-        _ => return None,
-    };
-    let all = 1_i128 << bits;
+    let all = 1_i128 << types::integer(name)?.0;
     Some(if is_unsigned { (0, all - 1) } else { (-all / 2, all / 2 - 1) })
 }
 

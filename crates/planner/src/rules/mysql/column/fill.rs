@@ -1,9 +1,8 @@
 //! A column that every row is to have a value in: triggers fill what clients leave out, batches fill the rows that are there, clients
 //! write it themselves, then it becomes NOT NULL.
 
-use crate::rules::mysql::column::{self, New, types};
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{algorithm, sync};
+use crate::rules::mysql::sync;
 
 /// All steps, from the triggers to their end. The column is there, and may be NULL; `new` has it as it is to be. `expression` is over
 /// the columns of the same row; `revert` takes the values out again.
@@ -27,22 +26,24 @@ pub(crate) fn steps(
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);
-    let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(column)));
-    steps.extend([write, not_null(rule, found, new)?, triggers.stop()]);
+    steps.extend([written(&found.shown(column)), not_null(rule, found, new)?, triggers.stop()]);
     Ok(steps)
+}
+
+/// After this step every client writes the column.
+pub(crate) fn written(shown: &str) -> Draft {
+    switch(Phase::SwitchWrites, format!("write {shown}"))
 }
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.
 pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draft, Refused> {
-    let there = found.column(&new.name)?;
-    algorithm::refuse_copied_not_null(rule.target, &found.shown(&new.name), &there.data_type)?;
-    let definitions = [new.definition() + &new.place(), column::definition_of(there)];
-    let clauses = definitions.map(|definition| format!("MODIFY COLUMN {} {definition}", q(&new.name)));
-    let mut step = rule.rewrite(found, format!("not null {}", found.shown(&new.name)), Phase::Validate, clauses);
+    let (there, shown) = (found.column(&new.name)?, found.shown(&new.name));
+    rule.refuse_copied_not_null(&shown, &there.data_type)?;
+    let clauses = [new.moving(), New::exactly(there).modifying()];
+    let mut step = rule.rewrite(found, format!("not null {shown}"), Phase::Validate, clauses);
     step.step.can_follow_release = types::are_of_one_family(&there.data_type, &new.data_type);
-    Ok(step
-        .with_precondition(found.no_null(&new.name))
-        .why("The table is rewritten online; the server stops where it meets a NULL."))
+    step.require([found.no_null(&new.name)]);
+    Ok(step.why("The table is rewritten online; the server stops where it meets a NULL."))
 }
 
 /// Fills the rows that have NULL, in batches.
@@ -58,7 +59,6 @@ pub(crate) fn set(found: &Found, name: &str, value: &str, come: Option<&str>) ->
     let moving = found.table.columns.iter().filter(|column| Attributes::of(column).on_update.is_some());
     let mut kept: Vec<&str> = moving.map(|column| column.name.as_str()).collect();
     kept.extend(come.filter(|come| !kept.iter().any(|known| same(known, come))));
-    let kept = kept.into_iter().filter(|known| !same(known, name));
-    let kept = kept.map(|known| format!(", {0} = {0}", q(known))).collect::<String>();
-    format!("{} = {value}{kept}", q(name))
+    kept.retain(|known| !same(known, name));
+    format!("{} = {value}{}", q(name), joined(kept, "", |known| format!(", {0} = {0}", q(known))))
 }

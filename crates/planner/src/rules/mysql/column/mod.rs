@@ -6,32 +6,24 @@ pub(crate) mod change_type;
 pub(crate) mod conversion;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
+pub(crate) mod redefinition;
 pub(crate) mod rename_column;
 pub(crate) mod shadow;
 pub(crate) mod types;
 
 use crate::catalog::column::generated_clause;
 use crate::name::backquote as q;
-use crate::rules::mysql::index::key::{self, ForeignKey, Key, KeyKind};
-use crate::rules::mysql::text::{self, Kind, Reader};
+use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind, PRIMARY};
+use crate::rules::mysql::text;
 use crate::rules::prelude::*;
-use crate::rules::reader::Lexeme;
+use crate::tokens::{Reader, Token};
+use lockstep_sql::Kind;
 
 /// Where a column comes to stand.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Position {
     First,
     After(String),
-}
-
-impl Position {
-    /// With a space before it.
-    pub(crate) fn sql(&self) -> String {
-        match self {
-            Self::First => " FIRST".to_owned(),
-            Self::After(column) => format!(" AFTER {}", q(column)),
-        }
-    }
 }
 
 /// A column as a statement writes it.
@@ -63,85 +55,6 @@ pub(crate) struct New {
     pub(crate) is_binary: bool,
 }
 
-/// Reads a column: its name, its type, and the rest.
-pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<New> {
-    let name = reader.name()?;
-    let is_national = reader.word("national");
-    let written = reader.clone().name()?.to_lowercase();
-    let mut new =
-        New { name, data_type: types::read(engine, reader)?, is_json: written == "json", ..New::default() };
-    if written == "serial" {
-        (new.not_null, new.auto_increment, new.unique) = (true, true, true);
-    }
-    if is_national || ["nchar", "nvarchar"].contains(&written.as_str()) {
-        new.charset = Some("utf8mb3".to_owned());
-    }
-    while !reader.is_empty() {
-        attribute(reader, &mut new)?;
-    }
-    new.not_null |= new.primary;
-    Some(new)
-}
-
-fn attribute(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
-    if reader.words(&["not", "null"]) {
-        new.not_null = true;
-    } else if reader.word("null") {
-        new.not_null = false;
-    } else if reader.word("default") {
-        new.default = Some(value(reader)?).filter(|value| !value.eq_ignore_ascii_case("null"));
-    } else if reader.words(&["on", "update"]) {
-        new.on_update = Some(value(reader)?);
-    } else if reader.word("auto_increment") {
-        new.auto_increment = true;
-    } else if reader.word("unique") {
-        reader.word("key");
-        new.unique = true;
-    } else if reader.words(&["primary", "key"]) || reader.words(&["key"]) || reader.word("primary") {
-        new.primary = true;
-    } else if reader.word("comment") {
-        new.comment = Some(reader.literal()?);
-    } else if reader.words(&["character", "set"]) || reader.words(&["charset"]) {
-        new.charset = Some(charset_name(reader)?);
-    } else if reader.word("collate") {
-        new.collation = Some(charset_name(reader)?);
-    } else if reader.words(&["generated", "always", "as"]) || reader.word("as") {
-        let expression = reader.group()?.text().to_owned();
-        let stored = reader.word("stored") || reader.word("persistent");
-        reader.word("virtual");
-        new.generated = Some((expression, stored));
-    } else {
-        rarer(reader, new)?;
-    }
-    Some(())
-}
-
-fn rarer(reader: &mut Reader<'_>, new: &mut New) -> Option<()> {
-    if reader.word("constraint") && !reader.is_word("check") {
-        reader.name()?;
-    }
-    if reader.word("check") {
-        new.check = Some(reader.group()?.text().to_owned());
-    } else if reader.is_word("references") {
-        new.references = Some(key::references(reader, None, vec![new.name.clone()])?);
-    } else if reader.word("invisible") {
-        new.invisible = true;
-    } else if reader.word("srid") {
-        new.srid = Some(value(reader)?);
-    } else if reader.word("first") {
-        new.position = Some(Position::First);
-    } else if reader.word("after") {
-        new.position = Some(Position::After(reader.name()?));
-    } else if reader.word("column_format") || reader.word("storage") {
-        reader.name()?;
-    } else if reader.word("binary") {
-        new.is_binary = true;
-    } else if !reader.word("visible") {
-        return None;
-    }
-    Some(())
-}
-
 /// The name of a character set or collation, in lower case.
 pub(crate) fn charset_name(reader: &mut Reader<'_>) -> Option<String> {
     reader.symbol("=");
@@ -154,26 +67,73 @@ pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
     let mut all = *reader;
     let _ = reader.symbol("-") || reader.symbol("+");
     let first = reader.rest.first()?;
-    if !reader.is_symbol("(") {
-        reader.skip();
-    }
+    reader.take_if(|token| !token.is_symbol("("));
     // b'0', _utf8'x'
-    let is_prefix = reader.rest.first().is_some_and(|next| next.kind == Kind::Text && next.start == first.end);
-    if first.kind == Kind::Word && is_prefix {
-        reader.skip();
-    } else if reader.is_symbol("(") && (first.kind == Kind::Word || first.is_symbol("(")) {
+    let is_prefixed = |next: &Token| first.kind == Kind::Word && next.kind == Kind::Text && next.gap.is_empty();
+    if reader.take_if(is_prefixed).is_none() && reader.is_symbol("(") {
         reader.group()?;
     }
-    Some(all.take(all.rest.len() - reader.rest.len()).take_text())
+    Some(all.take(all.rest.len() - reader.rest.len()).text())
 }
 
 impl New {
+    /// Reads a column: its name, its type, and the rest.
+    pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<Self> {
+        let (name, is_national) = (reader.name()?, reader.word("national"));
+        let written = reader.clone().name()?.to_lowercase();
+        let mut new = Self { name, data_type: types::read(engine, reader)?, ..Self::default() };
+        match written.as_str() {
+            "json" => new.is_json = true,
+            "serial" => (new.not_null, new.auto_increment, new.unique) = (true, true, true),
+            "nchar" | "nvarchar" => new.charset = Some("utf8mb3".to_owned()),
+            _ if is_national => new.charset = Some("utf8mb3".to_owned()),
+            _ => {}
+        }
+        while !reader.is_empty() {
+            new.read_attribute(reader)?;
+        }
+        new.not_null |= new.primary;
+        Some(new)
+    }
+
+    fn read_attribute(&mut self, reader: &mut Reader<'_>) -> Option<()> {
+        match text::keyword(reader)?.as_str() {
+            "not" if reader.word("null") => self.not_null = true,
+            "null" => self.not_null = false,
+            "default" => self.default = Some(value(reader)?).filter(|value| !value.eq_ignore_ascii_case("null")),
+            "on" if reader.word("update") => self.on_update = Some(value(reader)?),
+            "auto_increment" => self.auto_increment = true,
+            "unique" if reader.word("key") => self.unique = true,
+            "unique" => self.unique = true,
+            "primary" | "key" => self.primary = true,
+            "comment" => self.comment = Some(reader.literal()?),
+            "character" if reader.word("set") => self.charset = Some(charset_name(reader)?),
+            "charset" => self.charset = Some(charset_name(reader)?),
+            "collate" => self.collation = Some(charset_name(reader)?),
+            "binary" => self.is_binary = true,
+            "generated" if reader.word("always") && reader.is_word("as") => {}
+            "as" => {
+                let (expression, kept) = (reader.group()?, reader.one_of(&["stored", "persistent", "virtual"]));
+                self.generated = Some((expression.text(), kept.is_some_and(|kept| kept != "virtual")));
+            }
+            // The name of a check or a reference is not kept.
+            "constraint" => _ = reader.take(reader.find(&["check", "references"]).filter(|at| *at <= 1)?),
+            "check" => self.check = Some(reader.group()?.text()),
+            "references" => self.references = Some(ForeignKey::read_target(reader, vec![self.name.clone()])?),
+            word @ ("invisible" | "visible") => self.invisible = word == "invisible",
+            "srid" => self.srid = Some(value(reader)?),
+            "first" => self.position = Some(Position::First),
+            "after" => self.position = Some(Position::After(reader.name()?)),
+            "column_format" | "storage" => _ = reader.name()?,
+            _ => return None,
+        }
+        Some(())
+    }
+
     /// A column of the catalog as a statement writes it. Its comment is not known.
     pub(crate) fn of(column: &Column) -> Self {
         let (attributes, is_json) = (Attributes::of(column), is_json(column));
-        let inner = |check: &str| {
-            check.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(check).to_owned()
-        };
+        let inner = |check: &str| Reader::new(&text::tokens(check)).group().map_or(check.to_owned(), Reader::text);
         Self {
             is_json,
             name: column.name.clone(),
@@ -191,8 +151,14 @@ impl New {
         }
     }
 
+    /// The same with the default as the server printed it, and no NOT NULL where it is computed: for a statement that restores it.
+    pub(crate) fn exactly(column: &Column) -> Self {
+        let not_null = !column.nullable && column.generated.is_none();
+        Self { not_null, default: column.default.clone(), ..Self::of(column) }
+    }
+
     /// What stands behind the column's name in a statement. Keys and references are statements of their own.
-    pub(crate) fn definition(&self) -> String {
+    fn definition(&self) -> String {
         let null = if self.not_null { Some("NOT NULL") } else { self.generated.is_none().then_some("NULL") };
         let parts = [
             Some(if self.is_json { "json".to_owned() } else { self.data_type.clone() }),
@@ -213,8 +179,12 @@ impl New {
     }
 
     /// What follows the definition: the column's position.
-    pub(crate) fn place(&self) -> String {
-        self.position.as_ref().map(Position::sql).unwrap_or_default()
+    fn place(&self) -> String {
+        match &self.position {
+            Some(Position::First) => " FIRST".to_owned(),
+            Some(Position::After(column)) => format!(" AFTER {}", q(column)),
+            None => String::new(),
+        }
     }
 
     /// The clause that adds it.
@@ -227,10 +197,21 @@ impl New {
         format!("MODIFY COLUMN {} {}", q(&self.name), self.definition())
     }
 
+    /// The same, with its position.
+    pub(crate) fn moving(&self) -> String {
+        self.modifying() + &self.place()
+    }
+
+    /// The clause that gives the column `from` this name, definition and position.
+    pub(crate) fn changing(&self, from: &str) -> String {
+        format!("CHANGE COLUMN {} {} {}{}", q(from), q(&self.name), self.definition(), self.place())
+    }
+
     /// The keys that its definition asks for.
     pub(crate) fn keys(&self) -> impl Iterator<Item = Key> {
-        let kinds = [self.primary.then_some(KeyKind::Primary), self.unique.then_some(KeyKind::Unique)];
-        kinds.into_iter().flatten().map(|kind| Key::single(kind, &self.name))
+        let on_it = |kind, name| Key::on(kind, name, std::slice::from_ref(&self.name));
+        let primary = self.primary.then(|| on_it(KeyKind::Primary, PRIMARY));
+        primary.into_iter().chain(self.unique.then(|| on_it(KeyKind::Unique, "")))
     }
 
     /// Without keys and references, which are steps of their own.
@@ -267,13 +248,11 @@ impl New {
 
     /// The collation that is written, or that of the character set that is.
     fn chosen_collation(&self, engine: Engine, table_collation: Option<&str>) -> Option<String> {
-        if !types::is_text(&self.data_type) {
-            return None;
-        }
         let charset = self.charset.as_deref();
         let binary = || format!("{}_bin", charset_of(charset.or(table_collation).unwrap_or("utf8mb4")));
         let written = self.collation.clone().or_else(|| self.is_binary.then(binary));
-        written.or_else(|| charset.map(|name| default_collation(engine, name)))
+        let chosen = written.or_else(|| charset.map(|name| default_collation(engine, name)));
+        chosen.filter(|_| types::is_text(&self.data_type))
     }
 }
 
@@ -294,6 +273,11 @@ pub(crate) fn charset_of(collation: &str) -> &str {
     if charset == "utf8" { "utf8mb3" } else { charset }
 }
 
+/// A collation and its character set, as a statement writes them.
+pub(crate) fn with_charset(collation: &str) -> String {
+    format!("CHARACTER SET {} COLLATE {collation}", charset_of(collation))
+}
+
 /// Bytes of a character, at most.
 pub(crate) fn bytes_max(charset: &str) -> u32 {
     match charset {
@@ -304,18 +288,19 @@ pub(crate) fn bytes_max(charset: &str) -> u32 {
     }
 }
 
-/// True where `SELECT *` and an INSERT without a list of columns can do without a column. Versions are known to a tenth, and MySQL has this since 8.0.23.
-pub(crate) fn can_be_invisible(target: Target) -> bool {
-    target.engine == Engine::Mariadb || target.version > 800
-}
-
 /// The clause that gives a column its default. MySQL takes the present time in a column's definition only; in brackets it would be another
 /// default.
 pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
     if engine == Engine::Mysql && types::is_now(default) {
         return New { default: Some(default.to_owned()), ..new.clone() }.modifying();
     }
-    format!("ALTER COLUMN {} SET DEFAULT {}", q(&new.name), in_brackets(default))
+    defaulting(&new.name, Some(&in_brackets(default)))
+}
+
+/// The clause that sets a default as it is written, or drops it.
+pub(crate) fn defaulting(column: &str, default: Option<&str>) -> String {
+    let change = default.map_or("DROP DEFAULT".to_owned(), |default| format!("SET DEFAULT {default}"));
+    format!("ALTER COLUMN {} {change}", q(column))
 }
 
 /// True for what MariaDB makes of `json`. Said in other words it is another type to the server.
@@ -325,27 +310,12 @@ pub(crate) fn is_json(column: &Column) -> bool {
         && Attributes::of(column).check.is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
 }
 
-/// What stands behind the column's name in a statement that makes it again. Its comment is not known.
-pub(crate) fn definition_of(column: &Column) -> String {
-    let not_null = !column.nullable && column.generated.is_none();
-    New { not_null, default: column.default.clone(), ..New::of(column) }.definition()
-}
-
-/// The clause that gives a column the definition that it has in the catalog.
-pub(crate) fn modify(column: &Column) -> String {
-    format!("MODIFY COLUMN {} {}", q(&column.name), definition_of(column))
-}
-
 /// The present time as MySQL prints it.
 pub(crate) const MYSQL_NOW: &str = "CURRENT_TIMESTAMP";
 
-/// As MariaDB does.
-pub(crate) const MARIADB_NOW: &str = "current_timestamp(";
-
 /// An expression stands in brackets; a literal need not, and the present time must not.
 pub(crate) fn in_brackets(default: &str) -> String {
-    let is_expression = default.contains('(')
-        && !default.starts_with(['\'', '('])
-        && ![MYSQL_NOW, MARIADB_NOW].iter().any(|now| default.starts_with(now));
+    let is_now = default.starts_with(MYSQL_NOW) || default.starts_with("current_timestamp(");
+    let is_expression = default.contains('(') && !default.starts_with(['\'', '(']) && !is_now;
     if is_expression { format!("({default})") } else { default.to_owned() }
 }

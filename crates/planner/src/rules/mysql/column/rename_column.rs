@@ -1,341 +1,282 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
-use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::column::shadow::{self, Shadow};
-use crate::rules::mysql::column::{self, New, Position, types};
-use crate::rules::mysql::dialect::refuse_taken;
+use crate::rules::mysql::column::redefinition::Redefinition;
+use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
+use crate::rules::mysql::dialect::bare;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::with_columns;
-use crate::rules::mysql::{apply_clause, schema, sync};
+use crate::rules::mysql::sync;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
-    let there = found.column(from)?.clone();
+    let there = found.column(from)?;
     if same(from, to) {
-        let clause = |from: &str, to: &str| rule.rename(found, "COLUMN", from, to);
-        let name = format!("rename {}", found.shown(from));
-        let step = found
-            .ddl(&name, Phase::Expand, clause(&there.name, to), clause(to, &there.name))
-            .why("Names of columns have no case: no client can tell.");
+        let [forward, revert] = rule.rename(found, "COLUMN", &there.name, to);
+        let step = found.ddl(format!("rename {}", found.shown(from)), Phase::Expand, forward, revert);
         schema::rename_column(rule.table_mut(found), from, to);
-        return Ok(on(found, vec![step]));
+        return Ok(on(found, vec![step.why("Names of columns have no case: no client can tell.")]));
     }
-    refuse_taken(found, to)?;
+    found.refuse_taken(to)?;
+    let mut new = New { name: to.to_owned(), ..New::of(there) };
     // The column's own check names it.
-    let old = New::of(&there);
-    let check = old.check.as_deref().map(|check| with_columns(check, "", |name| same(name, from).then(|| q(to))));
-    let new = New { name: to.to_owned(), check, ..old };
-    beside(rule, found, &there, &new, &q(&there.name), &q(to))
+    new.check = new.check.map(|check| text::with_column(&check, from, &q(to)));
+    beside(rule, found, there, &new, [q(&there.name), q(to)])
 }
 
-/// The second column `new` (as it is to be in the end), the switches, and the end of the first. `using` gives `new` and `back` gives
-/// the old form, over the columns of the row.
-pub(crate) fn beside(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    there: &Column,
-    new: &New,
-    using: &str,
-    back: &str,
-) -> Planned {
-    shadow::check(rule, found, there)?;
-    refuse_unseen(found, [using, back])?;
-    refuse_default_of_moment(found, there, new)?;
-    for column in [&New::of(there), new].into_iter().filter(|column| column.not_null) {
-        algorithm::refuse_copied_not_null(rule.target, &found.shown(&column.name), &column.data_type)?;
+/// A directive says what the new form is called, and how values go to and fro.
+pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, how: [&str; 3]) -> Planned {
+    let [called, using, back] = how;
+    let new = New { name: bare(called).to_owned(), ..new.clone() };
+    if same(&new.name, &there.name) {
+        return Err(Refused::SameNameForBothForms);
     }
+    found.refuse_taken(&new.name)?;
+    let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
+    let hazard = hazard!(KeepsNewName(found.shown(&new.name)));
+    Ok(drafts.instead_of(COPY.rewriting(found, found.rows)).with_hazard(hazard))
+}
+
+/// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the
+/// old one, over the columns of the row.
+pub(crate) fn beside(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, how: [String; 2]) -> Planned {
     let position = new.position.clone().or_else(|| Some(Position::After(there.name.clone())));
-    let new = &New { position, ..new.clone() };
-    let both = Both::of(found, there, new);
-    let carried = shadow::carried(found, &there.name, &new.name, |name| shadow::own(found, name))?;
-    let kept = shadow::carried(found, &there.name, &there.name, str::to_owned)?;
-    let is_plain = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
-    let triggers = triggers(rule.target.engine, found, there, new, &both, [using, back], is_plain);
-    let shadow = |new: &New, using: &str, carried| Shadow {
-        found,
-        shown: found.shown(&new.name),
-        new: New { default: None, ..new.clone() },
-        using: using.to_owned(),
-        // Not those without a value only: before the triggers are there, a client gives the column its default.
-        only_where: match is_plain {
-            true => format!("NOT {}", equal(&q(&new.name), using, &there.data_type)),
-            false => format!("NOT ({} <=> {using})", q(&new.name)),
-        },
-        default: new.default.clone(),
-        triggers: &triggers,
-        carried,
-        moving: None,
-    };
-    let (come, mut go) = (shadow(&both.new, using, &carried), shadow(&both.old, back, &kept));
-    go.moving = new.on_update.is_some().then(|| new.name.clone());
-    let shown_new = found.shown(&new.name);
-    let differs = format!("NOT ({} <=> {using})", q(&new.name));
-    let same_values = format!("every row has the same in {} and {}", new.name, there.name);
-    let mut built = shadow::build(rule, &come)?;
-    built.add.require(same_default(found, there, &both, using)?);
-    if types::is_timestamp(&there.data_type) != types::is_timestamp(&new.data_type) {
-        // In the hour that comes twice a year, two moments have one text.
-        let offset = |moment: &str| {
-            format!("TIMESTAMPDIFF(SECOND, {moment}, CONVERT_TZ({moment}, @@GLOBAL.time_zone, '+00:00'))")
-        };
-        let (winter, summer) = (offset("'2024-01-15 12:00:00'"), offset("'2024-07-15 12:00:00'"));
-        let query = format!("SELECT @@GLOBAL.time_zone AS time_zone FROM DUAL WHERE NOT ({winter} <=> {summer})");
-        built.add.require([assertion("the server's time zone has the same offset all year", query)]);
-    }
-    let compare = shadow_column::compare(&shown_new, found.no_row(same_values, differs)).goes_through(found.rows);
-    let mut steps = built.introduce(compare, &shown_new);
-    steps.extend(settled(rule, found, there, new, &both));
-    let renamed = shadow::renamed(rule, found, &carried, &kept);
-    steps.extend(retirement(rule, go, &both.old, is_plain, renamed)?);
-    let (engine, position) = (rule.target.engine, None);
-    schema::change_column(rule.table_mut(found), engine, &there.name, &New { position, ..new.clone() });
-    Ok(removal::of_name(found, found.shown(&there.name), steps)
-        .with_hazard(hazard!(TwoFormsBreakInsert(shown_new)))
-        .with_hazards(untold(found, there, new, &both))
-        .of_columns(&[&there.name, &new.name]))
-}
-
-/// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
-fn retirement(
-    rule: &Rule<'_>,
-    mut go: Shadow<'_>,
-    old: &New,
-    is_copy: bool,
-    last: Option<Draft>,
-) -> Result<Vec<Draft>, Refused> {
-    if old.invisible || !column::can_be_invisible(rule.target) {
-        let mut retired = shadow::build(rule, &go)?.retire();
-        retired.drop =
-            retired.drop.why("It cannot be hidden first: a rollback has to fill it again from the new column.");
-        return Ok(retired.steps(last).collect());
-    }
-    let [hide, show] = [true, false].map(|invisible| {
-        rule.alter(go.found, New { invisible, ..old.clone() }.modifying(), algorithm::catalog_only(rule.target))
-    });
-    let hide = removal::hiding(go.found, &go.shown, hide, show)
-        .why("SELECT * no longer shows it. Statements that name it work until it is dropped.");
-    go.new.invisible = true;
-    let retired = shadow::build(rule, &go)?.retire();
-    let retired = if is_copy { retired.of_hidden_copy() } else { retired };
-    Ok(std::iter::once(hide).chain(retired.steps(last).map(Draft::housekeeping)).collect())
-}
-
-/// What a foreign key writes by itself, triggers do not see: nothing may follow from it.
-fn refuse_unseen(found: &Found, expressions: [&str; 2]) -> Result<(), Refused> {
-    for (name, key) in schema::foreign_keys(&found.table) {
-        let is_used = |column: &&String| expressions.iter().any(|text| mentions(text, column));
-        if let Some(column) = key.columns.iter().find(is_used).filter(|_| key.updates_rows()) {
-            return Err(refusal!(DirectiveUsesCascade(name, found.shown(column))));
-        }
-    }
-    Ok(())
-}
-
-/// What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
-fn refuse_default_of_moment(found: &Found, there: &Column, new: &New) -> Result<(), Refused> {
-    let is_text = |default: &String| types::is_stable(Some(default)) && !types::is_now(default);
-    let is_moment = types::is_timestamp(&new.data_type);
-    if !is_moment || new.not_null || !there.nullable || !new.default.as_ref().is_some_and(is_text) {
-        return Ok(());
-    }
-    let (table, column) = (found.sql(), q(&there.name));
-    Err(refusal!(TimestampDefault(found.shown(&there.name), table, column)))
+    let drafts = Both::of(Redefinition::of(rule, found, there, &New { position, ..new.clone() }), how).plan()?;
+    let engine = rule.target.engine;
+    schema::change_column(rule.table_mut(found), engine, &there.name, &New { position: None, ..new.clone() });
+    Ok(drafts)
 }
 
 /// Two names of one value have one default: whoever writes the default of the one would be taken for somebody who left it out.
-pub(crate) fn refuse_other_default(
-    target: Target,
-    found: &Found,
-    there: &Column,
-    new: &New,
-) -> Result<(), Refused> {
-    let made = apply_clause::in_place(target, found, there, new);
-    let plain = |default: &Option<String>| {
-        let text = default.as_deref().unwrap_or_default().to_lowercase();
-        text.replace(['(', ')', ' '], "")
-    };
-    if plain(&made.default) == plain(&there.default) {
+pub(crate) fn refuse_other_default(change: &Redefinition<'_>) -> Result<(), Refused> {
+    let Redefinition { found, there, new, made, shown, .. } = change;
+    let plain = |default: Option<&str>| default.unwrap_or_default().to_lowercase().replace(['(', ')', ' '], "");
+    if plain(made.default.as_deref()) == plain(there.default.as_deref()) {
         return Ok(());
     }
-    let (table, column) = (found.sql(), q(&there.name));
-    let default = new.default.as_ref().map_or("DROP DEFAULT".to_owned(), |value| format!("SET DEFAULT {value}"));
-    Err(refusal!(RenameWithNewDefault(found.shown(&there.name), table, column, default)))
+    let clause = column::defaulting(&there.name, new.default.as_deref());
+    Err(refusal!(RenameWithNewDefault(shown, found.sql(), clause)))
 }
 
-/// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
-fn same_default(found: &Found, there: &Column, both: &Both, using: &str) -> Result<Option<Assertion>, Refused> {
-    let Some(new) = both.new.default.as_ref().filter(|_| using != q(&there.name)) else { return Ok(None) };
-    let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
-    if let Some(other) = found.table.columns.iter().find(is_other) {
-        return Err(refusal!(DefaultOfSeveralColumns(found.shown(&both.new.name), other.name)));
-    }
-    let old = there.default.clone().unwrap_or_else(|| "NULL".to_owned());
-    let using = with_columns(using, "", |name| same(name, &there.name).then(|| old.clone()));
-    let name = format!("the default of {} is what the directive makes of that of {}", both.new.name, there.name);
-    Ok(Some(assertion(name, format!("SELECT {new} AS new_default FROM DUAL WHERE NOT ({using} <=> {new})"))))
+/// The two columns while both are there.
+struct Both<'a> {
+    change: Redefinition<'a>,
+    /// The new one: it may be NULL. A default it has only where it tells a value that was left out from NULL.
+    coming: New,
+    /// The old one: it may be NULL too, so that it can be left out in the end.
+    going: New,
+    /// What gives the new one.
+    using: String,
+    /// What gives the old one.
+    back: String,
+    /// True: they differ in nothing that matters to their values.
+    is_copy: bool,
 }
 
-/// What the triggers cannot tell apart while both columns are there.
-fn untold(found: &Found, there: &Column, new: &New, both: &Both) -> Vec<Hazard> {
-    let (old, new_shown) = (found.shown(&there.name), found.shown(&new.name));
-    let mut hazards = vec![hazard!(InsertOfBothNames(there.name, new.name))];
-    hazards.extend(shadow::implicit_defaults(found));
-    hazards.extend((!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName(old))));
-    hazards.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
-    if there.nullable && there.default.is_some() && both.new.default.is_none() {
-        hazards.push(hazard!(ExplicitNullLost(old, new_shown)));
-    }
-    if new.comment.is_none() {
-        hazards.push(hazard!(CommentLost(old, q(&there.name), q(&new.name))));
-    }
-    if Attributes::of(there).on_update.is_some() {
-        hazards.push(hazard!(TimestampMoves(old, new_shown)));
-    }
-    hazards
-}
-
-/// The two columns as they are while both are there.
-struct Both {
-    /// May be NULL. A default it has only where it tells a value that was left out from NULL.
-    new: New,
-    /// As `there`, and may be NULL too, so that it can be left out in the end.
-    old: New,
-}
-
-impl Both {
-    fn of(found: &Found, there: &Column, new: &New) -> Self {
-        let is_stable = types::is_stable(new.default.as_deref());
-        let old = New::of(there);
-        let is_moved = new.position != Some(Position::After(there.name.clone()));
-        let original = schema::position(&found.table, &there.name);
-        let new = New {
-            not_null: false,
-            default: new.default.clone().filter(|_| is_stable && !new.not_null && there.nullable),
-            on_update: None,
-            unique: false,
-            primary: false,
-            ..new.clone()
+impl<'a> Both<'a> {
+    fn of(change: Redefinition<'a>, [using, back]: [String; 2]) -> Self {
+        let Redefinition { found, there, new, .. } = change;
+        let loose = |column: New, keeps_default: bool| {
+            let default = column.default.filter(|default| keeps_default && types::is_stable(Some(default)));
+            New { not_null: false, default, on_update: None, ..column }
         };
-        let old = New {
-            not_null: false,
-            default: old.default.clone().filter(|_| types::is_stable(old.default.as_deref())),
-            on_update: None,
-            position: Some(if is_moved { original } else { Position::After(new.name.clone()) }),
-            ..old
+        let position = match new.position == Some(Position::After(there.name.clone())) {
+            true => Position::After(new.name.clone()),
+            false => schema::position(&found.table, &there.name),
         };
-        Self { new, old }
+        let coming = loose(new.clone(), !new.not_null && there.nullable);
+        let going = loose(New { position: Some(position), ..New::of(there) }, true);
+        let is_copy = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
+        Self { change, coming, going, using, back, is_copy }
     }
-}
 
-/// What can stand on one of the two only, or can be so only when clients are off the old one: NOT NULL, defaults that are another for
-/// every row, what the server writes by itself.
-fn settled(rule: &Rule<'_>, found: &Found, there: &Column, new: &New, both: &Both) -> Option<Draft> {
-    let clause = |new: &New, old: &New| format!("{}, {}", new.modifying(), old.modifying());
-    let clauses = [clause(new, &both.old), clause(&both.new, &New::of(there))];
-    if clauses[0] == clauses[1] {
-        return None;
-    }
-    let is_catalog_only = !new.not_null && there.nullable;
-    let algorithm = if is_catalog_only { algorithm::catalog_only(rule.target) } else { Algorithm::Inplace };
-    let why = "No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.";
-    let name = format!("settle {}", found.shown(&new.name));
-    let draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
-    let mut draft = draft.goes_through(found.rows.filter(|_| !is_catalog_only)).role(Role::Hiding).why(why);
-    draft.require(new.not_null.then(|| found.no_null(&new.name)));
-    // No trigger can tell a volatile default from a value that a client gave.
-    let is_stable = types::is_stable(new.default.as_deref());
-    (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only && is_stable, !is_stable);
-    Some(draft)
-}
-
-/// Whichever form a client writes, the other follows.
-fn triggers(
-    engine: Engine,
-    found: &Found,
-    there: &Column,
-    last: &New,
-    both: &Both,
-    [using, back]: [&str; 2],
-    is_plain: bool,
-) -> sync::Triggers {
-    let mut with = found.clone();
-    with.table.columns.push(Column { name: both.new.name.clone(), ..there.clone() });
-    let (old, new) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&both.new.name)));
-    let (using, back) = (sync::over_new(&with, using), sync::over_new(&with, back));
-    let Initial { mut declaration, mut is_left_out } = Initial::of(&found.table, &both.new, "lockstep_default");
-    if last.default != both.new.default && types::is_stable(last.default.as_deref()) {
-        // The new column gets its default while clients can still name the old one.
-        let [of_new, of_old] = [(last, "lockstep_new"), (&both.old, "lockstep_old")]
-            .map(|(column, variable)| Initial::of(&found.table, column, variable));
-        declaration = format!("{declaration}{}{}", of_new.declaration, of_old.declaration);
-        is_left_out = format!(
-            "{is_left_out} OR ({} AND {old} IS NOT NULL AND NOT ({}))",
-            of_new.is_left_out, of_old.is_left_out
-        );
-    }
-    let agree = equal(&new, &using, &both.new.data_type);
-    let can_shift = sync::can_shift(engine, &there.data_type, &both.new.data_type);
-    let (set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
-    let on_insert = format!(
-        "BEGIN {declaration}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
-    );
-    let (old_before, new_before) = (format!("OLD.{}", q(&there.name)), format!("OLD.{}", q(&both.new.name)));
-    let is_kept = |now: &str, before: &str, data_type| match can_shift {
-        true => equal(&sync::moment(now), &sync::moment(before), data_type),
-        false => equal(now, before, data_type),
-    };
-    let new_is_kept = is_kept(&new, &new_before, &both.new.data_type);
-    let old_is_kept = is_kept(&old, &old_before, &there.data_type);
-    // Rows that a backfill has not reached, and does not find again when their key changes; it goes either way. With a default, one that
-    // is without a value may be so on purpose.
-    let has_default = both.new.default.is_some() || both.old.default.is_some();
-    let unfilled = if is_plain && !has_default {
-        format!(
-            " ELSEIF {new} IS NULL AND {old} IS NOT NULL THEN {set_new}; \
-             ELSEIF {old} IS NULL AND {new} IS NOT NULL THEN {set_old};"
-        )
-    } else {
-        String::new()
-    };
-    // A batch may have written the same local time, but another moment: then the column that it has read is right.
-    let [after_new, after_old] = match can_shift {
-        true => [[&set_new, &set_old], [&set_old, &set_new]]
-            .map(|[again, other]| format!("IF {agree} THEN {again}; ELSE {other}; END IF")),
-        false => [format!("IF NOT {agree} THEN {set_old}; END IF"), set_new],
-    };
-    let on_update = format!(
-        "BEGIN IF NOT {new_is_kept} THEN {after_new}; ELSEIF NOT {old_is_kept} THEN {after_old};{unfilled} END IF; END"
-    );
-    sync::triggers(found, "sync", &there.name, &on_update, &on_insert)
-}
-
-/// What a trigger finds in a column that was left out. `0.1` is no value of a `float`, and 'é' has other bytes in other characters: only
-/// a variable of the column's own type holds just what the column gets.
-struct Initial {
-    /// A condition on the row NEW.
-    is_left_out: String,
-    declaration: String,
-}
-
-impl Initial {
-    fn of(table: &Table, column: &New, variable: &str) -> Self {
-        let (written, data_type) = (format!("NEW.{}", q(&column.name)), &column.data_type);
-        let Some(default) = &column.default else {
-            // A column that is NOT NULL and was left out reads as NULL here, too.
-            return Self { is_left_out: format!("{written} IS NULL"), declaration: String::new() };
+    fn plan(&self) -> Planned {
+        let Redefinition { rule, found, there, new, ref shown, .. } = self.change;
+        self.refuse()?;
+        let (keys, triggers) = (Keys::of(found, &there.name, &new.name)?, self.triggers());
+        let shadow = |new: &New, using, keys, moving| Shadow {
+            shown: found.shown(&new.name),
+            new: new.clone(),
+            using,
+            // Not those without a value only: before the triggers are there, a client gives the column its default.
+            only_where: match self.is_copy {
+                true => format!("NOT {}", equal(&q(&new.name), using, &new.data_type)),
+                false => format!("NOT ({} <=> {using})", q(&new.name)),
+            },
+            triggers: &triggers,
+            keys,
+            moving,
         };
-        let (name, digits, _) = types::parts(data_type);
-        if types::is_now(default) && ["datetime", "timestamp"].contains(&name) {
-            // The server gives it as many digits as the column has.
-            let is_left_out = equal(&written, &format!("current_timestamp({digits})"), data_type);
-            return Self { is_left_out, declaration: String::new() };
+        let mut built = shadow(&self.coming, &self.using, keys.twins(found), None).build(rule, found)?;
+        built.add.require(self.same_default()?.into_iter().chain(self.fixed_offset()));
+        let shown_new = found.shown(&new.name);
+        let name = format!("every row has the same in {} and {}", new.name, there.name);
+        let are_equal = found.no_row(name, format!("NOT ({} <=> {})", q(&new.name), self.using));
+        let compare = shadow_column::compare(&shown_new, are_equal).goes_through(found.rows);
+        let mut steps = built.introduce(compare, &shown_new);
+        steps.extend(self.settled());
+        let moving = new.on_update.is_some().then_some(new.name.as_str());
+        let go = shadow(&self.going, &self.back, Keys::of(found, &there.name, &there.name)?, moving);
+        steps.extend(self.retirement(go, keys.named(rule, found))?);
+        Ok(removal::of_name(found, shown, steps)
+            .with_hazards(self.hazards())
+            .of_columns(&[&there.name, &new.name]))
+    }
+
+    fn refuse(&self) -> Result<(), Refused> {
+        let Redefinition { rule, found, there, new, shown, .. } = &self.change;
+        shadow::check(&self.change)?;
+        // What a foreign key writes by itself, triggers do not see: nothing may follow from it.
+        let is_used = |column: &&String| mentions(&self.using, column) || mentions(&self.back, column);
+        for key in schema::foreign_keys(&found.table).filter(ForeignKey::updates_rows) {
+            if let Some(column) = key.columns.iter().find(is_used) {
+                return Err(refusal!(DirectiveUsesCascade(key.name, found.shown(column))));
+            }
         }
-        let collation = column.in_catalog(Engine::Mariadb, Options::of(table).collation);
-        let collation = Attributes::of(&collation).collation.or_else(|| Options::of(table).collation);
-        let charset = collation.filter(|_| types::is_text(data_type)).map(column::charset_of);
-        let charset = charset.map(|charset| format!(" CHARACTER SET {charset}")).unwrap_or_default();
-        let declaration = format!("DECLARE {variable} {data_type}{charset} DEFAULT {default}; ");
-        Self { is_left_out: equal(&written, variable, data_type), declaration }
+        // What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
+        let has_text = self.coming.default.as_ref().is_some_and(|default| !types::is_now(default));
+        if has_text && types::is_timestamp(&new.data_type) {
+            return Err(refusal!(TimestampDefault(shown, found.sql(), q(&there.name))));
+        }
+        let old = New::of(there);
+        let mut not_null = [&old, new].into_iter().filter(|column| column.not_null);
+        not_null.try_for_each(|column| rule.refuse_copied_not_null(&found.shown(&column.name), &column.data_type))
     }
+
+    /// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
+    fn retirement(&self, mut go: Shadow<'_>, last: Option<Draft>) -> Result<Vec<Draft>, Refused> {
+        let Redefinition { rule, found, shown, .. } = &self.change;
+        if go.new.invisible || !rule.can_hide_columns() {
+            let mut retired = go.build(rule, found)?.retire();
+            let why = "It cannot be hidden first: a rollback has to fill it again from the new column.";
+            retired.drop = retired.drop.why(why);
+            return Ok(retired.steps(last).collect());
+        }
+        go.new.invisible = true;
+        let [hide, show] =
+            [&go.new, &self.going].map(|old| rule.alter(found, old.modifying(), rule.catalog_only()));
+        let hide = removal::hiding(found, shown, hide, show)
+            .why("SELECT * no longer shows it. Statements that name it work until it is dropped.");
+        let retired = go.build(rule, found)?.retire();
+        let retired = if self.is_copy { retired.of_hidden_copy() } else { retired };
+        Ok(std::iter::once(hide).chain(retired.steps(last).map(Draft::housekeeping)).collect())
+    }
+
+    /// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
+    fn same_default(&self) -> Result<Option<Assertion>, Refused> {
+        let (Redefinition { found, there, .. }, using, name) = (&self.change, &self.using, &self.coming.name);
+        let Some(new) = self.coming.default.as_ref().filter(|_| *using != q(&there.name)) else { return Ok(None) };
+        let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
+        if let Some(other) = found.table.columns.iter().find(is_other) {
+            return Err(refusal!(DefaultOfSeveralColumns(found.shown(name), other.name)));
+        }
+        let using = text::with_column(using, &there.name, there.default.as_deref().unwrap_or("NULL"));
+        let name = format!("the default of {name} is what the directive makes of that of {}", there.name);
+        Ok(Some(assertion(name, format!("SELECT {new} AS new_default FROM DUAL WHERE NOT ({using} <=> {new})"))))
+    }
+
+    /// Where only one of the two is a timestamp: in the hour that comes twice a year, two moments have one text.
+    fn fixed_offset(&self) -> Option<Assertion> {
+        let [winter, summer] = ["'2024-01-15 12:00:00'", "'2024-07-15 12:00:00'"].map(|moment| {
+            format!("TIMESTAMPDIFF(SECOND, {moment}, CONVERT_TZ({moment}, @@GLOBAL.time_zone, '+00:00'))")
+        });
+        let query = format!("SELECT @@GLOBAL.time_zone AS time_zone FROM DUAL WHERE NOT ({winter} <=> {summer})");
+        let is_needed = types::is_timestamp(&self.going.data_type) != types::is_timestamp(&self.coming.data_type);
+        is_needed.then(|| assertion("the server's time zone has the same offset all year", query))
+    }
+
+    /// What clients notice, and what the triggers cannot tell apart, while both columns are there.
+    fn hazards(&self) -> Vec<Hazard> {
+        let Redefinition { found, there, new, shown: old, .. } = &self.change;
+        let shown = found.shown(&new.name);
+        let mut all = vec![hazard!(TwoFormsBreakInsert(shown)), hazard!(InsertOfBothNames(there.name, new.name))];
+        all.extend(shadow::implicit_defaults(found));
+        all.extend((!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName(old))));
+        all.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
+        let loses_null = there.nullable && there.default.is_some() && self.coming.default.is_none();
+        all.extend(loses_null.then(|| hazard!(ExplicitNullLost(old, shown))));
+        all.extend(new.comment.is_none().then(|| hazard!(CommentLost(old, q(&there.name), q(&new.name)))));
+        all.extend(Attributes::of(there).on_update.map(|_| hazard!(TimestampMoves(old, shown))));
+        all
+    }
+
+    /// What can stand on one of the two only, or can be so only when clients are off the old one: NOT NULL, defaults that are another for
+    /// every row, what the server writes by itself.
+    fn settled(&self) -> Option<Draft> {
+        let Redefinition { rule, found, there, new, .. } = self.change;
+        let clause = |new: &New, old: &New| format!("{}, {}", new.modifying(), old.modifying());
+        let clauses = [clause(new, &self.going), clause(&self.coming, &New::of(there))];
+        if clauses[0] == clauses[1] {
+            return None;
+        }
+        let is_catalog_only = !new.not_null && there.nullable;
+        let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
+        let why = "No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.";
+        let name = format!("settle {}", found.shown(&new.name));
+        let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
+        draft.require(new.not_null.then(|| found.no_null(&new.name)));
+        // No trigger can tell a volatile default from a value that a client gave.
+        let is_stable = types::is_stable(new.default.as_deref());
+        (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only && is_stable, !is_stable);
+        Some(draft.goes_through(found.rows.filter(|_| !is_catalog_only)).role(Role::Hiding).why(why))
+    }
+
+    /// Whichever form a client writes, the other follows.
+    fn triggers(&self) -> sync::Triggers {
+        let Self { change: Redefinition { rule, found, there, new: last, .. }, coming, going, .. } = self;
+        let mut with = Found::clone(found);
+        with.table.columns.push(Column { name: coming.name.clone(), ..Column::clone(there) });
+        let [old, new] = [going, coming].map(|column| format!("NEW.{}", q(&column.name)));
+        let [using, back] = [&self.using, &self.back].map(|expression| sync::over_new(&with, expression));
+        let (mut declared, mut is_left_out) = initial(&found.table, coming, "lockstep_default");
+        if last.default != coming.default && types::is_stable(last.default.as_deref()) {
+            // The new column gets its default while clients can still name the old one.
+            let (of_new, lacks_new) = initial(&found.table, last, "lockstep_new");
+            let (of_old, lacks_old) = initial(&found.table, going, "lockstep_old");
+            declared.extend([of_new, of_old]);
+            is_left_out = format!("{is_left_out} OR ({lacks_new} AND {old} IS NOT NULL AND NOT ({lacks_old}))");
+        }
+        let agree = equal(&new, &using, &coming.data_type);
+        let can_shift = sync::can_shift(rule.target.engine, &going.data_type, &coming.data_type);
+        let (set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
+        let on_insert = format!(
+            "BEGIN {declared}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
+        );
+        let [old_is_kept, new_is_kept] = [going, coming].map(|column| {
+            let [now, before] = ["NEW", "OLD"].map(|row| sync::of_row(row, &column.name, can_shift));
+            equal(&now, &before, &column.data_type)
+        });
+        // Rows that a backfill has not reached, and does not find again when their key changes; it goes either way. With a default, one that
+        // is without a value may be so on purpose.
+        let fill = |one, other, set| format!(" ELSEIF {one} IS NULL AND {other} IS NOT NULL THEN {set};");
+        let fills = self.is_copy && coming.default.is_none() && going.default.is_none();
+        let unfilled =
+            if fills { fill(&new, &old, &set_new) + &fill(&old, &new, &set_old) } else { String::new() };
+        // A batch may have written the same local time, but another moment: then the column that it has read is right.
+        let [after_new, after_old] = match can_shift {
+            true => [[&set_new, &set_old], [&set_old, &set_new]]
+                .map(|[again, other]| format!("IF {agree} THEN {again}; ELSE {other}; END IF")),
+            false => [format!("IF NOT {agree} THEN {set_old}; END IF"), set_new],
+        };
+        let on_update = format!(
+            "BEGIN IF NOT {new_is_kept} THEN {after_new}; ELSEIF NOT {old_is_kept} THEN {after_old};{unfilled} END IF; END"
+        );
+        sync::triggers(found, "sync", &there.name, &on_update, &on_insert)
+    }
+}
+
+/// How a trigger knows that a column was left out: a declaration, and a condition on the row NEW. `0.1` is no value of a `float`, and
+/// 'é' has other bytes in other characters: only a variable of the column's own type holds just what the column gets.
+fn initial(table: &Table, column: &New, variable: &str) -> (String, String) {
+    let (written, data_type) = (format!("NEW.{}", q(&column.name)), &column.data_type);
+    // A column that is NOT NULL and was left out reads as NULL here, too.
+    let Some(default) = &column.default else { return (String::new(), format!("{written} IS NULL")) };
+    let (name, digits, _) = types::parts(data_type);
+    if types::is_now(default) && ["datetime", "timestamp"].contains(&name) {
+        // The server gives it as many digits as the column has.
+        return (String::new(), equal(&written, &format!("current_timestamp({digits})"), data_type));
+    }
+    let made = column.in_catalog(Engine::Mariadb, Options::of(table).collation);
+    let charset = schema::collation(table, &made).filter(|_| types::is_text(data_type)).map(column::charset_of);
+    let charset = charset.map(|charset| format!(" CHARACTER SET {charset}")).unwrap_or_default();
+    (format!("DECLARE {variable} {data_type}{charset} DEFAULT {default}; "), equal(&written, variable, data_type))
 }
 
 /// True when two values are the same, to the byte where they are text.

@@ -1,8 +1,10 @@
 //! Data types as the server prints them (`information_schema.COLUMNS.COLUMN_TYPE`).
 
 use crate::name::joined;
-use crate::rules::mysql::text::{self, Kind, Reader, content, literal};
+use crate::rules::mysql::text::{self, content, literal};
+use crate::tokens::Reader;
 use lockstep_core::Engine;
+use lockstep_sql::Kind;
 
 /// Reads a type, and returns it as the server prints it.
 pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<String> {
@@ -15,8 +17,8 @@ pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<String> {
         "long" if reader.word("varbinary") => "mediumblob",
         name => name,
     };
-    let arguments = reader.group().map(|group| arguments(&group));
-    let signs = Vec::from_iter(std::iter::from_fn(|| reader.one_of(&["signed", "unsigned", "zerofill"])));
+    let arguments = reader.group().map(|group| joined(group.items(), ",", argument));
+    let signs = text::flags(reader, &["signed", "unsigned", "zerofill"]);
     let zerofill = signs.contains(&"zerofill");
     let unsigned = zerofill || signs.contains(&"unsigned");
     let mut printed = base(engine, name, arguments, unsigned, zerofill);
@@ -25,12 +27,11 @@ pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<String> {
     Some(printed)
 }
 
-fn arguments(group: &Reader<'_>) -> String {
-    let one = |item: Reader<'_>| match item.rest {
-        [token] if token.kind == Kind::Text => literal(&content(&token.value)),
-        _ => item.text().to_owned(),
-    };
-    group.items().into_iter().map(one).collect::<Vec<_>>().join(",")
+fn argument(item: Reader<'_>) -> String {
+    match item.rest {
+        [token] if token.kind == Kind::Text => literal(&content(&token.text)),
+        _ => item.text(),
+    }
 }
 
 fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, zerofill: bool) -> String {
@@ -51,15 +52,12 @@ fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, z
         "json" if engine == Engine::Mariadb => "longtext",
         other => other,
     };
-    let width = |signed: &str, other: &str| if unsigned { other.to_owned() } else { signed.to_owned() };
+    // The digits and the sign of an integer.
+    let width = |digits: u64| (digits + u64::from(!unsigned)).min(20);
     let arguments = match (name, arguments) {
         ("tinyint", Some(width)) if width == "1" => Some(width),
         (_, given) if is_integer(name) && engine == Engine::Mysql => given.filter(|_| zerofill),
-        ("tinyint", None) => Some(width("4", "3")),
-        ("smallint", None) => Some(width("6", "5")),
-        ("mediumint", None) => Some(width("9", "8")),
-        ("int", None) => Some(width("11", "10")),
-        ("bigint", None) => Some("20".to_owned()),
+        (_, None) if is_integer(name) => integer(name).map(|(_, digits)| width(digits).to_string()),
         ("decimal", None) => Some("10,0".to_owned()),
         ("decimal", Some(one)) if !one.contains(',') => Some(format!("{one},0")),
         ("char" | "binary" | "bit", None) => Some("1".to_owned()),
@@ -93,8 +91,14 @@ pub(crate) fn is_number(printed: &str) -> bool {
     is_integer(printed) || is_float(printed) || matches!(parts(printed).0, "decimal" | "year")
 }
 
+/// The bits of an integer type, and the digits of its largest unsigned value.
+pub(crate) fn integer(printed: &str) -> Option<(u32, u64)> {
+    let all = [("tinyint", 8, 3), ("smallint", 16, 5), ("mediumint", 24, 8), ("int", 32, 10), ("bigint", 64, 20)];
+    all.into_iter().find_map(|(name, bits, digits)| (name == parts(printed).0).then_some((bits, digits)))
+}
+
 pub(crate) fn is_integer(printed: &str) -> bool {
-    matches!(parts(printed).0, "tinyint" | "smallint" | "mediumint" | "int" | "bigint")
+    integer(printed).is_some()
 }
 
 pub(crate) fn is_float(printed: &str) -> bool {
@@ -117,6 +121,12 @@ pub(crate) fn are_of_one_family(from: &str, to: &str) -> bool {
         name => name,
     };
     family(from) == family(to)
+}
+
+/// True when `<=>` tells whether values of two different types are the same.
+pub(crate) fn are_comparable(from: &str, to: &str) -> bool {
+    let is_exact = |printed: &str| is_number(printed) && !is_float(printed);
+    [is_text, is_timestamp, is_exact].iter().any(|is| is(from) && is(to))
 }
 
 /// What the server itself puts into a NOT NULL column without a default when rows come into being without it, as a default that can
@@ -148,12 +158,11 @@ pub(crate) fn printed_default(engine: Engine, data_type: &str, written: &str) ->
         return None;
     }
     if is_now(written) {
-        let precision: String = lower.chars().filter(char::is_ascii_digit).collect();
-        let precision = if precision == "0" { String::new() } else { precision };
-        return Some(match (engine, precision.as_str()) {
-            (Engine::Mysql, "") => "CURRENT_TIMESTAMP".to_owned(),
-            (Engine::Mysql, digits) => format!("CURRENT_TIMESTAMP({digits})"),
-            (_, digits) => format!("current_timestamp({digits})"),
+        let digits = lower.trim_matches(|character: char| !character.is_ascii_digit()).trim_start_matches('0');
+        return Some(match engine {
+            Engine::Mysql if digits.is_empty() => "CURRENT_TIMESTAMP".to_owned(),
+            Engine::Mysql => format!("CURRENT_TIMESTAMP({digits})"),
+            _ => format!("current_timestamp({digits})"),
         });
     }
     let is_quoted = written.starts_with(['\'', '"']);
@@ -170,10 +179,7 @@ pub(crate) fn printed_default(engine: Engine, data_type: &str, written: &str) ->
 
 /// True when a default is the same for all rows of a statement: a literal, or the time at which the statement began.
 pub(crate) fn is_stable(default: Option<&str>) -> bool {
-    let Some(default) = default else { return true };
-    let default = default.trim();
-    let is_call = default.contains('(') && !default.starts_with(['\'', '"']);
-    !is_call || is_now(default)
+    default.map(str::trim).is_none_or(|text| !text.contains('(') || text.starts_with(['\'', '"']) || is_now(text))
 }
 
 /// True when a default is the present time, and stands in no brackets.
@@ -195,12 +201,12 @@ pub(crate) fn same_members([from, to]: [&str; 2], one: &str, other: &str) -> Opt
 #[cfg(test)]
 mod tests {
     use super::{implicit, printed_default, read};
-    use crate::rules::mysql::text::{Reader, tokens};
+    use crate::rules::mysql::text::tokens;
+    use crate::tokens::Reader;
     use lockstep_core::Engine;
 
     fn printed(engine: Engine, sql: &str) -> String {
-        let list = tokens(sql);
-        read(engine, &mut Reader::over(sql, &list)).unwrap()
+        read(engine, &mut Reader::new(&tokens(sql))).unwrap()
     }
 
     #[test]

@@ -2,123 +2,87 @@
 
 pub(crate) mod key;
 
-use crate::rules::mysql::algorithm::{self, Algorithm};
-use crate::rules::mysql::clause::Clause;
-use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
+use crate::rules::mysql::index::key::PRIMARY;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::Reader;
-use crate::rules::mysql::{apply_clause, constraint, schema};
-
-/// CREATE INDEX as a clause of ALTER TABLE, and the table.
-pub(crate) fn create(mut reader: Reader<'_>, kind: KeyKind) -> Result<(String, Clause), Refused> {
-    let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let name = reader.name().ok_or(Unreadable)?;
-    let using = key::using(&mut reader).ok_or(Unreadable)?;
-    reader.expect(&["on"])?;
-    let table = table_name(&mut reader)?;
-    let mut reader = reader.take_until(&["algorithm", "lock", "wait", "nowait"]);
-    let mut key = key::rest_of_key(&mut reader, kind, None).ok_or(Unreadable)?;
-    key.options = format!("{using}{}", key.options).trim().to_owned();
-    (key.name, key.if_not_exists) = (Some(name), if_not_exists);
-    Ok((table, Clause::AddKey(key)))
-}
-
-/// DROP INDEX name ON table.
-pub(crate) fn drop(mut reader: Reader<'_>) -> Result<(String, Clause), Refused> {
-    let if_exists = reader.words(&["if", "exists"]);
-    let name = reader.name().ok_or(Unreadable)?;
-    reader.expect(&["on"])?;
-    let table = table_name(&mut reader)?;
-    Ok((table, Clause::DropIndex { name, if_exists }))
-}
+use crate::rules::mysql::{apply_clause, constraint};
 
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
-    let name = schema::name_of_key(&found.table, key);
-    if schema::index(&found.table, &name).is_some() {
-        if key.if_not_exists {
-            return Ok(nothing(found, hazard!(HasIndex(found, name))));
-        }
-        return Err(refusal!(IndexExists(found, name)));
+    let key = &schema::with_name(&found.table, key);
+    let (name, columns) = (&key.name, key.columns());
+    let shown = format!("index {name} of {found}");
+    match schema::index(&found.table, name) {
+        Some(_) if key.if_not_exists => return Ok(nothing(found, hazard!(HasIndex(found, name)))),
+        Some(_) => return Err(refusal!(NewNameExists(shown, name))),
+        None => columns.iter().try_for_each(|column| found.column(column).map(drop))?,
     }
-    for column in key.columns.iter().flatten() {
-        found.column(column)?;
-    }
-    if algorithm::blocks(key.kind) {
-        return Err(refusal!(FulltextIndexBlocks(found)));
-    }
-    if algorithm::is_of_expression(rule.target.engine, key) {
-        return Err(refusal!(ExpressionIndexBlocks(found)));
-    }
+    refuse_blocking(rule, found, key)?;
     schema::put_key(rule.table_mut(found), key);
-    let orders = becomes_order(found, key);
-    let drafts = on(found, vec![built(rule, found, key, &name, orders)])
-        .of_index(found.building(&name, key.kind == KeyKind::Unique));
+    // The rows get the order of this key; until now they have none.
+    let may_order = key.is_unique() && schema::may_order_rows(&found.table, &columns);
+    let orders = may_order && schema::clustered_by(&found.table).is_none();
+    let forward = rule.alter(found, key.adding(), if orders { Algorithm::Inplace } else { Algorithm::NoCopy });
+    let given_up = given_up(rule.target.engine, &found.table, key);
+    let revert = undone(&found.name, &given_up, key).into_iter().flat_map(|clause| match orders {
+        true => vec![rule.alter(found, clause, Algorithm::Copy)],
+        false if given_up.is_empty() => vec![rule.alter(found, clause, Algorithm::NoCopy)],
+        false => constraint::unchecked(rule, &found.name, &clause),
+    });
+    let (phase, why) = match key.is_unique() {
+        true => (Phase::Validate, "Built online; the server stops where it meets two rows that are the same."),
+        false => (Phase::Expand, "Built online."),
+    };
+    let parents = given_up.iter().map(|(foreign, _)| &foreign.target).filter(|target| **target != found.name);
+    let step = step(shown, phase, forward, Vec::from_iter(revert)).goes_through(found.rows).why(why);
+    let step = step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE);
+    let drafts = built(found, key, step).of_index(found.building(name, key.is_unique()));
     Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless(found)))).of_columns(&[]))
 }
 
-/// True when the rows get the order of this key; until now they have none.
-fn becomes_order(found: &Found, key: &Key) -> bool {
-    let may_order = |columns: &[String]| schema::may_order_rows(&found.table, columns);
-    let has_order =
-        found.table.indexes.values().any(|index| index.unique && may_order(&schema::columns_of(index)));
-    key.kind == KeyKind::Unique && may_order(&key.plain_columns().unwrap_or_default()) && !has_order
+/// Refuses an index during whose build others cannot write. For an expression, MySQL adds a hidden column.
+fn refuse_blocking(rule: &Rule<'_>, found: &Found, key: &Key) -> Result<(), Refused> {
+    if key.blocks() {
+        return Err(refusal!(FulltextIndexBlocks(found)));
+    }
+    if rule.is_mysql() && key.has_expression() { Err(refusal!(ExpressionIndexBlocks(found))) } else { Ok(()) }
 }
 
-fn built(rule: &Rule<'_>, found: &Found, key: &Key, name: &str, orders: bool) -> Draft {
-    let (algorithm, back) =
-        if orders { (Algorithm::Inplace, Algorithm::Copy) } else { (Algorithm::NoCopy, Algorithm::NoCopy) };
-    let given_up = given_up(rule.target.engine, &found.table, key);
-    let forward = rule.alter(found, format!("ADD {}", key.written(name)), algorithm);
-    let revert = undone(&found.name, &given_up, name).into_iter().flat_map(|clause| match back {
-        Algorithm::NoCopy if !given_up.is_empty() => constraint::unchecked(rule, &found.name, &clause),
-        back => vec![rule.alter(found, clause, back)],
-    });
-    let (phase, why) = match key.kind {
-        KeyKind::Unique => {
-            (Phase::Validate, "Built online; the server stops where it meets two rows that are the same.")
-        }
-        _ => (Phase::Expand, "Built online."),
-    };
-    let parents = given_up.iter().map(|(foreign, _)| &foreign.target).filter(|target| **target != found.name);
-    let mut step = step(format!("index {name} of {found}"), phase, forward, Vec::from_iter(revert));
+/// Completes the step that builds an index.
+fn built(found: &Found, key: &Key, mut step: Draft) -> Drafts {
     step.step.can_follow_release = key.kind == KeyKind::Plain;
-    step.require(no_duplicates(found, key));
-    step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE).goes_through(found.rows).why(why)
+    let can_be_checked = key.is_unique() && !key.has_expression();
+    step.require(can_be_checked.then(|| constraint::duplicates(&found.name, &key.columns())));
+    on(found, vec![step])
 }
 
-/// The precondition of a unique key on plain columns.
-fn no_duplicates(found: &Found, key: &Key) -> Option<Assertion> {
-    let columns = key.plain_columns().filter(|_| key.kind == KeyKind::Unique)?;
-    Some(constraint::duplicates(&found.name, &columns))
+/// How an index comes back.
+fn building(rule: &Rule<'_>, found: &Found, known: &Index) -> Algorithm {
+    let blocks = Key::of(known).is_some_and(|key| refuse_blocking(rule, found, &key).is_err());
+    if blocks { Algorithm::Copy } else { Algorithm::NoCopy }
 }
 
 /// Foreign keys whose index the server itself made and gives up when the new one serves as well, each with that index. One that a person
 /// made stays; which it was cannot be seen.
 pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(ForeignKey, &'a str)> {
-    let begins = |columns: &[String]| {
-        let mut pairs = columns.iter().zip(&key.columns);
-        columns.len() <= key.columns.len()
-            && pairs.all(|(one, other)| other.as_ref().is_some_and(|other| same(one, other)))
+    let is_given_up = |(name, index): &(&String, &Index)| {
+        let columns = Key::of(index).map(|index| index.columns()).unwrap_or_default();
+        let begins = text::same_list(&columns, key.columns().get(..columns.len()).unwrap_or_default());
+        // Where another one serves, it is gone already, or stays.
+        begins && !schema::has_index_for(table, &columns, Some(name))
     };
-    let mut given_up = Vec::new();
-    for (_, foreign) in schema::foreign_keys(table).into_iter().filter(|_| engine == Engine::Mariadb) {
-        let made = constraint::made_for(table, &foreign).find(|(name, index)| {
-            // Where another one serves, it is gone already, or stays.
-            let columns = schema::columns_of(index);
-            begins(&columns) && !schema::has_index_for(table, &columns, Some(name.as_str()))
-        });
-        given_up.extend(made.map(|(name, _)| (foreign, name.as_str())));
-    }
-    given_up
+    let with_index = |foreign: ForeignKey| {
+        let (name, _) = constraint::made_for(table, &foreign).find(is_given_up)?;
+        Some((foreign, name.as_str()))
+    };
+    schema::foreign_keys(table).filter(|_| engine == Engine::Mariadb).filter_map(with_index).collect()
 }
 
 /// What drops a new index, as the clauses of one statement or two. Foreign keys are recreated with it, so that the server makes their
 /// indexes again, too: under another name first, as one name cannot go and come in one statement. The server calls the index by what
 /// stands where a constraint's name does.
-fn undone(table_name: &str, given_up: &[(ForeignKey, &str)], name: &str) -> Vec<String> {
+fn undone(table_name: &str, given_up: &[(ForeignKey, &str)], key: &Key) -> Vec<String> {
     let (mut first, mut second) = (Vec::new(), Vec::new());
     for (foreign, index) in given_up {
-        let own = foreign.name.as_deref().unwrap_or_default();
+        let own = &foreign.name;
         let between = name::own("again", &[table_name, own]);
         let add = |index: &str, own: &str| {
             let definition = foreign.definition().replacen("FOREIGN KEY ", &format!("FOREIGN KEY {} ", q(own)), 1);
@@ -127,96 +91,68 @@ fn undone(table_name: &str, given_up: &[(ForeignKey, &str)], name: &str) -> Vec<
         first.push(format!("DROP FOREIGN KEY {}, {}", q(own), add(&between, &between)));
         second.push(format!("DROP FOREIGN KEY {}, {}", q(&between), add(index, own)));
     }
-    first.push(format!("DROP INDEX {}", q(name)));
+    first.push(key.dropping());
     [first, second].into_iter().filter(|clauses| !clauses.is_empty()).map(|clauses| clauses.join(", ")).collect()
 }
 
 pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
-    let Some((name, known)) = schema::index(&found.table, name) else {
-        if if_exists {
-            return Ok(nothing(found, hazard!(LacksIndex(found, name))));
-        }
-        if same(name, schema::PRIMARY) {
-            return Err(refusal!(DropPrimaryKeyAlone(found)));
-        }
-        return Err(refusal!(NoIndexToDrop(found, name)));
+    let (name, index) = match schema::index(&found.table, name) {
+        Some(known) => known,
+        None if if_exists => return Ok(nothing(found, hazard!(TableLacks(found, format!("index {name}"))))),
+        None if same(name, PRIMARY) => return Err(refusal!(DropPrimaryKeyAlone(found))),
+        None => return Err(refusal!(NoIndexOfTable(found, name))),
     };
-    refuse_needed(rule, found, name)?;
-    if known.unique && schema::may_order_rows(&found.table, &schema::columns_of(known)) {
+    let table = &found.table;
+    // A foreign key needs an index on either side of it.
+    let own = schema::foreign_keys(table).map(|key| (key.name, key.columns));
+    let pointing =
+        schema::foreign_keys_to(rule.catalog, &found.name).map(|(_, key)| (key.name, key.target_columns));
+    let has_index = |columns: &[String], without| schema::has_index_for(table, columns, without);
+    if let Some((key, _)) = own.chain(pointing).find(|(_, on)| has_index(on, None) && !has_index(on, Some(name))) {
+        return Err(refusal!(IndexNeeded(key, name, found)));
+    }
+    if index.unique && Key::of(index).is_some_and(|key| schema::may_order_rows(table, &key.columns())) {
         return Err(refusal!(DropClusteredIndex(found, name)));
     }
     rule.table_mut(found).indexes.remove(name);
-    let drafts = on(found, vec![dropped(rule, found, name, known)]).of_index(found.dropping(name, known.unique));
-    Ok(drafts.with_hazards(known.unique.then(|| hazard!(UpsertDuplicates(name)))))
+    let drafts = on(found, vec![dropped(rule, found, name, index)]).of_index(found.dropping(name, index.unique));
+    Ok(drafts.with_hazards(index.unique.then(|| hazard!(UpsertDuplicates(name)))))
 }
 
 /// A step that drops an index, and builds it again when it is undone.
 pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index) -> Draft {
     let forward = rule.alter(found, format!("DROP INDEX {}", q(name)), Algorithm::NoCopy);
-    let revert = rule.alter(found, format!("ADD {}", known.definition), building(rule, known));
-    let mut step = found
-        .ddl(format!("drop index {name} of {found}"), Phase::Contract, forward, revert)
-        .why("Queries that used it may be slow from here on; a rollback builds it again.");
+    let revert = rule.alter(found, format!("ADD {}", known.definition), building(rule, found, known));
+    let mut step = found.ddl(format!("drop index {name} of {found}"), Phase::Contract, forward, revert);
     if !known.unique {
         // Nobody says an index's name but in a hint.
         step.step.requires = ClientRequirement::Nothing;
     }
-    step
-}
-
-/// How an index comes back.
-fn building(rule: &Rule<'_>, known: &Index) -> Algorithm {
-    let key = key::of_index(&known.definition);
-    let blocks = |key: Key| algorithm::blocks(key.kind) || algorithm::is_of_expression(rule.target.engine, &key);
-    if key.is_some_and(blocks) { Algorithm::Copy } else { Algorithm::NoCopy }
-}
-
-/// An index that a foreign key needs, on either side of it.
-fn refuse_needed(rule: &Rule<'_>, found: &Found, name: &str) -> Result<(), Refused> {
-    let own = schema::foreign_keys(&found.table).into_iter().map(|(key, foreign)| (key, foreign.columns));
-    let pointing =
-        schema::foreign_keys_to(rule.catalog, &found.name).map(|(_, key, foreign)| (key, foreign.target_columns));
-    let needs = |columns: &[String]| {
-        schema::has_index_for(&found.table, columns, None)
-            && !schema::has_index_for(&found.table, columns, Some(name))
-    };
-    match own.chain(pointing).find(|(_, columns)| needs(columns)) {
-        None => Ok(()),
-        Some((key, _)) => Err(refusal!(IndexNeeded(key, name, found))),
-    }
+    step.why("Queries that used it may be slow from here on; a rollback builds it again.")
 }
 
 /// Dropped and added under the same name, in one statement.
-pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, name: &str, key: &Key) -> Planned {
-    let is_online = !algorithm::blocks(key.kind) && !algorithm::is_of_expression(rule.target.engine, key);
-    let Some((name, known)) = schema::index(&found.table, name).filter(|_| is_online) else {
+pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
+    let is_online = refuse_blocking(rule, found, key).is_ok();
+    let Some((name, known)) = schema::index(&found.table, &key.name).filter(|_| is_online) else {
         return add(rule, found, key);
     };
     rule.table_mut(found).indexes.remove(name);
-    schema::put_key(rule.table_mut(found), key);
-    let clauses =
-        [&key.written(name), &known.definition].map(|added| format!("DROP INDEX {}, ADD {added}", q(name)));
-    let algorithms = [Algorithm::NoCopy, building(rule, known)];
-    let mut step = rule
-        .altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms)
-        .why("The new one is built online, and replaces the old one atomically.");
-    step.step.can_follow_release = key.kind == KeyKind::Plain;
-    step.require(no_duplicates(found, key));
-    Ok(on(found, vec![step]))
+    let key = schema::put_key(rule.table_mut(found), key).named(name);
+    let clauses = [&key.written(), &known.definition].map(|added| format!("{}, ADD {added}", key.dropping()));
+    let algorithms = [Algorithm::NoCopy, building(rule, found, known)];
+    let step =
+        rule.altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms);
+    Ok(built(found, &key, step.why("The new one is built online, and replaces the old one atomically.")))
 }
 
 pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
-    if schema::index(&found.table, from).is_none() {
-        return Err(refusal!(NoIndexToRename(found, from)));
-    }
+    schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable(found, from)))?;
     apply_clause::rename_index(rule.table_mut(found), from, to);
-    let rename = |from: &str, to: &str| rule.rename(found, "INDEX", from, to);
-    let name = format!("rename index {from} of {found}");
-    let step = found
-        .ddl(&name, Phase::Expand, rename(from, to), rename(to, from))
-        .can_follow_release()
-        .why("Changes the server's catalog only; nobody says an index's name but in a hint.");
-    Ok(on(found, vec![step]).instead_of(EXCLUSIVE.on(found)))
+    let [forward, revert] = rule.rename(found, "INDEX", from, to);
+    let step = found.ddl(format!("rename index {from} of {found}"), Phase::Expand, forward, revert);
+    let why = "Changes the server's catalog only; nobody says an index's name but in a hint.";
+    Ok(on(found, vec![step.can_follow_release().why(why)]).instead_of(EXCLUSIVE.on(found)))
 }
 
 /// The primary key: added or exchanged online, in one statement.
@@ -225,7 +161,7 @@ pub(crate) fn add_primary(rule: &mut Rule<'_>, found: &Found, key: &Key, is_repl
     if old.is_some() && !is_replaced {
         return Err(refusal!(HasPrimaryKey(found)));
     }
-    let columns = key.columns.iter().flatten().cloned().collect::<Vec<_>>();
+    let columns = key.columns();
     for column in &columns {
         if found.column(column)?.nullable {
             return Err(refusal!(NullableKey(found.shown(column))));
@@ -233,12 +169,10 @@ pub(crate) fn add_primary(rule: &mut Rule<'_>, found: &Found, key: &Key, is_repl
     }
     schema::put_key(rule.table_mut(found), key);
     let alter = |clause: String| rule.alter(found, clause, Algorithm::Inplace);
-    let (add, drop) = (format!("ADD {}", key.definition(schema::PRIMARY)), "DROP PRIMARY KEY");
+    let replace = |key: &Key| alter(format!("DROP PRIMARY KEY, {}", key.adding()));
     let (forward, revert) = match old {
-        Some(old) => {
-            (alter(format!("{drop}, {add}")), alter(format!("{drop}, ADD PRIMARY KEY ({})", q_list(old))))
-        }
-        None => (alter(add), format!("ALTER TABLE {} {drop}", found.sql())),
+        Some(old) => (replace(key), replace(&Key::on(KeyKind::Primary, PRIMARY, old))),
+        None => (alter(key.adding()), format!("ALTER TABLE {} DROP PRIMARY KEY", found.sql())),
     };
     let step = step(format!("primary key of {found}"), Phase::Validate, forward, revert)
         .holds(found, ONLINE)

@@ -4,7 +4,6 @@ pub(crate) mod trigger;
 
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::refused;
-use crate::rules::mysql::text::{self, Reader};
 
 const KINDS: [&str; 6] = ["view", "trigger", "procedure", "function", "event", "sequence"];
 
@@ -21,18 +20,18 @@ struct Made<'a> {
 }
 
 fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
-    let or_replace = reader.words(&["or", "replace"]);
+    let or_replace = reader.word("or replace");
     // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before the kind.
     let before = reader.take_until(&KINDS);
     let kind = reader.one_of(&KINDS).ok_or(Unreadable)?;
-    let if_not_exists = reader.words(&["if", "not", "exists"]);
-    let definition = format!("{}{} {}", options(&before), kind.to_uppercase(), reader.text());
+    let if_not_exists = reader.word("if not exists");
+    let definition = format!("{}{} {}", options(before), kind.to_uppercase(), reader.text());
     let (name, names_definer) = (table_name(&mut reader)?, before.find(&["definer"]).is_some());
     Ok(Made { kind, name, or_replace, if_not_exists, names_definer, rest: reader, definition })
 }
 
 /// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
-fn options(before: &Reader<'_>) -> String {
+fn options(before: Reader<'_>) -> String {
     let words = before.text().to_lowercase();
     let has = |word: &str| words.contains(word);
     let options = [
@@ -46,7 +45,7 @@ fn options(before: &Reader<'_>) -> String {
 
 pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
     match made(reader) {
-        Err(Unreadable) => refused::other_created(&reader),
+        Err(Unreadable) => refused::of_server(reader.after("or replace").unwrap_or(reader), "CREATE"),
         Ok(made) if made.kind == "trigger" => trigger(rule, &made),
         made => of_kind(rule, &made?),
     }
@@ -55,20 +54,15 @@ pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
 fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let Made { kind, name, .. } = made;
     let old = rule.object(kind, name);
-    if old.is_some() && made.if_not_exists {
-        return Ok(nothing_at_all(hazard!(Exists(kind, name))));
-    }
-    if old.is_some() && !made.or_replace {
-        return Err(refusal!(ExistsWithoutReplace(kind, name)));
-    }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
-    let drop = format!("DROP {} {}", kind.to_uppercase(), q(name));
     let revert = match &old {
+        Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
+        Some(_) if !made.or_replace => return Err(refusal!(ExistsWithoutReplace(kind, name))),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
         None if made.or_replace && !rule.catalog.is_complete => {
             rule.statement.revert_or(refusal!(UnknownPrevious(kind, name)))?
         }
-        None => Some(vec![drop]),
+        None => Some(vec![dropping(kind, name)]),
     };
     rule.catalog.put_object(kind, name, format!("CREATE {}", made.definition));
     let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", made.definition), revert)
@@ -80,12 +74,14 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
 
 /// The statement that puts the catalog's object in the place of what is there.
 fn again(rule: &Rule<'_>, kind: &str, definition: &str) -> String {
-    let definition = &text::executable(without_mode(definition));
-    let replaces = kind == "view" || rule.target.engine == Engine::Mariadb;
-    if replaces && !definition.to_uppercase().starts_with("CREATE OR REPLACE") {
-        return definition.replacen("CREATE ", "CREATE OR REPLACE ", 1);
-    }
-    definition.to_owned()
+    let definition = text::executable(without_mode(definition));
+    let replaces = kind == "view" || !rule.is_mysql();
+    let lacks_it = replaces && !definition.to_uppercase().starts_with("CREATE OR REPLACE");
+    if lacks_it { definition.replacen("CREATE ", "CREATE OR REPLACE ", 1) } else { definition }
+}
+
+fn dropping(kind: &str, name: &str) -> String {
+    format!("DROP {} {}", kind.to_uppercase(), q(name))
 }
 
 /// What the catalog says behind a definition that was not created in the default mode.
@@ -107,30 +103,23 @@ fn in_mode(engine: Engine, definition: &str, create: String) -> Vec<String> {
 }
 
 fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
-    let mut rest = made.rest;
+    let (name, mut rest) = (&made.name, made.rest);
     let timing = rest.one_of(&["BEFORE", "AFTER"]).ok_or(Unreadable)?;
     let event = rest.one_of(&["INSERT", "UPDATE", "DELETE"]).ok_or(Unreadable)?;
-    rest.expect(&["on"])?;
+    let when = format!("{timing} {event}");
+    rest.expect("on")?;
     let table = &table_name(&mut rest)?;
-    rest.expect(&["for", "each", "row"])?;
-    let (when, written) = (format!("{timing} {event}"), made.rest.text());
-    let name = &made.name;
-    let there = table_of_trigger(rule, name);
-    if there.is_some() && made.if_not_exists {
-        return Ok(nothing_at_all(hazard!(Exists("trigger", name))));
-    }
-    if there.is_some() {
-        return Err(refusal!(TriggerTaken(name)));
-    }
-    if rule.lacks_table(table) {
-        return Err(refusal!(NoTableForTrigger(table)));
-    }
-    if rule.has_table(table) {
-        trigger::add(rule.table_mut(table), name, &when, rest);
+    rest.expect("for each row")?;
+    match table_of_trigger(rule, name) {
+        Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists("trigger", name)))),
+        Some(_) => return Err(refusal!(TriggerTaken(name))),
+        None if rule.lacks_table(table) => return Err(refusal!(NoTable(table))),
+        None if rule.has_table(table) => trigger::add(rule.table_mut(table), name, &when, rest),
+        None => {}
     }
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
-    let (create, drop) = (format!("{verb} TRIGGER {} {written}", q(name)), format!("DROP TRIGGER {}", q(name)));
-    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, create, drop)
+    let create = format!("{verb} TRIGGER {} {}", q(name), made.rest.text());
+    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, create, dropping("trigger", name))
         .holds(table, EXCLUSIVE)
         .makes("trigger", name, Some(table))
         .why("The server notes it; rows that are there are not looked at.");
@@ -145,48 +134,37 @@ fn table_of_trigger(rule: &Rule<'_>, name: &str) -> Option<String> {
 
 /// What is dropped, behind DROP.
 pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let Some(kind) = reader.one_of(&KINDS) else { return refused::of_server(&reader, "DROP") };
-    let if_exists = reader.words(&["if", "exists"]);
-    let mut all = Drafts::default();
-    loop {
-        let name = table_name(&mut reader)?;
-        all.append(drop_one(rule, kind, &name, if_exists)?);
-        if !reader.symbol(",") {
-            return Ok(all);
+    let Some(kind) = reader.one_of(&KINDS) else { return refused::of_server(reader, "DROP") };
+    let may_skip = reader.word("if exists") && rule.catalog.is_complete;
+    let drop = |name: &String| {
+        let known = if kind == "trigger" { table_of_trigger(rule, name) } else { rule.object(kind, name) };
+        match kind {
+            _ if may_skip && known.is_none() => Ok(nothing_at_all(hazard!(Absent(kind, name)))),
+            "trigger" => drop_trigger(rule, name, known),
+            _ => Ok(drop_one(rule, kind, name, known)),
         }
-    }
+    };
+    table_names(&mut reader)?.iter().map(drop).collect()
 }
 
-fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, if_exists: bool) -> Planned {
-    if kind == "trigger" {
-        return drop_trigger(rule, name, if_exists);
-    }
-    let old = rule.object(kind, name);
-    if old.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(hazard!(Absent(kind, name))));
-    }
+fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, old: Option<String>) -> Drafts {
     rule.catalog.drop_object(kind, name);
     // The server's own print of an event says no more whether it was on.
     let old = old.filter(|old| kind != "event" || !old.contains(" ON COMPLETION "));
     let back = old.map(|old| in_mode(rule.target.engine, &old, text::executable(without_mode(&old))));
     let back = rule.statement.directed_revert().or(back);
     let is_lost = back.is_none();
-    let forward = format!("DROP {} {}", kind.to_uppercase(), q(name));
-    let dropped = step(format!("drop {kind} {name}"), Phase::Contract, forward, back)
-        .why("No client is left that needs it.");
-    Ok(anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped])
+    let dropped = step(format!("drop {kind} {name}"), Phase::Contract, dropping(kind, name), back);
+    anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped.why("No client is left that needs it.")])
         .drop_object(kind, name, None)
         .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner(kind, name))))
-        .with_hazards(is_lost.then_some(Hazard::DefinitionLost)))
+        .with_hazards(is_lost.then_some(Hazard::DefinitionLost))
 }
 
-fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
-    let drop = format!("DROP TRIGGER {}", q(name));
-    let Some(table) = table_of_trigger(rule, name) else {
-        if if_exists && rule.catalog.is_complete {
-            return Ok(nothing_at_all(hazard!(Absent("trigger", name))));
-        }
-        let revert = rule.statement.revert_or(refusal!(UnknownTrigger(name)))?;
+fn drop_trigger(rule: &mut Rule<'_>, name: &str, table: Option<String>) -> Planned {
+    let drop = dropping("trigger", name);
+    let Some(table) = table else {
+        let revert = rule.statement.revert_or(refusal!(UnknownPrevious("trigger", name)))?;
         let dropped = step(format!("drop trigger {name}"), Phase::Expand, drop, revert);
         return Ok(anywhere(vec![dropped.why("It does no more from here on.")]));
     };
@@ -203,7 +181,8 @@ fn drop_trigger(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
 pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
     match made(reader) {
         Ok(made) if made.kind == "view" => of_kind(rule, &Made { or_replace: true, ..made }),
-        Ok(_) | Err(Unreadable) => refused::other_altered(&reader),
+        Ok(made) if made.kind != "trigger" => Err(refusal!(AlterRoutine(made.kind.to_uppercase()))),
+        Ok(_) | Err(Unreadable) => refused::of_server(reader, "ALTER"),
         Err(refusal) => Err(refusal),
     }
 }

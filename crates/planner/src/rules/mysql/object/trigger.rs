@@ -8,7 +8,7 @@
 
 use crate::rules::mysql::object::{in_mode, without_mode};
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::{Reader, executable};
+use crate::rules::mysql::text::executable;
 use std::collections::BTreeMap;
 
 /// Not NULL while a session brings rows over. The executor sets it for batches.
@@ -93,11 +93,11 @@ impl<'a> Trigger<'a> {
 pub(crate) fn add(table: &mut Table, name: &str, when: &str, mut action: Reader<'_>) {
     let follows = action.word("follows");
     let other = if follows || action.word("precedes") { action.name().or_else(|| action.literal()) } else { None };
-    let mut all = Trigger::all(table);
+    let (mut all, action) = (Trigger::all(table), action.text());
     let place =
         all.iter().position(|known| Some(known.name) == other.as_deref().map(|name| name.trim_matches('\'')));
     let place = place.map_or(all.len(), |place| place + usize::from(follows));
-    all.insert(place, Trigger { name, when, number: 0, action: action.text() });
+    all.insert(place, Trigger { name, when, number: 0, action: &action });
     table.triggers = numbered(&all);
 }
 

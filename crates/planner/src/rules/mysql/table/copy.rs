@@ -6,10 +6,10 @@
 //! row that is to go is put first. And none writes over a row with another key: where a unique key of the second table meets one, the
 //! key is set to NULL, which the server refuses, so that a row is never lost in silence.
 
-use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{schema, sync};
+use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::sync;
 use crate::rules::strategy::table_copy::TableCopy;
 
 /// Rows that go from one table into another.
@@ -66,11 +66,7 @@ impl Copy<'_> {
 
     /// A condition that two rows have the same in a column, whatever the session's time zone.
     fn is_same(&self, pair: (&Column, &Column), rows: [&str; 2]) -> String {
-        let [one, other] = rows.map(|row| format!("{row}.{}", q(&pair.0.name)));
-        match self.can_shift(pair) {
-            true => format!("{} <=> {}", sync::moment(&one), sync::moment(&other)),
-            false => format!("{one} <=> {other}"),
-        }
+        rows.map(|row| sync::of_row(row, &pair.0.name, self.can_shift(pair))).join(" <=> ")
     }
 
     fn is_key(&self, column: &Column) -> bool {
@@ -79,14 +75,13 @@ impl Copy<'_> {
 
     /// `a = NEW.a AND ...`
     fn is_row(&self, table: &str, row: &str) -> String {
-        let of = |pair: &(&Column, &Column)| format!("{table}{} = {}", q(&pair.1.name), self.alike(*pair, row));
         let keys = self.shared().into_iter().filter(|(_, to)| self.is_key(to));
-        keys.map(|pair| of(&pair)).collect::<Vec<_>>().join(" AND ")
+        joined(keys, " AND ", |pair| format!("{table}{} = {}", q(&pair.1.name), self.alike(pair, row)))
     }
 
     /// Columns that both have, as a list.
     fn list(&self, of: impl Fn((&Column, &Column)) -> String) -> String {
-        self.shared().into_iter().map(of).collect::<Vec<_>>().join(", ")
+        joined(self.shared(), ", ", of)
     }
 
     /// What happens to a row that already exists: it stays, or takes the new one's values. One with another key never replaces it.
@@ -103,16 +98,15 @@ impl Copy<'_> {
         format!("ON DUPLICATE KEY UPDATE {}", set.join(", "))
     }
 
-    /// Puts a row there.
-    fn put(&self, value: impl Fn(&Column) -> String, takes_values: bool) -> String {
-        format!(
-            "{} INTO {} ({}) VALUES ({}) {}",
-            self.verb("INSERT"),
-            q(&self.to),
-            self.list(|(_, to)| q(&to.name)),
-            self.list(|(from, _)| value(from)),
-            self.on_duplicate(takes_values)
-        )
+    /// Puts the row `OLD` or `NEW` there.
+    fn put(&self, row: &str, takes_values: bool) -> String {
+        let values = self.list(|(from, _)| format!("{row}.{}", q(&from.name)));
+        format!("{} VALUES ({values}) {}", self.insert(), self.on_duplicate(takes_values))
+    }
+
+    /// What comes before the values of rows.
+    fn insert(&self) -> String {
+        format!("{} INTO {} ({})", self.verb("INSERT"), q(&self.to), self.list(|(_, to)| q(&to.name)))
     }
 
     /// A condition that an UPDATE did not change the row. MariaDB fires the trigger all the same, with values in `NEW` that it has not
@@ -125,17 +119,13 @@ impl Copy<'_> {
             }
             _ => self.is_same((column, to), ["one", "OLD"]),
         };
-        let values = joined(&self.shared(), " AND ", same);
-        format!(
-            "EXISTS (SELECT 1 FROM {} AS one WHERE {keys} AND {values} LOCK IN SHARE MODE)",
-            q(&self.from.name)
-        )
+        let (table, values) = (self.from.sql(), joined(&self.shared(), " AND ", same));
+        format!("EXISTS (SELECT 1 FROM {table} AS one WHERE {keys} AND {values} LOCK IN SHARE MODE)")
     }
 
     /// The row that was is there, so that nobody looks for it in vain.
     fn with_old(&self, then: &str) -> String {
-        let old = self.put(|column| format!("OLD.{}", q(&column.name)), false);
-        format!("{old}; {then} WHERE {}", self.is_row("", "OLD"))
+        format!("{}; {then} WHERE {}", self.put("OLD", false), self.is_row("", "OLD"))
     }
 
     fn trigger_name(&self, event: &str) -> String {
@@ -154,7 +144,7 @@ impl Copy<'_> {
 
     fn trigger(&self, event: &str) -> String {
         let copy = q(&self.to);
-        let put_new = self.put(|column| format!("NEW.{}", q(&column.name)), true);
+        let put_new = self.put("NEW", true);
         let body = match event {
             "DELETE" => self.with_old(&format!("{} FROM {copy}", self.verb("DELETE"))),
             "UPDATE" => {
@@ -191,28 +181,24 @@ impl Copy<'_> {
 
     /// True when both number their rows.
     pub(crate) fn counts(&self) -> bool {
-        self.shared()
-            .iter()
-            .any(|(from, to)| Attributes::of(from).auto_increment && Attributes::of(to).auto_increment)
+        let counts = |column| Attributes::of(column).auto_increment;
+        self.shared().into_iter().any(|(from, to)| counts(from) && counts(to))
     }
 
     /// The second table goes on counting where the first one is.
     fn same_count(&self) -> Option<String> {
-        let is_possible = self.counts() && self.target.engine == Engine::Mariadb;
-        is_possible.then(|| {
-            format!(
-                "BEGIN NOT ATOMIC DECLARE reached bigint unsigned; SELECT AUTO_INCREMENT INTO reached FROM \
-                 information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {}; EXECUTE IMMEDIATE \
-                 CONCAT({}, reached); END",
-                literal(&self.from.name),
-                literal(&format!("ALTER TABLE {} AUTO_INCREMENT = ", q(&self.to)))
-            )
-        })
+        let (from, alter) =
+            (literal(&self.from.name), literal(&format!("ALTER TABLE {} AUTO_INCREMENT = ", q(&self.to))));
+        (self.counts() && self.target.engine == Engine::Mariadb).then_some(format!(
+            "BEGIN NOT ATOMIC DECLARE reached bigint unsigned; SELECT AUTO_INCREMENT INTO reached FROM \
+             information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {from}; EXECUTE IMMEDIATE \
+             CONCAT({alter}, reached); END"
+        ))
     }
 
     /// Steps that make the second table, fill it, and prove that it holds the same.
     pub(crate) fn steps(&self, attach: Vec<Draft>) -> TableCopy {
-        let compare = Draft::proof(format!("compare {}", self.label), self.is_whole())
+        let compare = Draft::proof(format!("compare {}", self.label), vec![self.is_whole()])
             .goes_through(self.from.rows)
             .why("Nothing goes on unless the copy holds every row exactly as it is.");
         TableCopy { make: self.made(), fill: self.filled(), attach, compare }
@@ -233,104 +219,63 @@ impl Copy<'_> {
     }
 
     fn filled(&self) -> Draft {
-        let (columns, values) = (self.list(|(_, to)| q(&to.name)), self.list(|(from, _)| q(&from.name)));
-        let write = RowWrite::Insert {
-            select: format!("{} INTO {} ({columns}) SELECT {values}", self.verb("INSERT"), q(&self.to)),
-            end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)),
-        };
+        let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| q(&from.name)));
+        let write = RowWrite::Insert { select, end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)) };
         backfill::fill(self.from, &self.label, self.from.batches(self.key.clone(), write, None))
             .why("Rows are copied in short transactions, each of a few rows in the order of the key.")
     }
 
     /// That the second table has every row as it is. That it has no other one is asserted once, before it takes the name.
-    fn is_whole(&self) -> Vec<Assertion> {
-        let (from, to) = (&self.from.name, &self.to);
-        let list = joined(&self.key, ", ", |key| q(key));
-        let values: Vec<String> = self.shared().into_iter().filter_map(|pair| self.equal(pair)).collect();
-        let values = values.iter().map(|equal| format!(" AND {equal}")).collect::<String>();
-        let is_same = self.is_row("other.", "one");
+    fn is_whole(&self) -> Assertion {
+        let (from, to, select) = (self.from.sql(), q(&self.to), self.verb("SELECT"));
+        let (key, is_row) = (q_list(&self.key), self.is_row("other.", "one"));
+        let values = joined(self.shared(), " AND ", |pair| self.equal(pair));
         // Rows are looked for one by one, which takes ten times as long, only if the checksums differ.
-        let differs = match (self.checksum(&q(from), 0), self.checksum(&q(to), 1)) {
-            (Some(one), Some(other)) => format!("{one} <> {other} AND "),
-            _ => String::new(),
-        };
-        let violations_query = format!(
-            "{} {list} FROM {} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {} AS other WHERE {is_same}{values})",
-            self.verb("SELECT"),
-            q(from),
-            q(to)
+        let differs = self.checksum().map(|sum| format!("({sum} FROM {from}) <> ({sum} FROM {to}) AND "));
+        let differs = differs.unwrap_or_default();
+        let query = format!(
+            "{select} {key} FROM {from} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {to} AS other WHERE {is_row} AND {values})"
         );
-        let name = format!("every row of {from} is in {to} as it is");
-        vec![assertion(name, violations_query)]
+        assertion(format!("every row of {} is in {} as it is", self.from, self.to), query)
     }
 
-    /// Of all rows of one side; `None` where equal values need not be equal as texts.
-    fn checksum(&self, table: &str, side: usize) -> Option<String> {
-        let shared = self.shared();
-        let is_integer = |column: &Column| {
-            let (kind, _, behind) = types::parts(&column.data_type);
-            types::is_number(kind) && kind.ends_with("int") && !behind.contains("zerofill")
+    /// Selects a checksum of all rows of either table; `None` where equal values need not be equal as texts.
+    fn checksum(&self) -> Option<String> {
+        let is_integer = |of: &Column| types::is_integer(&of.data_type) && !of.data_type.contains("zerofill");
+        let is_exact = |(from, to): (&Column, &Column)| {
+            let is_alike =
+                from.data_type == to.data_type && collation(&self.from.table, from) == collation(self.becomes, to);
+            (is_integer(from) && is_integer(to)) || (is_alike && !types::is_float(&from.data_type))
         };
-        let is_exact = |(from, to): &(&Column, &Column)| {
-            let is_float = from.data_type.starts_with("float") || from.data_type.starts_with("double");
-            let collations =
-                [(&self.from.table, from), (self.becomes, to)].map(|(table, one)| collation(table, one));
-            (is_integer(from) && is_integer(to))
-                || (from.data_type == to.data_type && !is_float && collations[0] == collations[1])
-        };
-        let of_column = |pair: &(&Column, &Column)| {
-            let column = q(&[pair.0, pair.1][side].name);
-            let value = if is_integer(pair.0) { column } else { format!("CRC32({column})") };
-            if pair.0.nullable || pair.1.nullable { format!("IFNULL({value}, '')") } else { value }
-        };
-        let columns: Vec<String> = shared.iter().map(of_column).collect();
-        shared.iter().all(is_exact).then(|| {
-            format!(
-                "(SELECT CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {})))) FROM {table})",
-                columns.join(", ")
-            )
-        })
+        let values = self.list(|(from, to)| {
+            let value = if is_integer(from) { q(&from.name) } else { format!("CRC32({})", q(&from.name)) };
+            if from.nullable || to.nullable { format!("IFNULL({value}, '')") } else { value }
+        });
+        let sum = format!("SELECT CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {values}))))");
+        self.shared().into_iter().all(is_exact).then_some(sum)
     }
 
     /// With a copy of every row, there is then no other one.
     pub(crate) fn is_as_long(&self) -> Assertion {
-        let (from, to) = (&self.from.name, &self.to);
-        assertion(
-            format!("{to} has as many rows as {from}"),
-            format!(
-                "SELECT rows_of.* FROM (SELECT (SELECT count(*) FROM {}) AS copied, (SELECT count(*) FROM {}) AS expected) AS rows_of \
-                 WHERE copied <> expected",
-                q(to),
-                q(from)
-            ),
-        )
+        let [copied, expected] = [q(&self.to), self.from.sql()].map(|of| format!("(SELECT count(*) FROM {of})"));
+        let query = format!(
+            "SELECT rows_of.* FROM (SELECT {copied} AS copied, {expected} AS expected) AS rows_of WHERE copied <> expected"
+        );
+        assertion(format!("{} has as many rows as {}", self.to, self.from), query)
     }
 
     /// Two columns hold the same, as far as they can be compared. To the byte where they are text.
-    fn equal(&self, pair: (&Column, &Column)) -> Option<String> {
-        let (from, to) = pair;
-        let (one, other) = (format!("one.{}", q(&from.name)), format!("other.{}", q(&to.name)));
-        let is_alike = |is: fn(&str) -> bool| is(&from.data_type) && is(&to.data_type);
-        let kind = |column: &Column| types::parts(&column.data_type).0.to_owned();
-        let is_float = [from, to].iter().any(|column| ["float", "double"].contains(&kind(column).as_str()));
-        if let Some(same) = types::same_members([&from.data_type, &to.data_type], &one, &other) {
-            return Some(same);
+    fn equal(&self, pair: (&Column, &Column)) -> String {
+        let (from, to) = (&pair.0.data_type, &pair.1.data_type);
+        let (one, other) = (format!("one.{}", q(&pair.0.name)), format!("other.{}", q(&pair.1.name)));
+        if let Some(same) = types::same_members([from, to], &one, &other) {
+            same
+        } else if types::is_text(from) && types::is_text(to) {
+            format!("CAST({other} AS BINARY) <=> CAST({} AS BINARY)", self.alike(pair, "one"))
+        } else if from == to || types::are_comparable(from, to) {
+            format!("{other} <=> {one}")
+        } else {
+            format!("({other} IS NULL) = ({one} IS NULL)")
         }
-        if is_alike(types::is_text) {
-            let one = self.alike(pair, "one");
-            return Some(format!("CAST({other} AS BINARY) <=> CAST({one} AS BINARY)"));
-        }
-        if from.data_type == to.data_type
-            || is_alike(types::is_timestamp)
-            || (is_alike(types::is_number) && !is_float)
-        {
-            return Some(format!("{other} <=> {one}"));
-        }
-        Some(format!("({other} IS NULL) = ({one} IS NULL)"))
     }
-}
-
-/// The collation of a column.
-pub(crate) fn collation<'a>(table: &'a Table, column: &'a Column) -> Option<&'a str> {
-    Attributes::of(column).collation.or_else(|| Options::of(table).collation)
 }

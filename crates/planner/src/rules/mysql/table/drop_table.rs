@@ -1,16 +1,11 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
 use crate::rules::mysql::column::shadow;
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::schema;
-use crate::rules::mysql::text::Reader;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let if_exists = reader.words(&["if", "exists"]);
-    let mut names = Vec::new();
-    while names.is_empty() || reader.symbol(",") {
-        names.push(table_name(&mut reader)?);
-    }
+    let (if_exists, names) = (reader.word("if exists"), table_names(&mut reader)?);
     if !reader.word("cascade") && !reader.word("restrict") {
         reader.expect_end()?;
     }
@@ -18,25 +13,22 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
 }
 
 fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {
-    let known = rule.catalog.table(name);
-    if if_exists && known == Known::Absent {
+    if if_exists && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
-    let mut found = if known == Known::Unknown { rule.assumed(name.to_owned()) } else { rule.found(name)? };
-    if let Some((other, key)) = shadow::pointing_at(rule, name, None)
-        && other != name
-        && !together.contains(&other)
+    let mut found = if rule.lacks_table(name) { rule.found(name)? } else { rule.assumed(name.to_owned()) };
+    if let Some((other, key)) = schema::foreign_keys_to(rule.catalog, name).find(|(of, _)| !together.contains(of))
     {
-        return Err(refusal!(DropParent(key, other, name, q(&other), q(&key))));
+        return Err(refusal!(DropParent(key.name, other, name, q(&other), q(&key.name))));
     }
     if let Some(what) = shadow::used_by(rule, name, None) {
         return Err(refusal!(DropUsed(what, name)));
     }
-    let targets = schema::foreign_keys(&found.table).into_iter().map(|(_, key)| key.target);
+    let targets = schema::foreign_keys(&found.table).map(|key| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());
     let detach = removal::detach(rule, &mut found, None, |found, name| {
-        let (_, key) = schema::foreign_keys(&found.table).into_iter().find(|(known, _)| known == name)?;
-        rule.has_table(&key.target).then(|| shadow::without(rule, found, name, &key, None))
+        let key = schema::foreign_keys(&found.table).find(|key| key.name == name)?;
+        rule.has_table(&key.target).then(|| constraint::without(rule, found, &key))
     });
     Ok(removal::DropTable { hidden, parents, precondition: None, detach, hazards: Vec::new() }.plan(rule, &found))
 }

@@ -8,14 +8,13 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
-use crate::rules::mysql::clause::{self, Clause};
-use crate::rules::mysql::column::{charset_of, conversion, shadow, types};
-use crate::rules::mysql::index::key::{self, ForeignKey, KeyKind};
+use crate::rules::mysql::column::shadow::Keys;
+use crate::rules::mysql::column::{charset_of, conversion};
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::table::charset;
-use crate::rules::mysql::table::copy::{Copy, collation};
-use crate::rules::mysql::{algorithm, apply_clause, constraint, schema};
+use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::table::copy::Copy;
+use crate::rules::mysql::{apply_clause, constraint};
 use std::collections::BTreeMap;
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.
@@ -24,69 +23,43 @@ pub(crate) fn can(found: &Found, others: &[Clause], clause: &Clause) -> bool {
         Clause::AddColumn { new, .. } => {
             let has_value =
                 !new.not_null || new.generated.is_some() || new.default.is_some() || new.auto_increment;
-            new.references.is_none() && has_value && schema::column(&found.table, &new.name).is_none()
+            new.references.is_none() && has_value && found.column(&new.name).is_err()
         }
         Clause::Change { from, new } => {
-            // NULL would become the present time in the copy.
-            let is_present_time = new.not_null && new.data_type.starts_with("timestamp");
-            same(from, &new.name) && !new.unique && new.references.is_none() && !is_present_time
+            // NULL would be refused in the copy, or become the present time, while clients may still write it.
+            let may_be_null =
+                types::is_timestamp(&new.data_type) || found.column(from).is_ok_and(|old| old.nullable);
+            same(from, &new.name) && !new.unique && new.references.is_none() && !(new.not_null && may_be_null)
         }
         Clause::AddKey(key) => {
-            let is_taken = key.name.as_ref().is_some_and(|name| schema::index(&found.table, name).is_some());
-            let is_on_new = key.columns.iter().flatten().any(|column| clause::adds(others, column));
-            !is_taken && (algorithm::blocks(key.kind) || is_on_new)
+            let is_on_new = key.columns().iter().any(|column| clause::adds(others, column));
+            schema::index(&found.table, &key.name).is_none() && (key.blocks() || is_on_new)
         }
-        Clause::AddCheck { .. } | Clause::DropPrimaryKey | Clause::Convert { .. } => true,
-        Clause::Partition(text) => {
-            let text = text.to_lowercase();
-            text.starts_with("partition by") || text.starts_with("remove partitioning")
-        }
+        Clause::AddCheck { .. } | Clause::DropPrimaryKey | Clause::Convert(_) | Clause::Repartition { .. } => true,
         _ => false,
     }
-}
-
-/// The new form: what the table becomes, and the clauses that make it of the old one.
-struct Form {
-    becomes: Table,
-    clauses: Vec<String>,
-    /// The clauses about partitions stand by themselves.
-    partitions: Option<String>,
 }
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
     let key = found.batch_key()?;
     refuse(rule, found)?;
-    let mut form = form(rule, found, clauses)?;
-    let kept = kept_indexes(found);
-    form.clauses.splice(0..0, kept);
-    refuse_keys(found, &form.becomes, &key)?;
-    conversion::refuse_labels(found, &form.becomes)?;
+    let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
+    let (becomes, form) = form(rule.target.engine, found, clauses, &names.copy)?;
+    refuse_keys(found, &becomes, &key)?;
+    conversion::refuse_labels(found, &becomes)?;
     for there in &found.table.columns {
-        if let Some(made) = schema::column(&form.becomes, &there.name) {
-            conversion::check(found, there, &form.becomes, made)?;
-        }
+        schema::column(&becomes, &there.name)
+            .map_or(Ok(()), |made| conversion::check(found, there, &becomes, made))?;
     }
-    let name = &found.name;
-    let names = Names::of(name);
-    let come = Copy {
-        target: rule.target,
-        from: found,
-        to: names.copy.clone(),
-        becomes: &form.becomes,
-        form: altered(&names.copy, &form.clauses, form.partitions.as_ref()),
-        key,
-        label: format!("a copy of {name}"),
-    };
+    let (to, label) = (names.copy.clone(), format!("a copy of {name}"));
+    let come = Copy { target: rule.target, from: found, to, becomes: &becomes, form, key, label };
     refuse_computed_in_utc(&come)?;
-    let rows = rule.rows(name);
-    let foreign = schema::foreign_keys(&found.table);
-    let own_keys: Vec<_> = foreign.iter().map(|(known, key)| (shadow::own(found, known), key.clone())).collect();
-    let children = children(rule, found, &form.becomes)?;
-    let changed = changed_types(found, &form.becomes);
-    // A key that points at its own table points at the copy there.
-    let on_copy = own_keys.iter().map(|(own, key)| {
-        let target = if key.target == *name { &names.copy } else { &key.target };
-        shadow::foreign_key(rule, &names.copy, own, &ForeignKey { target: target.clone(), ..key.clone() }, rows)
+    let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
+    let (children, changed) = (children(rule, found, &becomes)?, changed_types(found, &becomes));
+    let on_copy = keys.twins(found).foreign.into_iter().map(|key| {
+        // A key that points at its own table points at the copy there.
+        let key = if key.target == *name { ForeignKey { target: names.copy.clone(), ..key } } else { key };
+        constraint::trusted(rule, &names.copy, &key, &key.adding()).goes_through(rows)
     });
     let mut copy = come.steps(on_copy.chain([names.noted()]).collect());
     copy.make.require(conditions(found, clauses));
@@ -95,46 +68,32 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
         steps.extend(shadow_column::switches(&format!("{} in the new form", changed.join(", "))));
     }
     let why = "The copy has the same key, and every row that is written is checked there.";
-    let mut last =
-        Vec::from_iter(foreign.iter().map(|(known, key)| shadow::without(rule, found, known, key, rows).why(why)));
-    last.extend(children.iter().map(|child| child.points_at_copy(rule, &names)));
+    let without = |key| constraint::without(rule, found, key).goes_through(rows).why(why);
+    let mut last = Vec::from_iter(keys.foreign.iter().map(without));
+    let (moved, named): (Vec<_>, Vec<_>) =
+        children.iter().map(|(table, key)| names.follow(rule, table, key)).unzip();
+    last.extend(moved);
     last.push(names.swap(&come));
-    let is_needed = is_needed(found, &form.becomes, clauses);
+    let is_needed = is_needed(found, &becomes, clauses);
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
     last.extend(trigger::named(&found.table, name, &names.old));
-    last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
-    last.push(names.gone());
-    let carried = |foreign_keys| shadow::Carried { indexes: Vec::new(), foreign_keys };
-    last.extend(shadow::renamed(rule, found, &carried(own_keys), &carried(foreign.clone())));
+    last.extend(named.into_iter().chain([names.gone()]).chain(keys.named(rule, found)));
     if changed.is_empty() {
         // Nobody can tell.
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
     }
     steps.extend(last);
-    steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
-    let mut hazards = hazards(name, &come);
+    let mut hazards = vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name))];
+    hazards.push(hazard!(CopyIsIrreversible(name)));
+    hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers(name))));
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
-    hazards.extend(children.iter().map(|child| hazard!(CopyFailsIgnore(child.name, child.table))));
-    *rule.table_mut(name) = form.becomes;
+    hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore(key.name, table))));
+    *rule.table_mut(name) = becomes;
     Ok(on(name, steps)
-        .touching(foreign.into_iter().map(|(_, key)| key.target))
-        .touching(children.into_iter().map(|child| child.table))
+        .can_follow_release_if(!is_needed)
+        .touching(keys.foreign.iter().map(|key| &key.target).chain(children.iter().map(|(table, _)| table)))
         .instead_of(COPY.rewriting(name, rows))
         .with_hazards(hazards))
-}
-
-fn hazards(name: &str, come: &Copy<'_>) -> Vec<Hazard> {
-    let mut hazards =
-        vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name)), hazard!(CopyIsIrreversible(name))];
-    if come.counts() && come.target.engine == Engine::Mysql {
-        hazards.push(hazard!(CopyReusesNumbers(name)));
-    }
-    hazards
-}
-
-fn altered(table: &str, clauses: &[String], partitions: Option<&String>) -> Vec<String> {
-    let clauses = Some(clauses.join(", ")).filter(|text| !text.is_empty());
-    clauses.iter().chain(partitions).map(|text| format!("ALTER TABLE {} {text}", q(table))).collect()
 }
 
 /// Columns whose type clients can tell, as they are shown.
@@ -149,27 +108,22 @@ fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
 
 /// True when the new release cannot work before the copy has the name. `MATCH` fails without its index.
 fn is_needed(found: &Found, becomes: &Table, clauses: &[Clause]) -> bool {
-    let is_needed = |made: &Column| {
-        schema::column(&found.table, &made.name).is_none_or(|there| conversion::is_needed(there, made))
-    };
+    let is_kept = |made: &Column| found.column(&made.name).is_ok_and(|there| !conversion::is_needed(there, made));
     let is_fulltext = |clause: &Clause| matches!(clause, Clause::AddKey(key) if key.kind == KeyKind::Fulltext);
-    becomes.columns.iter().any(is_needed) || clauses.iter().any(is_fulltext)
+    !becomes.columns.iter().all(is_kept) || clauses.iter().any(is_fulltext)
 }
 
 /// What is computed from a timestamp and then stored or indexed depends on the time zone of the statement that writes the row.
 fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
     let Table { columns, indexes, .. } = come.becomes;
+    let moments = || columns.iter().filter(|column| types::is_timestamp(&column.data_type));
     let is_local = |column: &&Column| {
         let Some((expression, is_stored)) = Attributes::of(column).generated else { return false };
-        (is_stored || indexes.values().any(|index| mentions(&index.definition, &column.name)))
-            && columns
-                .iter()
-                .any(|other| types::is_timestamp(&other.data_type) && mentions(expression, &other.name))
+        let is_kept = is_stored || indexes.values().any(|index| mentions(&index.definition, &column.name));
+        is_kept && moments().any(|moment| mentions(expression, &moment.name))
     };
-    match columns.iter().find(is_local).filter(|_| come.needs_utc()) {
-        Some(column) => Err(refusal!(CopyComputesInUtc(come.from, come.from.shown(&column.name)))),
-        None => Ok(()),
-    }
+    let column = columns.iter().find(is_local).filter(|_| come.needs_utc());
+    column.map_or(Ok(()), |column| Err(refusal!(CopyComputesInUtc(come.from, come.from.shown(&column.name)))))
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
@@ -186,116 +140,48 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     if let Some(trigger) = trigger {
         return Err(refusal!(CopyWithTrigger(name, trigger)));
     }
-    let writes = |key: &ForeignKey| key.on_delete.or(key.on_update).is_some();
-    if let Some((key, _)) = schema::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
-        return Err(refusal!(CopyWithCascade(name, key)));
+    if let Some(key) = schema::foreign_keys(&found.table).find(|key| key.on_delete.or(key.on_update).is_some()) {
+        return Err(refusal!(CopyWithCascade(name, key.name)));
     }
-    let is_check = |kind| kind == ConstraintKind::Check;
-    if rule.target.engine == Engine::Mysql && found.table.constraints.values().any(|known| is_check(known.kind)) {
-        return Err(refusal!(CopyWithChecks(name)));
-    }
-    Ok(())
+    let has_checks = found.table.constraints.values().any(|known| known.kind == ConstraintKind::Check);
+    if has_checks && rule.is_mysql() { Err(refusal!(CopyWithChecks(name))) } else { Ok(()) }
 }
 
-/// A foreign key of another table that points at the one that is copied.
-struct Child {
-    table: String,
-    name: String,
-    key: ForeignKey,
-}
-
-impl Child {
-    /// In one statement, so that at every moment the server checks the key against a table that has all rows.
-    fn exchange(&self, rule: &Rule<'_>, names: [&str; 2], target: &str) -> Vec<String> {
-        let key = ForeignKey { target: target.to_owned(), ..self.key.clone() };
-        let [from, to] = names.map(q);
-        let clause = format!("DROP FOREIGN KEY {from}, ADD CONSTRAINT {to} {}", key.definition());
-        constraint::unchecked(rule, &self.table, &clause)
-    }
-
-    fn own_name(&self) -> String {
-        own("child", &[&self.table, &self.name])
-    }
-
-    fn points_at_copy(&self, rule: &Rule<'_>, names: &Names) -> Draft {
-        let own = self.own_name();
-        let forward = self.exchange(rule, [&self.name, &own], &names.copy);
-        let revert = self.exchange(rule, [&own, &self.name], &names.table);
-        let name = format!("{} of {} points at the copy", self.name, self.table);
-        self.step(names, &name, forward, revert)
-            .why("The copy has the same rows, and takes the key along when it gets the name.")
-    }
-
-    fn has_its_name(&self, rule: &Rule<'_>, names: &Names) -> Draft {
-        let own = self.own_name();
-        let forward = self.exchange(rule, [&own, &self.name], &names.table);
-        let revert = self.exchange(rule, [&self.name, &own], &names.table);
-        self.step(names, &format!("name of {} of {}", self.name, self.table), forward, revert)
-            .why("The key gets its name back.")
-    }
-
-    fn step(&self, names: &Names, name: &str, forward: Vec<String>, revert: Vec<String>) -> Draft {
-        step(name, Phase::Contract, forward, revert)
-            .holds(&self.table, EXCLUSIVE)
-            .holds(&names.table, EXCLUSIVE)
-            .restored_at_once()
-            .unmerged()
-    }
-}
-
-/// Keys that point at the table. Refused where the copy's columns would not fit them.
-fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<Child>, Refused> {
-    let mut children = Vec::new();
-    for (table, known) in &rule.catalog.schema.tables {
-        let keys = schema::foreign_keys(known).into_iter().filter(|(_, key)| key.target == found.name);
-        for (name, key) in keys {
-            let is_same = |column: &String| {
-                let form =
-                    |table| schema::column(table, column).map(|found| (&found.data_type, collation(table, found)));
-                form(&found.table) == form(becomes)
-            };
-            if let Some(column) = key.target_columns.iter().find(|column| !is_same(column)) {
-                return Err(refusal!(CopyChangesReferenced(found, name, table, found.shown(column))));
-            }
-            if *table != found.name {
-                children.push(Child { table: table.clone(), name, key });
-            }
+/// Foreign keys of other tables that point at this one, with their tables. Refused where the copy's columns would not fit them.
+fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<(String, ForeignKey)>, Refused> {
+    let changes = |column: &&String| {
+        let form = |table| schema::column(table, column).map(|known| (&known.data_type, collation(table, known)));
+        form(&found.table) != form(becomes)
+    };
+    let keys = Vec::from_iter(schema::foreign_keys_to(rule.catalog, &found.name));
+    for (table, key) in &keys {
+        if let Some(column) = key.target_columns.iter().find(changes) {
+            return Err(refusal!(CopyChangesReferenced(found, key.name, table, found.shown(column))));
         }
     }
-    Ok(children)
+    Ok(keys.into_iter().filter(|(table, _)| *table != found.name).collect())
 }
 
 /// The copy must tell rows apart as the table does, and nothing else may make two rows one.
 fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Refused> {
-    let unique = |table: &Table| -> Vec<Vec<String>> {
-        let indexes = table.indexes.values().filter(|index| index.unique).map(schema::columns_of);
-        schema::primary_key(table).map(<[String]>::to_vec).into_iter().chain(indexes).collect()
-    };
-    let is_same = |one: &[String], other: &[String]| {
-        one.len() == other.len() && one.iter().zip(other).all(|(one, other)| same(one, other))
-    };
     let is_computed = |name: &&String| schema::column(becomes, name).is_some_and(|made| made.generated.is_some());
     if let Some(column) = key.iter().find(is_computed) {
         return Err(refusal!(CopyByComputedKey(found, column)));
     }
-    let (old, new) = (unique(&found.table), unique(becomes));
-    if !new.iter().any(|columns| is_same(columns, key)) {
+    let (old, new) = (schema::unique_columns(&found.table), schema::unique_columns(becomes));
+    if !new.iter().any(|columns| text::same_list(columns, key)) {
         return Err(refusal!(CopyLosesKey(found, key.join(", "))));
     }
+    let merges = |column: &&String| {
+        let (Ok(old), Some(new)) = (found.column(column), schema::column(becomes, column)) else { return false };
+        types::is_text(&old.data_type) && !tells_apart_as(collation(&found.table, old), collation(becomes, new))
+    };
     for columns in &new {
-        let is_new = |column: &String| schema::column(&found.table, column).is_none();
-        let is_added = !old.iter().any(|old| is_same(old, columns)) && !columns.iter().any(is_new);
-        if is_added {
+        let is_of_old = columns.iter().all(|column| found.column(column).is_ok());
+        if is_of_old && !old.iter().any(|old| text::same_list(old, columns)) {
             return Err(refusal!(CopyAddsUniqueKey(columns.join(", "))));
-        }
-        for column in columns {
-            let pair = schema::column(&found.table, column).zip(schema::column(becomes, column));
-            if let Some((old, new)) = pair
-                && types::is_text(&old.data_type)
-                && !tells_apart_as(collation(&found.table, old), collation(becomes, new))
-            {
-                return Err(refusal!(CopyMergesKeys(column)));
-            }
+        } else if let Some(column) = columns.iter().find(merges) {
+            return Err(refusal!(CopyMergesKeys(column)));
         }
     }
     Ok(())
@@ -308,90 +194,44 @@ fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
     one == other || (charset_of(one) == "utf8mb3" && charset_of(other) == "utf8mb4" && rules(one) == rules(other))
 }
 
-fn form(rule: &Rule<'_>, found: &Found, clauses: &[Clause]) -> Result<Form, Refused> {
-    let engine = rule.target.engine;
-    let mut form = Form { becomes: found.table.clone(), clauses: Vec::new(), partitions: None };
+/// What the table becomes, and the statements that make it of the empty `copy`. They have the names that the server would make up
+/// of that of the table.
+fn form(engine: Engine, found: &Found, clauses: &[Clause], copy: &str) -> Result<(Table, Vec<String>), Refused> {
+    let (mut now, mut partitions) = (found.clone(), None);
+    let keys = Vec::from_iter(schema::foreign_keys(&found.table));
+    let indexes: BTreeMap<_, _> = keys.iter().flat_map(|key| constraint::made_for(&found.table, key)).collect();
+    let mut written: Vec<String> = indexes.into_iter().map(constraint::keeping).collect();
     for clause in clauses {
-        let before = form.becomes.clone();
-        let clause = named(&before, engine, &found.name, clause);
-        refuse_asking(found, &before, &clause)?;
-        apply_clause::clause(engine, &found.name, &mut form.becomes, &clause);
-        if let Clause::Partition(text) = &clause {
-            form.partitions = Some(text.clone());
-            continue;
-        }
-        form.clauses.push(written(engine, &clause));
-    }
-    Ok(form)
-}
-
-/// Indexes that the server may have made for a foreign key: it would put another in their place when the copy gets its own, unless they
-/// are made again by their names.
-fn kept_indexes(found: &Found) -> Vec<String> {
-    let keys = schema::foreign_keys(&found.table);
-    let made: BTreeMap<_, _> = keys.iter().flat_map(|(_, key)| constraint::made_for(&found.table, key)).collect();
-    made.into_iter()
-        .flat_map(|(name, index)| [format!("DROP KEY {}", q(name)), format!("ADD {}", index.definition)])
-        .collect()
-}
-
-/// Names that the server would make up of those of the table.
-fn named(table: &Table, engine: Engine, name: &str, clause: &Clause) -> Clause {
-    match clause {
-        Clause::AddKey(key) => {
-            let name = schema::name_of_key(table, key);
-            Clause::AddKey(key::Key { name: Some(name), ..key.clone() })
-        }
-        Clause::AddCheck { name: check, expression, behind } => {
-            let check = schema::put_check(&mut table.clone(), engine, name, check.as_deref(), expression);
-            Clause::AddCheck { name: Some(check), expression: expression.clone(), behind: behind.clone() }
-        }
-        other => other.clone(),
-    }
-}
-
-/// NULL would be refused in the copy while clients may still write it.
-fn refuse_asking(found: &Found, before: &Table, clause: &Clause) -> Result<(), Refused> {
-    let Clause::Change { from, new } = clause else { return Ok(()) };
-    let there = Found { table: before.clone(), ..found.clone() }.column(from)?.clone();
-    let is_foreign = |(_, key): &(String, ForeignKey)| includes(&key.columns, from);
-    if there.nullable && new.not_null {
-        return Err(refusal!(CopyAddsNotNull(found.shown(from))));
-    }
-    if there.data_type != new.data_type && schema::foreign_keys(before).iter().any(is_foreign) {
-        return Err(refusal!(CopyChangesForeignKey(found.shown(from))));
-    }
-    Ok(())
-}
-
-/// A clause as the copy gets it.
-fn written(engine: Engine, clause: &Clause) -> String {
-    match clause {
-        Clause::AddColumn { new, .. } => {
-            let mut text = format!("ADD COLUMN {} {}{}", q(&new.name), new.definition(), new.place());
-            for (is_wanted, kind) in [(new.primary, "PRIMARY KEY"), (new.unique, "UNIQUE KEY")] {
-                if is_wanted {
-                    text.push_str(&format!(", ADD {kind} ({})", q(&new.name)));
-                }
+        match clause {
+            Clause::AddColumn { new, .. } => {
+                written.push(new.adding());
+                written.extend(new.keys().map(|key| format!("ADD {} ({})", key.kind.sql(), q(&new.name))));
             }
-            text
+            Clause::Change { from, new } => {
+                let (there, shown) = (now.column(from)?, found.shown(from));
+                let key = schema::foreign_keys_on(&now.table, from).find(|_| there.data_type != new.data_type);
+                if there.nullable && new.not_null {
+                    return Err(refusal!(CopyAddsNotNull(shown)));
+                } else if let Some(key) = key {
+                    return Err(refusal!(ForeignKeyNeedsType(key.name, shown, key.target)));
+                }
+                written.push(new.changing(from));
+            }
+            Clause::AddKey(key) => written.push(schema::with_name(&now.table, key).adding()),
+            Clause::AddCheck { name, expression, behind } => {
+                let name = q(&schema::name_of_check(&now.table, engine, &found.name, name));
+                written.push(format!("ADD CONSTRAINT {name} CHECK ({expression}) {behind}").trim_end().to_owned());
+            }
+            Clause::DropPrimaryKey => written.push("DROP PRIMARY KEY".to_owned()),
+            Clause::Convert(collation) => written.push(format!("CONVERT TO {}", column::with_charset(collation))),
+            // It stands in a statement of its own.
+            Clause::Repartition { text, .. } => partitions = Some(text.clone()),
+            _ => {}
         }
-        Clause::Change { from, new } => {
-            format!("CHANGE COLUMN {} {} {}{}", q(from), q(&new.name), new.definition(), new.place())
-        }
-        Clause::AddKey(key) if key.kind == KeyKind::Primary => format!("ADD {}", key.definition(schema::PRIMARY)),
-        Clause::AddKey(key) => format!("ADD {}", key.written(key.name.as_deref().unwrap_or_default())),
-        Clause::AddCheck { name, expression, behind } => {
-            let name = q(name.as_deref().unwrap_or_default());
-            format!("ADD CONSTRAINT {name} CHECK ({expression}) {behind}").trim_end().to_owned()
-        }
-        Clause::DropPrimaryKey => "DROP PRIMARY KEY".to_owned(),
-        Clause::Convert { charset, collation } => {
-            let wanted = charset::wanted(engine, charset.as_deref(), collation.as_deref());
-            format!("CONVERT TO CHARACTER SET {} COLLATE {wanted}", charset_of(&wanted))
-        }
-        _ => String::new(),
+        apply_clause::clause(engine, &found.name, &mut now.table, clause);
     }
+    let statements = (!written.is_empty()).then(|| written.join(", ")).into_iter().chain(partitions);
+    Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", q(copy))).collect()))
 }
 
 /// What must hold of the rows before anything is copied.
@@ -420,11 +260,28 @@ impl Names {
     }
 
     fn noted(&self) -> Draft {
-        let make = vec![format!("CREATE TABLE {} (id int)", q(&self.since))];
-        let drop = vec![format!("DROP TABLE {}", q(&self.since))];
+        let since = q(&self.since);
+        let (make, drop) = (format!("CREATE TABLE {since} (id int)"), format!("DROP TABLE {since}"));
         step(format!("note that the copy of {} is whole", self.table), Phase::Validate, make, drop)
             .why("Transactions that are older than this table would not see all rows of the copy.")
             .unmerged()
+    }
+
+    /// The step that points a foreign key of another table at the copy, and the one that gives it its name back after the swap.
+    fn follow(&self, rule: &Rule<'_>, child: &str, key: &ForeignKey) -> (Draft, Draft) {
+        // In one statement, so that at every moment the server checks the key against a table that has all rows.
+        let exchange = |name: String, from: &ForeignKey, to: &ForeignKey| {
+            let clauses =
+                [(from, to), (to, from)].map(|(from, to)| format!("{}, {}", from.dropping(), to.adding()));
+            let [forward, revert] = clauses.map(|clause| constraint::unchecked(rule, child, &clause));
+            let step = step(name, Phase::Contract, forward, revert).holds_all([child, &self.table], EXCLUSIVE);
+            step.restored_at_once().unmerged()
+        };
+        let (name, twin) = (&key.name, key.named(&own("child", &[child, &key.name])));
+        let on_copy = ForeignKey { target: self.copy.clone(), ..twin.clone() };
+        let moved = exchange(format!("{name} of {child} points at the copy"), key, &on_copy)
+            .why("The copy has the same rows, and takes the key along when it gets the name.");
+        (moved, exchange(format!("name of {name} of {child}"), &twin, key).why("The key gets its name back."))
     }
 
     fn swap(&self, come: &Copy<'_>) -> Draft {
@@ -446,10 +303,8 @@ impl Names {
              CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );
-        catalog_assertion(
-            format!("no transaction is open since before the copy of {} was whole", self.table),
-            violations_query,
-        )
+        let name = format!("no transaction is open since before the copy of {} was whole", self.table);
+        catalog_assertion(name, violations_query)
     }
 
     fn gone(&self) -> Draft {

@@ -6,17 +6,15 @@
 //! is missing.
 
 use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::index::key::ForeignKey;
 use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::Reader;
 use std::mem::take;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let if_exists = reader.words(&["if", "exists"]);
+    let if_exists = reader.word("if exists");
     let mut pairs = Vec::new();
     while pairs.is_empty() || reader.symbol(",") {
         let from = table_name(&mut reader);
-        reader.expect(&["to"])?;
+        reader.expect("to")?;
         pairs.push((from?, table_name(&mut reader)?));
     }
     reader.expect_end()?;
@@ -89,7 +87,7 @@ fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {
         |name: String| name.strip_prefix(&prefix).map_or(name.clone(), |number| format!("{to}_ibfk_{number}"));
     table.constraints = take(&mut table.constraints).into_iter().map(|(name, key)| (renamed(name), key)).collect();
     for (name, known) in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.constraints) {
-        if let Some(key) = ForeignKey::of(name, &known.definition).filter(|key| key.target == from) {
+        if let Some(key) = ForeignKey::of(name, known).filter(|key| key.target == from) {
             known.definition = ForeignKey { target: to.to_owned(), ..key }.definition();
         }
     }

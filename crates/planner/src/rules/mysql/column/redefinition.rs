@@ -1,0 +1,23 @@
+//! A column before and after a clause: what the rules that change one work with.
+
+use crate::rules::mysql::prelude::*;
+
+/// A column, and what it is to be.
+pub(crate) struct Redefinition<'a> {
+    pub(crate) rule: &'a Rule<'a>,
+    pub(crate) found: &'a Found,
+    pub(crate) there: &'a Column,
+    pub(crate) new: &'a New,
+    /// `new` as the catalog will have it.
+    pub(crate) made: Column,
+    /// `there`, for messages.
+    pub(crate) shown: String,
+}
+
+impl<'a> Redefinition<'a> {
+    pub(crate) fn of(rule: &'a Rule<'a>, found: &'a Found, there: &'a Column, new: &'a New) -> Self {
+        let mut made = new.in_catalog(rule.target.engine, Options::of(&found.table).collation);
+        made.nullable &= !schema::is_of_key(&found.table, &there.name);
+        Self { rule, found, there, new, made, shown: found.shown(&there.name) }
+    }
+}
