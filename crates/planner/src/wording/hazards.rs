@@ -189,6 +189,8 @@ messages! {
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
     LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
+    MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
+         columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
     NoClauses: "it says nothing of the table: nothing is done";
     OptionAlreadySet(name, table, value): "{name} of {table} is {value} already: nothing is done";

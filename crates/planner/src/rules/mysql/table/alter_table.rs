@@ -43,7 +43,15 @@ pub(crate) fn drop_index(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned
 }
 
 /// Plans clauses for a table.
-fn of_clauses(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planned {
+fn of_clauses(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
+    let found = rule.assumed(name.to_owned());
+    let is_seen = |new: &New| !found.is_new && !new.invisible && found.column(&new.name).is_err();
+    let widens = clauses.iter().any(|clause| matches!(clause, Clause::AddColumn { new, .. } if is_seen(new)));
+    Ok(by_state(rule, name, clauses)?.with_hazards(widens.then(|| hazard!(MoreColumns(name)))))
+}
+
+/// The way depends on whether the table is unknown, new, empty or in use.
+fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planned {
     clauses.retain(|clause| *clause != Clause::Hint);
     if clauses.is_empty() {
         return Ok(nothing(name, Hazard::NoClauses));
