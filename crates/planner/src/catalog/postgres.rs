@@ -45,6 +45,12 @@ impl IndexDefinition {
         one.unique == other.unique && Self::of(one).map(|read| read.body) == Self::of(other).map(|read| read.body)
     }
 
+    /// The names of its keys, up to the first that has brackets.
+    pub(crate) fn columns(&self) -> impl Iterator<Item = &str> {
+        let keys = self.body.split_once('(').map_or("", |(_, keys)| keys);
+        keys.split(')').next().unwrap_or(keys).split(',').map(str::trim)
+    }
+
     /// Its condition, and its keys that are more than a column.
     pub(crate) fn expressions(&self) -> impl Iterator<Item = &str> {
         let (keys, condition) = self.body.split_once(" WHERE ").unwrap_or((&self.body, ""));
@@ -78,33 +84,38 @@ impl<'a> Checking<'a> {
     }
 }
 
-/// A type that the application made.
-pub(crate) enum UserType<'a> {
-    /// Its values, quoted.
-    Enum(Vec<&'a str>),
-    Domain {
-        is_checked: bool,
-        has_default: bool,
-    },
-    Composite,
+/// What a domain adds to its base type.
+pub(crate) struct Domain<'a> {
+    pub(crate) base: &'a str,
+    pub(crate) not_null: bool,
+    /// By NOT NULL or a CHECK.
+    pub(crate) is_checked: bool,
+    pub(crate) has_default: bool,
 }
 
 impl Catalog {
-    /// `None` for a type of the server's own, or of another kind.
-    pub(crate) fn user_type(&self, name: &str) -> Option<UserType<'_>> {
-        match self.object("type", name)?.split_once(' ')? {
-            ("enum", labels) => Some(UserType::Enum(labels.split(", ").collect())),
-            ("domain", rest) => Some(UserType::Domain {
-                is_checked: [" CHECK ", " not null", " NOT NULL"].iter().any(|clause| rest.contains(clause)),
-                has_default: rest.contains(" default "),
-            }),
-            (kind, _) => (kind == "composite").then_some(UserType::Composite),
-        }
+    /// `None` for any other type.
+    pub(crate) fn domain(&self, name: &str) -> Option<Domain<'_>> {
+        let text = self.object("type", name)?.strip_prefix("domain ")?;
+        let (base, not_null) =
+            (&text[..outside_quotes(text, " ").unwrap_or(text.len())], text.to_lowercase().contains(" not null"));
+        Some(Domain {
+            base,
+            not_null,
+            is_checked: not_null || text.contains(" CHECK "),
+            has_default: text.contains(" default "),
+        })
+    }
+
+    /// True for a composite type, and for that of a table's rows.
+    pub(crate) fn is_composite(&self, name: &str) -> bool {
+        self.object("type", name).is_some_and(|text| text.starts_with("composite "))
+            || self.schema.tables.contains_key(name)
     }
 
     /// The values of an enum, quoted.
     pub(crate) fn labels(&self, name: &str) -> Option<Vec<&str>> {
-        if let UserType::Enum(labels) = self.user_type(name)? { Some(labels) } else { None }
+        Some(self.object("type", name)?.strip_prefix("enum ")?.split(", ").collect())
     }
 
     /// `None` unless it is known how the sequence counts.
@@ -153,6 +164,8 @@ impl<'a> Sequence<'a> {
                 ("as", "int8") => after.retype("bigint"),
                 ("as", "int2") => after.retype("smallint"),
                 ("as", data_type) => after.retype(data_type),
+                // Below zero, other bounds are the usual ones.
+                (_, value) if value.starts_with('-') => return None,
                 ("start", value) => after.start = value,
                 ("increment", value) => after.by = value,
                 ("minvalue", value) => after.min = value,

@@ -56,10 +56,7 @@ messages! {
          trigger, too, or drop it in a change of its own once they write elsewhere";
 
     // PostgreSQL.
-    AbsentFrom(kind, name, table): "there is no {kind} {name} of {table}: nothing is done";
     Already(name, state): "{name} is {state} already: nothing is done";
-    AlreadyGenerated(column, when): "{column} is generated {when} already: nothing is done";
-    AlreadyNullable(column): "{column} allows NULL already: nothing is done";
     ArrayNeedsCast(name, after): "a client that gives an array of {name} to a column of {after} has to cast it";
     ChangesNothing: "it changes nothing: nothing is done";
     CheckedAtOtherTime(constraint):
@@ -74,7 +71,6 @@ messages! {
          change, and backfill it with SET NOT NULL";
     ForeignServer: "its server must be there on every node; whether the rows there are as the columns say shows when \
          they are read";
-    ForeignTableExists(name): "there is a table {name} already: nothing is done";
     ForeignTableLost: "the last step cannot be taken back; `-- lockstep: revert CREATE FOREIGN TABLE ...` says how";
     FunctionLosesTable(function, name): "{function} uses {name}, and will fail";
     FunctionMayUseColumn(name, column): "{name} may use {column}: replace it before the old column goes";
@@ -92,10 +88,8 @@ messages! {
     Kept(name, line): "{name} is not dropped: line {line} creates the same again";
     LocksDeletedRows(because): "it runs in one transaction, which holds the locks of all rows that go: {because}";
     NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
-    NoConstraint(table, name): "table {table} has no constraint {name}: nothing is done";
     NoIdentity(column): "{column} has no identity: nothing is done";
     NoLongerComputed(column): "between this step and the switch, rows are written without a value in {column}";
-    NoStatistics(name): "there are no statistics {name}: nothing is done";
     NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
     NullStopsChange(column, name): "a row with NULL in {column} stops the change, also one that the old release writes \

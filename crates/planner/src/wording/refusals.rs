@@ -16,7 +16,6 @@ impl Refused {
         match self {
             Self::ColumnExists(_, name)
             | Self::ConstraintExists(name, _)
-            | Self::MaterializedViewExists(name)
             | Self::NeedsReplace(_, name)
             | Self::NewNameExists(_, name)
             | Self::ObjectExists(_, name)
@@ -78,12 +77,8 @@ messages! {
         "write SET NOT NULL and DROP DEFAULT before, each in a statement of its own";
     Cascade(name): "CASCADE would drop what depends on {name} without naming it",
         "drop what depends on it before, by its name, and leave CASCADE out";
-    CascadeOfConstraint(name): "CASCADE would drop what depends on {name} without naming it",
-        "drop the foreign keys that point at it first, each by its name";
     CascadeOfRights: "CASCADE would take away rights that others passed on, without naming them",
         "revoke those first, by the name of who has them";
-    CascadeOfSchema(name): "CASCADE would drop all that is in schema {name} without naming it",
-        "drop what is in it first, by its name";
     CastNeedsFormat(column, to, name, quoted):
         "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
         "say the form with a line above the statement: `-- lockstep: as {name} using to_char({quoted}, '...') back \
@@ -135,8 +130,6 @@ messages! {
         "drop it and create it again, or accept the statement {AS_OPAQUE}";
     FunctionOfTrigger(trigger, table, name): "trigger {trigger} of {table} calls {name}",
         "drop it before, by its name, or write CASCADE";
-    IndexReferenced(key, child, index): "foreign key {key} of {child} relies on index {index}",
-        "drop it before, by its name";
     IndexedOverPartitions(column):
         "{column} has keys or indexes over all partitions, which cannot be built online",
         "make a new table with partitions of its own, and move the rows";
@@ -152,9 +145,6 @@ messages! {
         "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
         "say what becomes of every value with a line above the statement: `-- lockstep: as {name} using (CASE WHEN \
          {fits} THEN {name}{by}::{to} ELSE ... END) back {name}{by}::{from}`";
-    MaterializedViewExists(name): "materialized view {name} already exists", "choose another name";
-    NameNotFound(text): "the name {text} is not found in the statement", "write it without comments inside";
-    NameOmitted: "a name is missing in this statement", "accept it as it is {AS_OPAQUE} above it";
     NamedNotNull(name, quoted):
         "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it",
         "write `ALTER COLUMN {quoted} SET NOT NULL`: the server gives it a name";
@@ -232,7 +222,7 @@ messages! {
     StoredColumnRewrites(column):
         "adding {column} as a stored generated column rewrites the whole table while nobody can read it",
         "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own";
-    TableOmitted(kind, form): "the {kind}'s table is missing", "write {form} ...";
+    TableOmitted(name, keyword): "the table of {name} is missing", "name it behind {keyword}";
     Temporary(kind): "a temporary {kind} is gone with the session that made it", "leave the statement out";
     TriggerExists(trigger, table): "trigger {trigger} of {table} already exists",
         "drop it first, or choose another name";
@@ -267,10 +257,6 @@ messages! {
     UnknownColumnOption(option, column): "there is no rule for `{option}` of column `{column}`",
         "leave it out, or accept the statement {AS_OPAQUE}";
     UnknownConstraintKind(constraint): "there is no rule for `{constraint}`", "write it as a statement of its own";
-    UnknownDomain: "nothing is known of how the domain was before", "{GIVE_REVERT}";
-    UnknownDomainConstraint(constraint): "nothing is known of how {constraint} was written", "{GIVE_REVERT}";
-    UnknownIndex(index): "nothing is known of index {index}", "{GIVE_REVERT}";
-    UnknownOwner: "nothing is known of who owned it before", "{GIVE_REVERT}";
     UnknownParentKey(target, table, foreign_table): "the key of {target} that {table} points at is not known",
         "name its columns: `REFERENCES {foreign_table} (...)`";
     UnknownPartitionIndex(partition, index): "nothing is known of the index of {partition} that belongs to {index}",
@@ -278,12 +264,7 @@ messages! {
     UnknownPartitions(whole): "not all partitions of {whole} are known",
         "plan against a cluster, or write `CREATE INDEX ... ON ONLY`, one CREATE INDEX for each partition, and ALTER \
          INDEX ... ATTACH PARTITION with `-- lockstep: opaque`";
-    UnknownPolicy: "nothing is known of how the policy was written before", "{GIVE_REVERT}";
-    UnknownPublication: "nothing is known of what the publication has", "{GIVE_REVERT}";
-    UnknownRule: "nothing is known of what the rule does", "{GIVE_REVERT}";
     UnknownSequence(column): "nothing is known of the sequence of {column}", "accept the statement {AS_OPAQUE}";
-    UnknownSetting: "nothing is known of what was set before", "{GIVE_REVERT}";
-    UnknownStatistics: "nothing is known of what the statistics are", "{GIVE_REVERT}";
     UnknownTypeUsers(name): "nothing is known of the tables that use {name}", "plan against a cluster";
     UnnamedExclusion: "an exclusion constraint over an expression has no sure name", "give it a name";
     UnnamedIndex: "the index has no name, and the form of its table is not known", "give it a name";
@@ -293,9 +274,6 @@ messages! {
     UnprovableBound(bound): "nothing is known of what proves that rows are within `{bound}`",
         "attach the partition while it is empty, or accept the statement {AS_OPAQUE}";
     UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
-    UnreadableExpression(sql): "`{sql}` cannot be read", "write it as one SQL expression";
-    UnreadablePrimaryKey(name): "the definition of {name} cannot be read", "make another primary key before";
-    UnreadableStatistics(name): "the definition of statistics {name} cannot be read", "drop them before";
     UpdateNotBatchable: "this UPDATE cannot be done in batches of rows",
         "write `SET column = expression` for each column, and what comes from other tables after FROM";
     UpdateNotRowByRow(because): "this UPDATE cannot be done in batches of rows: {because}",

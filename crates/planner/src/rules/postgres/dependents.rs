@@ -1,13 +1,9 @@
 //! What depends on a table or a column. What the catalog shows is refused; the rest is checked on every node before the first step.
 
-use crate::catalog::postgres::{IndexDefinition, UserType};
 use crate::catalog::table::Identity;
 use crate::rules::postgres::column::conversion::{Kind, kind};
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::words::{Words, significant};
-use crate::rules::postgres::{references, sync};
-use sqlparser::ast::Statement;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
@@ -34,25 +30,22 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) ->
 /// Refuses a second column whose domain would give it a constraint or a default.
 pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     for data_type in [&*there.data_type, to] {
-        let what = match rule.catalog.user_type(data_type) {
-            Some(UserType::Domain { is_checked: true, .. }) => "constraint",
-            Some(UserType::Domain { has_default: true, .. }) => "default",
-            _ => continue,
-        };
-        return Err(refusal!(ShadowOfDomain(found.shown(&there.name), data_type, what)));
+        if let Some(domain) =
+            rule.catalog.domain(data_type).filter(|domain| domain.is_checked || domain.has_default)
+        {
+            let what = if domain.is_checked { "constraint" } else { "default" };
+            return Err(refusal!(ShadowOfDomain(found.shown(&there.name), data_type, what)));
+        }
     }
     Ok(())
 }
 
 /// NOT NULL of rows within a row cannot be proven online: a check treats a row with a NULL in it as NULL.
 pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
-    let is_composite = matches!(rule.catalog.user_type(&column.data_type), Some(UserType::Composite))
-        || rule.catalog.schema.tables.contains_key(&column.data_type);
-    if !is_composite || found.is_empty_here() {
-        return Ok(());
+    if rule.catalog.is_composite(&column.data_type) && !found.is_empty_here() {
+        return Err(refusal!(CompositeNotNull(found.shown(&column.name), column.data_type, q(&column.name))));
     }
-    let shown = found.shown(&column.name);
-    Err(refusal!(CompositeNotNull(shown, column.data_type, q(&column.name))))
+    Ok(())
 }
 
 /// An index or check in whose expressions the column stands.
@@ -146,11 +139,8 @@ pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<As
 
 /// For a regular expression.
 fn escaped(name: &str) -> String {
-    let escape = |character: char| match character.is_alphanumeric() || character == '_' {
-        true => character.to_string(),
-        false => format!("\\{character}"),
-    };
-    name.chars().map(escape).collect()
+    let is_plain = |character: char| character.is_alphanumeric() || character == '_';
+    joined(name.chars(), "", |one| if is_plain(one) { one.to_string() } else { format!("\\{one}") })
 }
 
 /// What stands between the quotes around a function's body.
@@ -161,14 +151,9 @@ fn body(function: &str) -> &str {
 
 /// Refuses another column where a trigger writes whole rows into another table: it would not fit there.
 pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
-    let writes_rows = |text: &str| {
-        let text = body(text).to_lowercase();
-        ["new.*", "old.*"].iter().any(|row| text.contains(row))
-    };
-    match trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text)) {
-        None => Ok(()),
-        Some((name, _)) => Err(refusal!(TriggerWritesWholeRows(found, name))),
-    }
+    let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body(text).to_lowercase().contains(row));
+    let writer = trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text));
+    writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows(found, name))))
 }
 
 /// Functions that may use a name that goes. The server does not look into their bodies: they would fail when they are called.
@@ -184,22 +169,20 @@ impl Outdated {
     fn add(&mut self, rule: &Rule<'_>, function: &str, may_use: impl Fn(&str) -> bool, warning: Hazard) -> bool {
         let head = function.split_inclusive('(').next().unwrap_or(function);
         let name = Name::from_key(head.trim_end_matches('('));
-        let later = |verb: &[&str]| {
-            rule.later.iter().find(|statement| {
-                let tokens = significant(&statement.sql);
-                let mut words = Words::new(&tokens);
-                let is_meant = words.words(verb) && (words.word("FUNCTION") || words.word("PROCEDURE"));
-                words.words(&["IF", "EXISTS"]);
-                is_meant && words.name().ok() == name
-            })
+        let later = |verb: &str| {
+            let is_meant = |mut words: Reader<'_>| {
+                let is_of_function = words.word(verb) && words.one_of(&["FUNCTION", "PROCEDURE"]).is_some();
+                is_of_function && words.after("IF EXISTS").unwrap_or(words).full_name().ok() == name
+            };
+            rule.later.iter().find(|statement| is_meant(Reader::new(&lex(&statement.sql))))
         };
-        let replacement = later(&["CREATE", "OR", "REPLACE"]);
+        let replacement = later("CREATE OR REPLACE");
         let is_overloaded = rule.catalog.objects("function").filter(|(key, _)| key.starts_with(head)).count() > 1;
         if is_overloaded || replacement.is_none_or(|new| new.says(&Directive::Opaque) || may_use(&new.sql)) {
             self.warnings.push(warning);
         }
         self.functions.push(function.to_owned());
-        replacement.is_some() || later(&["DROP"]).is_some()
+        replacement.is_some() || later("DROP").is_some()
     }
 
     /// Adds the warnings to the plan, and the first one to the approval that takes the name away.
@@ -272,20 +255,15 @@ pub(crate) fn functions_of_renamed(rule: &Rule<'_>, from: &Name, to: &Name) -> R
 /// Words behind which a statement names a table.
 pub(crate) const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "table", "only", "truncate"];
 
-/// The functions that use a table that is dropped. The server lets the name go, and they fail.
-/// Refused if a trigger of a table that stays calls one; `refusal` gets that table and the function.
-pub(crate) fn functions_on<'a>(
-    rule: &'a Rule<'_>,
-    table: &Name,
-    going: &[Name],
-    refusal: impl Fn(&str, &str) -> Refused,
-) -> Result<Vec<&'a String>, Refused> {
+/// The functions that use a table that is dropped, among others that are `going`. The server lets the name go, and they fail.
+/// Refused if a trigger of a table that stays calls one.
+pub(crate) fn functions_on(rule: &Rule<'_>, table: &Name, going: &[Name]) -> Result<Vec<Hazard>, Refused> {
     let staying =
         rule.catalog.schema.tables.iter().filter(|(key, _)| going.iter().all(|name| name.key() != **key));
     let checked =
-        |(function, _): (&'a String, _)| match staying.clone().find(|(_, known)| triggers_call(known, function)) {
-            Some((caller, _)) => Err(refusal(caller, function)),
-            None => Ok(function),
+        |(function, _): (&String, _)| match staying.clone().find(|(_, known)| triggers_call(known, function)) {
+            Some((caller, _)) => Err(refusal!(TriggerNeedsTable(caller, function, table))),
+            None => Ok(hazard!(FunctionLosesTable(function, table))),
         };
     rule.catalog.objects("function").filter(|(_, text)| has_table(text, table)).map(checked).collect()
 }
@@ -376,8 +354,7 @@ pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
 }
 
 /// Requires that row security hides no row from the agent in the tables that the steps read or write.
-pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
-    let writes_rows = matches!(parsed, Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_));
+pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
     let reads_rows = |draft: &Draft, table: &Name| {
         let from = format!("FROM {}", table.sql());
         let is_of_table = |assertion: &Assertion| assertion.violations_query.contains(&from);
@@ -392,7 +369,7 @@ pub(crate) fn guard(rule: &Rule<'_>, parsed: &Statement, drafts: &mut Drafts) {
     let mut tables = BTreeSet::new();
     for draft in &drafts.steps {
         let targets = draft.step.targets.iter().filter_map(|table| Name::from_key(table));
-        tables.extend(targets.filter(|table| writes_rows || reads_rows(draft, table)));
+        tables.extend(targets.filter(|table| draft.role == Some(Role::RowWrite) || reads_rows(draft, table)));
     }
     tables.retain(|table| {
         let found = rule.assumed(table.clone());

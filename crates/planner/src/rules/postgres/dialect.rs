@@ -1,13 +1,14 @@
 //! PostgreSQL as the shared strategies see it, its locks (manual, section 13.3.1), and how its rules look a table up.
 
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Stall;
 use crate::name::quote as q;
 use crate::rules::dialect::Dialect;
+use crate::rules::postgres::syntax;
 use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::postgres::words::{self, Words};
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use sqlparser::ast::ObjectName;
+use crate::tokens::{Reader, plain_words};
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =
@@ -64,7 +65,7 @@ impl Dialect for Postgres {
     }
 
     fn words(sql: &str) -> Vec<String> {
-        words::plain(sql)
+        plain_words(Engine::Postgres, sql)
     }
 
     fn no_batch_key(table: &Name) -> Refused {
@@ -102,12 +103,24 @@ impl Found {
 }
 
 impl Rule<'_> {
-    /// A table of which facts are needed.
-    pub(crate) fn found(&self, written: &ObjectName) -> Result<Found, Refused> {
-        self.found_named(Name::of(written)?)
+    /// The statement as written.
+    pub(crate) fn sql(&self) -> String {
+        self.statement.sql.clone()
     }
 
-    pub(crate) fn found_named(&self, name: Name) -> Result<Found, Refused> {
+    /// Plans a statement that this one consists of, under its directives.
+    pub(crate) fn plan_text(&mut self, sql: &str) -> Planned {
+        let Statement { sql, kind, .. } = syntax::statement(sql).ok_or(Unreadable)?;
+        self.plan_another(&Statement { sql, kind, ..self.statement.clone() })
+    }
+
+    /// What directives say undoes a change of something whose present state is not known.
+    pub(crate) fn revert_of(&self, kind: &str, name: impl Display) -> Result<Option<Vec<String>>, Refused> {
+        self.statement.revert_or(refusal!(UnknownPrevious(kind, name)))
+    }
+
+    /// A table of which facts are needed.
+    pub(crate) fn found(&self, name: Name) -> Result<Found, Refused> {
         match self.catalog.table(&name.key()) {
             Known::Table(table) if Options::of(table).is_foreign => Err(refusal!(ForeignTable(name))),
             Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
@@ -115,10 +128,36 @@ impl Rule<'_> {
         }
     }
 
-    /// Reads `ON table` behind the name of a trigger, policy or rule. `form` shows the statement in a refusal.
-    pub(crate) fn table_behind_on(&self, words: &mut Words, kind: &str, form: &str) -> Result<Found, Refused> {
-        words.expect(&["ON"]).map_err(|_| refusal!(TableOmitted(kind, form)))?;
-        self.found_named(words.name()?)
+    /// Takes the name of a trigger, policy or rule, and its table behind `keyword`.
+    pub(crate) fn name_and_table(
+        &self,
+        words: &mut Reader<'_>,
+        keyword: &str,
+    ) -> Result<(String, Found), Refused> {
+        let name = words.bare_name()?;
+        words.skip_past(keyword).then_some(()).ok_or_else(|| refusal!(TableOmitted(name, keyword)))?;
+        Ok((name, self.found(words.full_name()?)?))
+    }
+
+    /// The table that has an index or a constraint of this name.
+    pub(crate) fn table_of_index(&self, index: &Name) -> Option<Found> {
+        let has_it =
+            |table: &Table| table.indexes.contains_key(&index.name) || table.constraints.contains_key(&index.name);
+        let tables = self.catalog.schema.tables.iter().filter(|(_, table)| has_it(table));
+        let name = tables.filter_map(|(key, _)| Name::from_key(key)).find(|table| table.schema == index.schema)?;
+        Some(self.assumed(name))
+    }
+
+    /// Gives an index or a constraint another name in the catalog.
+    pub(crate) fn rename_index_or_constraint(&mut self, found: &Found, from: &str, to: &str) {
+        let table = self.table_mut(found);
+        if let Some(constraint) = table.constraints.remove(from) {
+            table.constraints.insert(to.to_owned(), constraint);
+        } else if let Some(index) = table.indexes.remove(from) {
+            table
+                .indexes
+                .insert(to.to_owned(), IndexDefinition::edited(&index, |index| index.name = as_printed(to)));
+        }
     }
 
     /// Sets the definition of a constraint in the catalog, if it exists.

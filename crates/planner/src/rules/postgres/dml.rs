@@ -3,15 +3,24 @@
 use crate::rules::batchable;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{dialect, refused, volatility};
+use crate::rules::postgres::{dialect, volatility};
 use sqlparser::ast::{
-    Assignment, AssignmentTarget, Delete, FromTable, Function, FunctionArguments, Insert, Query, SelectItem,
-    SetExpr, Statement, TableFactor, TableObject, TableWithJoins, Truncate, Update, UpdateTableFromKind, Value,
-    ValueWithSpan,
+    Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, Query, SelectItem, SetExpr, TableFactor,
+    TableObject, TableWithJoins, Update, UpdateTableFromKind, Value,
 };
 
-pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
-    let TableObject::TableName(written) = &insert.table else { return refused::without_rule(rule) };
+pub(crate) fn plan(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
+    match syntax::tree(rule.statement)? {
+        Some(Ast::Insert(parsed)) => insert(rule, &parsed),
+        Some(Ast::Update(parsed)) => update(rule, &parsed),
+        Some(Ast::Delete(parsed)) => delete(rule, &parsed),
+        Some(Ast::Query(parsed)) => query(rule, &parsed),
+        _ => Err(Unreadable),
+    }
+}
+
+fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
+    let TableObject::TableName(written) = &insert.table else { return Err(Unreadable) };
     let mut found = rule.assumed(Name::of(written)?);
     found.is_new &= !has_parent_in_use(rule, &found.table);
     let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
@@ -30,8 +39,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
 
 fn cascades(rule: &Rule<'_>, parent: &Name) -> Vec<row_writes::Cascade> {
     let cascade = |IncomingKey { of, constraint, .. }| {
-        [" ON DELETE CASCADE", " ON DELETE SET "].iter().find(|action| constraint.definition.contains(*action))?;
-        let parent_columns = ForeignKey::of(&constraint)?.columns.to_owned();
+        let parent_columns = ForeignKey::of(&constraint).filter(ForeignKey::follows_deletes)?.columns.to_owned();
         Some(row_writes::Cascade { table: of.sql(), columns: q_list(&constraint.columns), parent_columns })
     };
     foreign_key::pointing_at(rule.catalog, parent, |_| true).into_iter().filter_map(cascade).collect()
@@ -51,7 +59,7 @@ const ROWS_AT_ONCE_MAX: u64 = 1_000;
 /// The statement as written, where the table is known to be small.
 fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: Option<Action>) -> Option<Drafts> {
     let rows = found.rows.filter(|rows| *rows <= ROWS_AT_ONCE_MAX)?;
-    let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
+    let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
     let why = "The table is small: its rows are written in one short transaction.";
     let step = step.reverted_by(revert).goes_through(found.rows).why(why);
     Some(on(found, vec![step]).with_hazard(hazard!(SmallTable(rows))))
@@ -66,12 +74,9 @@ struct Target {
 impl Target {
     /// `None` when it is more than a table.
     fn of(table: &TableWithJoins) -> Option<Self> {
-        match (&table.relation, table.joins.as_slice()) {
-            (TableFactor::Table { name, alias, args: None, .. }, []) => {
-                Some(Self { name: Name::of(name).ok()?, alias: alias.as_ref().map(|alias| alias.name.clone()) })
-            }
-            _ => None,
-        }
+        let TableFactor::Table { name, alias, args: None, .. } = &table.relation else { return None };
+        let alias = alias.as_ref().map(|alias| alias.name.clone());
+        table.joins.is_empty().then_some(Self { name: Name::of(name).ok()?, alias })
     }
 
     /// Which rows are meant, where each can also be named by its alias and is looked at beside other tables.
@@ -90,9 +95,9 @@ impl Target {
     }
 }
 
-pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
+fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
     let target = Target::of(&update.table).ok_or_else(|| refusal!(UpdateOfJoin(update.table)))?;
-    let found = rule.found_named(target.name.clone())?;
+    let found = rule.found(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
     }
@@ -173,11 +178,11 @@ fn typed(found: &Found, column: &ObjectName, value: &Expr) -> String {
     }
 }
 
-pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
+fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
-    let [table] = tables.as_slice() else { return refused::without_rule(rule) };
+    let [table] = tables.as_slice() else { return Err(Unreadable) };
     let target = Target::of(table).ok_or_else(|| refusal!(DeleteFromJoin(table)))?;
-    let found = rule.found_named(target.name.clone())?;
+    let found = rule.found(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "delete from", &rule.statement.sql));
     }
@@ -188,8 +193,7 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     }
     if let Some(because) = batchable::whole_because(rule, &found, &[]) {
         // In one transaction: only rows that go are locked.
-        let step =
-            found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.statement.sql.clone()));
+        let step = found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.sql()));
         let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
         return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksDeletedRows(because))));
     }
@@ -199,63 +203,52 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
 }
 
 /// Tables that this change made may be emptied; nobody else's rows go with theirs.
-pub(crate) fn truncate(rule: &Rule<'_>, truncate: &Truncate) -> Planned {
-    if let [table] = truncate.table_names.as_slice()
-        && let Ok(found) = rule.found(&table.name)
-        && found.is_new
-        && truncate.cascade.is_none()
-    {
-        return Ok(row_writes::at_once(&found, "truncate", &rule.statement.sql));
-    }
-    refused::without_rule(rule)
+pub(crate) fn truncate(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
+    words.word("TABLE");
+    words.word("ONLY");
+    let found = rule.found(words.full_name()?).ok().filter(|found| found.is_new).ok_or(Unreadable)?;
+    words.one_of(&["RESTART IDENTITY", "CONTINUE IDENTITY"]);
+    words.expect_end().map(|()| row_writes::at_once(&found, "truncate", &rule.statement.sql))
 }
 
-pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
-    let refused = || refused::without_rule(rule);
+fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
     // Behind WITH, an UPDATE or DELETE runs only where its table is small.
     let small = |table: Option<&TableWithJoins>, verb| {
-        let found = table.and_then(Target::of).map(|target| rule.assumed(target.name));
-        found
-            .and_then(|found| as_it_stands(rule, &found, verb, row_writes::revert(rule, false)))
-            .map_or_else(refused, Ok)
+        let found = rule.assumed(table.and_then(Target::of).ok_or(Unreadable)?.name);
+        as_it_stands(rule, &found, verb, row_writes::revert(rule, false)).ok_or(Unreadable)
     };
+    let is_setval = |function: &Function| name::parts(&function.name).pop().is_some_and(|name| name == "setval");
     match &*query.body {
         SetExpr::Select(select)
             if query.with.is_none() && select.from.is_empty() && select.selection.is_none() =>
         {
-            let [SelectItem::UnnamedExpr(only)] = select.projection.as_slice() else { return refused() };
-            let is_setval =
-                |function: &Function| name::parts(&function.name).last().is_some_and(|name| name == "setval");
-            match only {
-                Expr::Value(_) => Ok(nothing_at_all(Hazard::ChangesNothing)),
-                Expr::Function(function) if is_setval(function) => Ok(counted(rule, &function.args)),
-                _ => refused(),
+            match select.projection.as_slice() {
+                [SelectItem::UnnamedExpr(Expr::Value(_))] => Ok(nothing_at_all(Hazard::ChangesNothing)),
+                [SelectItem::UnnamedExpr(Expr::Function(call))] if is_setval(call) => Ok(counted(rule, call)),
+                _ => Err(Unreadable),
             }
         }
-        SetExpr::Insert(Statement::Insert(insert)) => {
-            let TableObject::TableName(table) = &insert.table else { return refused() };
+        SetExpr::Insert(Ast::Insert(Insert { table: TableObject::TableName(table), .. })) => {
             // Its other parts may write elsewhere: emptying a new table would not revert it.
             let found = Found::unknown(Name::of(table)?);
-            Ok(anywhere(row_writes::insert(rule, &found, rule.statement.sql.clone(), 0, None, Vec::new()).steps)
-                .with_hazard(Hazard::LongTransaction))
+            let steps = row_writes::insert(rule, &found, rule.sql(), 0, None, Vec::new()).steps;
+            Ok(anywhere(steps).with_hazard(Hazard::LongTransaction))
         }
-        SetExpr::Update(Statement::Update(update)) => small(Some(&update.table), "update"),
-        SetExpr::Delete(Statement::Delete(delete)) => {
-            let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
+        SetExpr::Update(Ast::Update(update)) => small(Some(&update.table), "update"),
+        SetExpr::Delete(Ast::Delete(Delete { from: FromTable::WithFromKeyword(tables), .. })) => {
             small(tables.first(), "delete from")
         }
-        _ => refused(),
+        _ => Err(Unreadable),
     }
 }
 
 /// `setval`: where a sequence stands is no part of the schema, and no number that was given is given back.
-fn counted(rule: &Rule<'_>, arguments: &FunctionArguments) -> Drafts {
-    let FunctionArguments::List(list) = arguments else { return Drafts::default() };
-    let shown = match list.args.first().and_then(volatility::positional) {
-        Some(Expr::Value(ValueWithSpan { value: Value::SingleQuotedString(name), .. })) => name.clone(),
-        _ => list.args.first().map(ToString::to_string).unwrap_or_default(),
+fn counted(rule: &Rule<'_>, setval: &Function) -> Drafts {
+    let shown = match volatility::arguments(setval).first() {
+        Some(Expr::Value(plain)) => plain.value.clone().into_string().unwrap_or_else(|| plain.to_string()),
+        other => other.map(ToString::to_string).unwrap_or_default(),
     };
-    let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.statement.sql.clone()))
+    let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.sql()))
         .why("The numbers that come are counted from here on.");
     anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence(shown)))
 }

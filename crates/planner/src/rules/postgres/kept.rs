@@ -1,16 +1,11 @@
 //! A foreign key or an index that a file drops and later creates again, as frameworks do around a rename or a wider type. It stays in
 //! force and only gets its new name: the steps that change the column carry it along.
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::rules::postgres::column::{alter_type, rename_column};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::is_key;
-use crate::rules::postgres::index::{self, build};
+use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::references;
-use sqlparser::ast::{
-    AlterColumnOperation, AlterTableOperation as Operation, CreateIndex, ObjectType, TableConstraint,
-};
+use sqlparser::ast::{CreateIndex, ObjectType};
 use std::borrow::Cow;
 
 /// The drafts for the drop or the addition of a foreign key that stays. `None` for any other operation.
@@ -29,40 +24,29 @@ pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, operation: &Operat
     if old == new {
         return Some(Drafts::default());
     }
-    let constraints = &mut rule.table_mut(found).constraints;
-    let key = constraints.remove(&old)?;
-    constraints.insert(new.clone(), key);
+    rule.rename_index_or_constraint(found, &old, &new);
     let (forward, revert) = (found.name.rename_constraint(&old, &new), found.name.rename_constraint(&new, &old));
     Some(renaming(found, found.ddl(format!("name {new} of {found}"), Phase::Expand, forward, revert)))
 }
 
-/// The same for an index. One that keeps its name is rebuilt, which may be the purpose of the file.
-pub(crate) fn index(rule: &mut Rule<'_>, parsed: &Ast) -> Option<Drafts> {
-    match parsed {
-        Ast::Drop { object_type: ObjectType::Index, names, .. } if names.len() == 1 => {
-            let old = Name::of(&names[0]).ok()?;
-            let found = rule.assumed(build::find(rule, &old)?.0);
-            keep(
-                rule,
-                &found,
-                &old.name,
-                &found.name,
-                |catalog, parsed| matches!(parsed, Ast::CreateIndex(new) if same_index(catalog, &found.name, &old.name, new).is_some()),
-            )
-        }
-        Ast::CreateIndex(create) => {
-            let found = &rule.assumed(Name::of(&create.table_name).ok()?);
-            let (old, new) = take(rule, found, |catalog, old| same_index(catalog, &found.name, old, create))?;
-            let indexes = &mut rule.table_mut(found).indexes;
-            let index = IndexDefinition::edited(&indexes.remove(&old)?, |index| index.name = as_printed(&new));
-            indexes.insert(new.clone(), index);
-            let rename = |from: &str, to: &str| found.name.beside(from).rename_index(to);
-            let name = format!("rename index {}", found.name.beside(&old));
-            let step = step(name, Phase::Expand, rename(&old, &new), rename(&new, &old));
-            Some(renaming(found, step.holds(found, SHARE_UPDATE_EXCLUSIVE)))
-        }
-        _ => None,
-    }
+/// The same for the drop of an index. One that keeps its name is rebuilt, which may be the purpose of the file.
+pub(crate) fn dropped_index(rule: &mut Rule<'_>, found: &Found, old: &str) -> Option<Drafts> {
+    keep(
+        rule,
+        found,
+        old,
+        &found.name,
+        |catalog, parsed| matches!(parsed, Ast::CreateIndex(new) if same_index(catalog, &found.name, old, new).is_some()),
+    )
+}
+
+/// The same for the index that takes its place.
+pub(crate) fn created_index(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Option<Drafts> {
+    let (old, new) = take(rule, found, |catalog, old| same_index(catalog, &found.name, old, create))?;
+    rule.rename_index_or_constraint(found, &old, &new);
+    let (from, to) = (found.name.beside(&old), found.name.beside(&new));
+    let step = step(format!("rename index {from}"), Phase::Expand, from.rename_index(&new), to.rename_index(&old));
+    Some(renaming(found, step.holds(found, SHARE_UPDATE_EXCLUSIVE)))
 }
 
 fn renaming(found: &Found, step: Draft) -> Drafts {
@@ -87,9 +71,9 @@ fn same_key(catalog: &Catalog, table: &Name, old: &str, operation: &Operation) -
 fn same_index(catalog: &Catalog, table: &Name, old: &str, create: &CreateIndex) -> Option<String> {
     let indexes = &catalog.schema.tables.get(&table.key())?.indexes;
     let old = IndexDefinition::of(indexes.get(old).filter(|old| old.valid)?)?;
-    let new = name::parts(create.name.as_ref()?).pop()?;
+    let new = build::name_of(create)?;
     let is_same =
-        old.unique == create.unique && create.with.is_empty() && are_equal(&old.body, &index::body(create));
+        old.unique == create.unique && create.with.is_empty() && are_equal(&old.body, &build::body(create));
     (is_same && Name::of(&create.table_name).ok()? == *table && !indexes.contains_key(&new)).then_some(new)
 }
 
@@ -146,11 +130,7 @@ fn needs_it_gone(
     }
     let alter = match statement.parsed() {
         Some(Ast::AlterTable(alter)) => alter,
-        Some(Ast::CreateIndex(create)) => {
-            return Some(
-                create.name.as_ref().is_some_and(|new| name::parts(new).pop().is_some_and(|new| new == old)),
-            );
-        }
+        Some(Ast::CreateIndex(create)) => return Some(build::name_of(create).is_some_and(|new| new == old)),
         Some(Ast::Drop { object_type: ObjectType::Index, names, .. }) => {
             let indexes = &catalog.schema.tables.get(&target.key())?.indexes;
             let mut others =
@@ -170,10 +150,10 @@ fn needs_it_gone(
                 false
             }
             Operation::AlterColumn {
-                column_name,
-                op: AlterColumnOperation::SetDataType { data_type, using, .. },
-            } if is_used(column_name) => {
-                let there = known.columns.iter().find(|column| column.name == name::meant(column_name))?;
+                column_name: name,
+                op: ColumnOperation::SetDataType { data_type, using, .. },
+            } if is_used(name) => {
+                let there = known.columns.iter().find(|column| column.name == name::meant(name))?;
                 statement.conversion().is_some()
                     || !alter_type::only_widens(catalog, there, data_type, using.as_ref())
             }

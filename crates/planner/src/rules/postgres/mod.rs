@@ -10,27 +10,61 @@ mod index;
 mod kept;
 mod object;
 mod prelude;
-mod references;
-mod refused;
-mod reparse;
-mod sync;
+pub(crate) mod references;
+pub(crate) mod sync;
+pub(crate) mod syntax;
 mod table;
 mod table_name;
 mod undo_log;
-mod unparsed;
 mod volatility;
-mod words;
 
 use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
-    comment, function, owner, policy, rights, schema, sequence, statistics, user_type, view,
+    alter_object, comment, create_object, drop_object, owner, policy, publication, rewrite_rule, rights,
+    statistics, trigger, view,
 };
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::table::{alter_table, create_table, drop_table, unknown_columns};
+use crate::rules::postgres::table::{alter_table, create_table};
 use crate::rules::strategy::opaque;
 use crate::script::Kind;
-use sqlparser::ast::ObjectType;
+use crate::wording::statements;
+
+/// Plans what follows the first words; [`Unreadable`] for a form that it does not know.
+type Plan = fn(&mut Rule<'_>, Reader<'_>) -> Planned;
+
+/// First words, and the rule for what follows them. The first that match count.
+const RULES: &[(&[&str], Plan)] = &[
+    (&["ALTER DEFAULT PRIVILEGES"], rights::to_come),
+    (&["ALTER INDEX ALL IN", "ALTER TABLE ALL IN"], |_, _| Err(refusal!(RewritesTable("SET TABLESPACE")))),
+    (&["ALTER INDEX"], alter_index::plan),
+    (&["ALTER POLICY"], policy::alter),
+    (&["ALTER PUBLICATION"], publication::alter),
+    (&["ALTER TABLE"], alter_table::plan),
+    (&["ALTER TRIGGER"], trigger::alter),
+    (&["ALTER"], alter_object::plan),
+    (&["ANALYZE"], statistics::analyze),
+    (&["COMMENT ON"], comment::plan),
+    (&["CREATE INDEX", "CREATE UNIQUE INDEX"], index::create),
+    (&["CREATE POLICY"], policy::create),
+    (&["CREATE PUBLICATION"], publication::create),
+    (&["CREATE RULE", "CREATE OR REPLACE RULE"], rewrite_rule::create),
+    (&["CREATE TABLE", "CREATE UNLOGGED TABLE"], create_table::plan),
+    (&["CREATE TRIGGER", "CREATE CONSTRAINT TRIGGER", "CREATE OR REPLACE TRIGGER"], trigger::create),
+    (&["CREATE"], create_object::plan),
+    (&["DELETE", "INSERT", "SELECT", "UPDATE", "WITH"], dml::plan),
+    (&["DO"], do_block::plan),
+    (&["DROP POLICY"], policy::drop),
+    (&["DROP PUBLICATION"], publication::drop),
+    (&["DROP RULE"], rewrite_rule::drop),
+    (&["DROP TRIGGER"], trigger::drop),
+    (&["DROP"], drop_object::plan),
+    (&["GRANT"], rights::grant),
+    (&["REFRESH MATERIALIZED VIEW"], view::refresh),
+    (&["REINDEX"], alter_index::reindex),
+    (&["REVOKE"], rights::revoke),
+    (&["TRUNCATE"], dml::truncate),
+];
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
@@ -43,6 +77,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 
 fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
     let mut drafts = rule.plan_another(statement)?;
+    dependents::guard(rule, &mut drafts);
     for draft in &mut drafts.steps {
         partition_index::lock_partitions(rule.catalog, draft);
         // A foreign key, for one, is the matter of two tables.
@@ -53,90 +88,51 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
 }
 
 fn of_statement(rule: &mut Rule<'_>) -> Planned {
-    let mut drafts = if rule.statement.says(&Directive::Opaque) {
-        opaque::plan(rule)?
-    } else if let Some(proper) = alter_table::of_other_relation(rule) {
-        rule.plan_another(&proper)?
+    let tokens = lex(&rule.statement.sql);
+    let words = Reader::new(&tokens);
+    let planned = if rule.statement.says(&Directive::Opaque) {
+        opaque::plan(rule)
+    } else if let Some(drafts) = owner::of_new(rule, words) {
+        Ok(drafts)
     } else {
-        owner::of_new(rule).map_or_else(|| by_syntax(rule), Ok)?
+        let matched =
+            RULES.iter().find_map(|(heads, plan)| Some((plan, heads.iter().find_map(|head| words.after(head))?)));
+        matched.map_or(Err(Unreadable), |(plan, rest)| plan(rule, rest))
     };
-    owner::guard(rule, &mut drafts);
+    let mut drafts =
+        planned.map_err(|refused| if refused == Unreadable { without_rule(rule, words) } else { refused })?;
+    owner::guard(rule, words, &mut drafts);
     Ok(drafts)
 }
 
-fn by_syntax(rule: &mut Rule<'_>) -> Planned {
-    let statement = rule.statement;
-    match &statement.kind {
-        Kind::Parsed(parsed) => match references::printed_otherwise(&statement.sql) {
-            Some(text) => Err(refusal!(UnprintableQuotes(text))),
-            None => parsed_statement(rule, parsed),
-        },
-        Kind::Opaque(reason) => match reparse::parse(&statement.sql) {
-            Some(parsed) => parsed_statement(rule, &parsed),
-            None => do_block::plan(rule).unwrap_or_else(|| unparsed::plan(rule, reason)),
-        },
-    }
-}
-
-fn parsed_statement(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
-    let mut drafts = of_kind(rule, parsed)?;
-    dependents::guard(rule, parsed, &mut drafts);
-    Ok(drafts)
-}
-
-fn of_kind(rule: &mut Rule<'_>, parsed: &Ast) -> Planned {
-    if let Some(planned) = unknown_columns::plan(rule, parsed).or_else(|| kept::index(rule, parsed).map(Ok)) {
-        return planned;
-    }
-    match parsed {
-        Ast::Query(query) => dml::query(rule, query),
-        Ast::Analyze(analyze) => statistics::analyze(rule, analyze),
-        Ast::CreateTable(create) => create_table::plan(rule, create),
-        Ast::AlterTable(alter) => alter_table::plan(rule, alter),
-        Ast::CreateIndex(create) => index::create(rule, create),
-        Ast::Insert(insert) => dml::insert(rule, insert),
-        Ast::Update(changed) => dml::update(rule, changed),
-        Ast::Delete(deleted) => dml::delete(rule, deleted),
-        Ast::Truncate(truncate) => dml::truncate(rule, truncate),
-        Ast::Drop { object_type, if_exists, names, cascade, .. } => match object_type {
-            ObjectType::Table => drop_table::plan(rule, names, *if_exists, *cascade),
-            ObjectType::Index => index::drop(rule, names, *if_exists),
-            ObjectType::View => view::drop(rule, names, *if_exists, *cascade, false),
-            ObjectType::MaterializedView => view::drop(rule, names, *if_exists, *cascade, true),
-            ObjectType::Sequence => names.iter().map(|name| sequence::drop(rule, name, *if_exists)).collect(),
-            ObjectType::Type => names.iter().map(|name| user_type::drop(rule, name, *if_exists, "TYPE")).collect(),
-            ObjectType::Schema => {
-                names.iter().map(|name| schema::drop(rule, name, *if_exists, *cascade)).collect()
-            }
-            _ => refused::without_rule(rule),
-        },
-        Ast::CreateView(create) => view::create(rule, create),
-        Ast::CreateFunction(create) => function::create(rule, create),
-        Ast::DropFunction(dropped) => function::drop(rule, dropped),
-        Ast::CreateTrigger(create) => function::create_trigger(rule, create),
-        Ast::DropTrigger(dropped) => function::drop_trigger(rule, dropped),
-        Ast::CreateType { name, representation } => user_type::create(rule, name, representation.as_ref()),
-        Ast::CreateDomain(create) => user_type::create_domain(rule, create),
-        Ast::DropDomain(dropped) => user_type::drop(rule, &dropped.name, dropped.if_exists, "DOMAIN"),
-        Ast::AlterType(alter) => user_type::alter(rule, alter),
-        Ast::CreateSequence { name, data_type, if_not_exists, .. } => {
-            sequence::create(rule, name, data_type.as_ref(), *if_not_exists)
-        }
-        Ast::CreateSchema { schema_name, if_not_exists, .. } => schema::create(rule, schema_name, *if_not_exists),
-        Ast::CreateExtension(create) => schema::create_extension(rule, create),
-        Ast::DropExtension(dropped) => schema::drop_extension(rule, dropped),
-        Ast::Comment { object_type, object_name, .. } => comment::plan(rule, *object_type, object_name),
-        Ast::Grant(grant) => rights::grant(rule, grant),
-        Ast::Revoke(revoke) => rights::revoke(rule, revoke),
-        Ast::CreatePolicy(create) => policy::create(rule, create),
-        Ast::DropPolicy(dropped) => policy::drop(rule, dropped),
-        Ast::AlterIndex { name, operation } => alter_index::rename(rule, name, operation),
-        _ => unparsed::plan(rule, "there is no rule for it yet"),
-    }
+/// Why no rule plans the statement.
+fn without_rule(rule: &Rule<'_>, words: Reader<'_>) -> Refused {
+    statements::refusal(statements::POSTGRES, |head| words.is_word(head)).unwrap_or(match &rule.statement.kind {
+        Kind::Opaque(reason) => refusal!(NotUnderstood(reason)),
+        Kind::Parsed(_) => Refused::NoRule,
+    })
 }
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn clauses_that_no_rule_looks_at_are_passed_over() {
+        for sql in [
+            "CREATE OR REPLACE FUNCTION f() RETURNS trigger LANGUAGE plpgsql COST 100 AS $$ BEGIN RETURN NEW; END $$",
+            "CREATE FUNCTION f(a int) RETURNS SETOF int AS $$ SELECT 1 $$ LANGUAGE sql IMMUTABLE ROWS 10",
+            "CREATE EXTENSION IF NOT EXISTS pgcrypto SCHEMA public",
+            "CREATE SEQUENCE a.b AS integer START WITH 1 INCREMENT BY 1 NO MINVALUE NO MAXVALUE CACHE 1",
+            "ALTER INDEX IF EXISTS a RENAME TO b",
+            "CREATE TABLE a (b text) WITH (fillfactor = 70, toast.autovacuum_enabled = false)",
+            "CREATE UNIQUE INDEX IF NOT EXISTS a ON ONLY t USING btree (id)",
+            "ALTER TABLE t ALTER COLUMN id ADD GENERATED ALWAYS AS IDENTITY ( SEQUENCE NAME t_id_seq START WITH 1 INCREMENT BY 1 \
+             NO MINVALUE NO MAXVALUE CACHE 1 )",
+            "ALTER TABLE t ADD b int GENERATED ALWAYS AS IDENTITY (START WITH 5 INCREMENT BY 2 NO MAXVALUE NO MINVALUE)",
+        ] {
+            crate::plan::postgres_steps("CREATE TABLE t (id int PRIMARY KEY)", sql).expect(sql);
+        }
+    }
+
     #[test]
     fn a_serial_that_becomes_an_identity_swallows_no_other_drop() {
         let schema = "CREATE TABLE t (id serial PRIMARY KEY); CREATE SEQUENCE other;";

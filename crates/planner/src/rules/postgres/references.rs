@@ -1,131 +1,101 @@
 //! Finding and replacing the name of a column in SQL that the server printed or a person wrote, token by token.
 
-use crate::name;
+use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::words::{Words, meant, significant, tokens};
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::keywords::Keyword;
-use sqlparser::tokenizer::{Token, Tokenizer};
+use crate::tokens::{Reader, Token, is_syntax};
+use lockstep_core::Engine;
+use lockstep_sql::Kind;
+use sqlparser::keywords::ALL_KEYWORDS;
+
+/// True when a quote or a comment does not end, as in a function of another language. Such a text may mean anything.
+fn is_unreadable(sql: &str) -> bool {
+    lockstep_sql::pieces(Engine::Postgres, sql).any(|piece| !piece.is_closed)
+}
 
 /// True when `sql` may mean the column somewhere.
 pub(crate) fn mentions(sql: &str, column: &str) -> bool {
-    // What cannot be read may mean anything.
-    let Some(tokens) = tokens(sql) else { return true };
-    (0..tokens.len()).any(|position| is_column(&tokens, position, column))
+    let tokens = lex(sql);
+    (0..tokens.len()).any(|at| is_column(&tokens, at, column)) || is_unreadable(sql)
+}
+
+/// True when `sql` may name the type somewhere.
+pub(crate) fn mentions_type(sql: &str, name: &str) -> bool {
+    lex(sql).iter().any(|token| token.names(name)) || is_unreadable(sql)
 }
 
 /// True when the query may read this column of this table. `is_relation` knows tables and views by their bare names: a column behind the
 /// name that the query gives to another of them is not meant.
 pub(crate) fn may_read(sql: &str, table: &str, column: &str, is_relation: &dyn Fn(&str) -> bool) -> bool {
-    let Some(mut tokens) = tokens(sql) else { return true };
-    tokens.retain(|token| !matches!(token, Token::Whitespace(_)));
+    let tokens = lex(sql);
     let (mut own, mut others) = (Vec::new(), Vec::new());
-    for (position, token) in tokens.iter().enumerate() {
-        let is_as = matches!(tokens.get(position + 1), Some(Token::Word(word)) if word.keyword == Keyword::AS);
-        let alias = match tokens.get(position + 1 + usize::from(is_as)) {
-            Some(Token::Word(alias)) if alias.keyword == Keyword::NoKeyword => Some(meant(alias)),
-            _ => None,
-        };
-        match token {
-            Token::Word(word) if meant(word) == table => own.push(alias.unwrap_or_else(|| meant(word))),
-            Token::Word(word) if is_relation(&meant(word)) => others.push(alias.unwrap_or_else(|| meant(word))),
-            // What a query in brackets reads is not looked into.
-            Token::RParen => own.extend(alias),
-            _ => {}
+    for (at, token) in tokens.iter().enumerate() {
+        let mut behind = Reader::new(&tokens[at + 1..]);
+        behind.word("AS");
+        let is_alias =
+            |next: &Token| next.is_name() && ALL_KEYWORDS.binary_search(&&*next.text.to_uppercase()).is_err();
+        let called = &behind.take_if(is_alias).unwrap_or(token).value;
+        // What a query in brackets reads is not looked into.
+        if token.names(table) || token.is_symbol(")") {
+            own.push(called);
+        } else if token.is_name() && is_relation(&token.value) {
+            others.push(called);
         }
     }
-    let is_meant = |position: &usize| is_column(&tokens, *position, column) || is_all_columns(&tokens, *position);
-    (0..tokens.len()).filter(is_meant).any(|position| {
-        let before = |distance: usize| position.checked_sub(distance).map(|at| &tokens[at]);
-        match (before(2), before(1)) {
-            (Some(Token::Word(qualifier)), Some(Token::Period)) => {
-                let qualifier = meant(qualifier);
-                own.contains(&qualifier) || !others.contains(&qualifier)
-            }
-            // What a column of the query is called.
-            (_, Some(Token::Word(word))) => word.keyword != Keyword::AS,
-            _ => true,
+    let mut meant = (0..tokens.len()).filter(|at| is_column(&tokens, *at, column) || is_all_columns(&tokens, *at));
+    meant.any(|at| match &tokens[..at] {
+        [.., qualifier, dot] if dot.is_symbol(".") => {
+            own.contains(&&qualifier.value) || !others.contains(&&qualifier.value)
         }
+        // What a column of the query is called.
+        before => !before.last().is_some_and(|word| word.is_word("AS")),
     })
 }
 
 /// True for a star that stands for all columns; it counts for no one row, and multiplies nothing.
-fn is_all_columns(tokens: &[Token], position: usize) -> bool {
-    let is_end = |token: &Token| {
-        matches!(token, Token::Comma) || matches!(token, Token::Word(word) if word.keyword == Keyword::FROM)
+fn is_all_columns(tokens: &[Token], at: usize) -> bool {
+    let is_last = tokens.get(at + 1).is_none_or(|next| next.is_symbol(",") || next.is_word("FROM"));
+    let leads_to_it = |before: &Token| match &*before.value {
+        "," | "." => true,
+        "select" | "distinct" | "all" => before.kind == Kind::Word,
+        // Behind DISTINCT ON (...).
+        other => other == ")" && is_last,
     };
-    tokens[position] == Token::Mul
-        && match position.checked_sub(1).map(|before| &tokens[before]) {
-            Some(Token::Comma | Token::Period) => true,
-            Some(Token::Word(word)) => [Keyword::SELECT, Keyword::DISTINCT, Keyword::ALL].contains(&word.keyword),
-            // Behind DISTINCT ON (...).
-            Some(Token::RParen) => tokens.get(position + 1).is_none_or(is_end),
-            _ => false,
-        }
+    tokens[at].is_symbol("*") && tokens[..at].last().is_some_and(leads_to_it)
 }
 
-/// True when `sql` may name the type somewhere.
-pub(crate) fn mentions_type(sql: &str, name: &str) -> bool {
-    let Some(tokens) = tokens(sql) else { return true };
-    tokens.iter().any(|token| matches!(token, Token::Word(word) if meant(word) == name))
+/// `sql` with another column in the place of `column`.
+pub(crate) fn with_column(sql: &str, column: &str, other: &str) -> String {
+    let tokens = lex(sql);
+    let token =
+        |at: usize| if is_column(&tokens, at, column) { tokens[at].renamed(other) } else { tokens[at].clone() };
+    Reader::new(&Vec::from_iter((0..tokens.len()).map(token))).tail()
 }
 
-/// `sql` with another column in the place of `column`; `None` when it cannot be read.
-pub(crate) fn with_column(sql: &str, column: &str, other: &str) -> Option<String> {
-    let tokens = tokens(sql)?;
-    let text = |position: usize| {
-        if is_column(&tokens, position, column) { name::quote(other) } else { tokens[position].to_string() }
-    };
-    Some((0..tokens.len()).map(text).collect())
-}
-
-/// A text or name that the printer of the syntax tree would not print verbatim: it takes two quotation marks side by side,
-/// or one behind a backslash, for one that is escaped already.
-pub(crate) fn printed_otherwise(sql: &str) -> Option<String> {
-    // Read as they are meant: a mark that is written twice stands once here.
-    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize().ok()?;
-    let harmed =
-        |text: &str, mark: char| text.contains(&format!("{mark}{mark}")) || text.contains(&format!("\\{mark}"));
-    tokens.into_iter().find_map(|token| match token {
-        Token::SingleQuotedString(text) if harmed(&text, '\'') => Some(text),
-        Token::Word(word) if word.quote_style == Some('"') && harmed(&word.value, '"') => Some(word.value),
-        _ => None,
-    })
-}
-
-fn is_column(tokens: &[Token], position: usize, column: &str) -> bool {
-    let Token::Word(word) = &tokens[position] else { return false };
-    let is_said = |token: &&Token| !matches!(token, Token::Whitespace(_));
-    let mut earlier = tokens[..position].iter().rev().filter(is_said);
-    let (mut before, mut far) = (earlier.next(), earlier.next());
-    let after = tokens[position + 1..].iter().find(is_said);
-    let text = |token: Option<&Token>| token.map(ToString::to_string).unwrap_or_default();
-    if word.quote_style.is_none() && name::is_grammar([&text(far), &text(before)], &word.value, &text(after)) {
-        return false;
-    }
+fn is_column(tokens: &[Token], at: usize, column: &str) -> bool {
     // Behind `::` the schema's name may come before the type's.
-    while let (Some(Token::Period), Some(Token::Word(_))) = (before, far) {
-        (before, far) = (earlier.next(), earlier.next());
+    let mut before = &tokens[..at];
+    while let [rest @ .., _, dot] = before
+        && dot.is_symbol(".")
+    {
+        before = rest;
     }
-    let is_function_or_table = matches!(after, Some(Token::LParen | Token::Period));
-    meant(word) == column && !is_function_or_table && before != Some(&Token::DoubleColon)
+    let is_type = matches!(before, [.., one, two] if one.is_symbol(":") && two.is_symbol(":"));
+    let is_function_or_table = tokens.get(at + 1).is_some_and(|next| next.is_symbol("(") || next.is_symbol("."));
+    tokens[at].names(column) && !is_type && !is_function_or_table && !is_syntax(tokens, at)
 }
 
 /// True when the trigger calls the function.
 pub(crate) fn calls(trigger: &str, function: &Name) -> bool {
-    let tokens = significant(trigger);
-    let mut words = Words::new(&tokens);
-    while words.skip_past("EXECUTE") {
-        if words.word("FUNCTION") || words.word("PROCEDURE") {
-            return words.name().is_ok_and(|called| called == *function);
-        }
-    }
-    false
+    let tokens = lex(trigger);
+    let mut words = Reader::new(&tokens);
+    words.take_until(&["EXECUTE FUNCTION", "EXECUTE PROCEDURE"]);
+    words.take(2);
+    words.full_name().is_ok_and(|called| called == *function)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{may_read, mentions, printed_otherwise, with_column};
+    use super::{may_read, mentions, with_column};
 
     #[test]
     fn a_column_of_another_table_is_not_meant() {
@@ -158,19 +128,9 @@ mod tests {
     fn columns_are_told_from_functions_types_and_strings() {
         let sql = "lower(name) = 'name' AND \"Name\" <> x::name AND t.name > 0";
         assert_eq!(
-            with_column(sql, "name", "a\"b").unwrap(),
+            with_column(sql, "name", "a\"b"),
             "lower(\"a\"\"b\") = 'name' AND \"Name\" <> x::name AND t.\"a\"\"b\" > 0"
         );
         assert!(!mentions("lower(a) > '1'", "lower") && mentions("E'\\'' || \"a\"\"b\"", "a\"b"));
-    }
-
-    #[test]
-    fn what_the_printer_would_harm_is_found() {
-        for sql in ["SELECT 'a''''b'", "SELECT \"a\"\"\"\"b\"", "SELECT 'a\\''b'"] {
-            assert!(printed_otherwise(sql).is_some(), "{sql}");
-        }
-        for sql in ["SELECT 'a''b', \"a\"\"b\", $$a''''b$$, ''", "SELECT 'a\\b'"] {
-            assert_eq!(printed_otherwise(sql), None, "{sql}");
-        }
     }
 }

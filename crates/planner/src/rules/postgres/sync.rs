@@ -1,6 +1,7 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
-use crate::rules::postgres::prelude::*;
+use crate::name::{self, quote as q};
+use crate::rules::postgres::table_name::Name;
 
 /// A row trigger before INSERT and UPDATE, and its function.
 pub(crate) struct Trigger {
@@ -68,13 +69,9 @@ pub(crate) fn differs(one: &str, other: &str) -> String {
 }
 
 /// Text between dollar quotes that do not stand in it.
-pub(crate) fn dollar_quoted(text: &str) -> String {
-    let mut tag = "$lockstep$".to_owned();
-    let mut number = 1;
-    while text.contains(&tag) {
-        number += 1;
-        tag = format!("$lockstep{number}$");
-    }
+fn dollar_quoted(text: &str) -> String {
+    let mut tags = ["$lockstep$".to_owned()].into_iter().chain((2..).map(|number| format!("$lockstep{number}$")));
+    let tag = tags.find(|tag| !text.contains(tag)).unwrap_or_default();
     format!("{tag}{text}{tag}")
 }
 

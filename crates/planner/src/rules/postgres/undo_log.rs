@@ -1,9 +1,7 @@
 //! What a plan cannot know, such as who had a right before, is noted in the database when the statement is run: what it changed. The
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
-use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::prelude::*;
-use lockstep_sql::unquoted;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands
 /// between its statements.
@@ -22,10 +20,11 @@ pub(crate) fn comment(rule: &mut Rule<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_comment({})", literal(statement)))
 }
 
-/// A change of settings behind `head`, as `ALTER TABLE name`.
-pub(crate) fn settings(rule: &mut Rule<'_>, head: &str, name: &Name, change: &str) -> Noted {
+/// A change of settings of a TABLE or an INDEX.
+pub(crate) fn settings(rule: &mut Rule<'_>, kind: &str, name: &Name, change: &str) -> Noted {
+    let head = format!("ALTER {kind} {}", name.sql());
     let statement = format!("{head} {change}");
-    let [head, relation] = [head, &name.sql()].map(literal);
+    let [head, relation] = [literal(&head), literal(&name.sql())];
     let call = format!("lockstep.change_settings({head}, {relation}, {})", literal(&statement));
     noted(rule, &statement, &call)
 }
@@ -68,10 +67,11 @@ fn restoring(statement: &str) -> String {
 /// Keeps the owner, rights and comments of an object that `drop` takes away, and that a revert creates again. Returns what runs before
 /// the drop, and what runs once the object is back; nothing for other kinds of objects.
 pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<String>) {
-    let dropped = drop.trim_start_matches("DROP ").trim_start_matches("MATERIALIZED ");
-    let (kind, written) = dropped.split_once(' ').unwrap_or_default();
-    let name = literal(written);
-    let (class, id) = match kind {
+    let tokens = lex(drop);
+    let mut words = Reader::new(&tokens);
+    words.one_of(&["DROP MATERIALIZED", "DROP"]);
+    let (kind, name) = (words.take(1).text(), literal(&words.text()));
+    let (class, id) = match &*kind {
         "VIEW" | "SEQUENCE" => ("pg_class", format!("{name}::regclass")),
         "FUNCTION" => ("pg_proc", format!("{name}::regprocedure")),
         "TYPE" | "DOMAIN" => ("pg_type", format!("{name}::regtype")),
@@ -81,12 +81,10 @@ pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<S
             ("pg_statistic_ext", format!("(SELECT objid FROM {address})"))
         }
         "RULE" => {
-            let (own, table) = written.split_at(outside_quotes(written, " ON ").unwrap_or_default());
-            let [own, table] = [&*unquoted(own), table.trim_start_matches(" ON ")].map(literal);
-            (
-                "pg_rewrite",
-                format!("(SELECT oid FROM pg_rewrite WHERE rulename = {own} AND ev_class = {table}::regclass)"),
-            )
+            let (own, table) =
+                (literal(&words.name().unwrap_or_default()), literal(&words.after("ON").unwrap_or(words).text()));
+            let row = format!("rulename = {own} AND ev_class = {table}::regclass");
+            ("pg_rewrite", format!("(SELECT oid FROM pg_rewrite WHERE {row})"))
         }
         _ => return (Vec::new(), None),
     };

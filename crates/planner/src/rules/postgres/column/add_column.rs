@@ -1,10 +1,9 @@
 //! ADD COLUMN: what changes the catalog only is done at once; everything else is split off.
 
 use crate::catalog::column::generated_clause;
-use crate::catalog::postgres::UserType;
 use crate::draft::Impact;
 use crate::rules::postgres::column::{self, Identity, New, Numbering, fill, move_sequence, not_null, time_zone};
-use crate::rules::postgres::constraint::add_constraint;
+use crate::rules::postgres::constraint::add_constraint::{self, Place};
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{dependents, volatility};
 use sqlparser::ast::{ColumnDef, ColumnOption};
@@ -31,8 +30,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
     for constraint in &new.constraints {
-        let now = Found { is_new: false, ..rule.found_named(found.name.clone())? };
-        steps.extend(add_constraint::steps(rule, &now, constraint, Some(&new.name))?.steps);
+        let now = Found { is_new: false, ..rule.found(found.name.clone())? };
+        steps.extend(add_constraint::plan(rule, &now, constraint, Place::BesideColumn(&new.name))?.steps);
     }
     Ok(on(found, steps)
         .instead_of(as_written)
@@ -45,11 +44,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
 /// Everything but the constraints beside it.
 fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
     let is_stored = new.generated.as_ref().is_some_and(|(_, stored)| *stored);
-
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
-    let is_proven =
-        matches!(rule.catalog.user_type(&new.data_type), Some(UserType::Domain { is_checked: true, .. }));
+    let is_proven = rule.catalog.domain(&new.data_type).is_some_and(|domain| domain.is_checked);
     if found.is_empty_here()
         && (is_stored || is_proven || (found.batch_key().is_err() && (new.has_sequence() || is_volatile)))
     {
@@ -59,7 +56,7 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
         _ if is_stored => Err(refusal!(StoredColumnRewrites(found.shown(&new.name)))),
         _ if is_proven => Err(refusal!(DomainColumnRewrites(found.shown(&new.name)))),
         Some(identity) => with_identity(rule, found, new, identity),
-        None if new.is_serial => numbered(rule, found, new, &serial(found, new), "the sequence"),
+        None if new.is_serial => numbered(rule, found, new, &serial(found, new)),
         None => base(rule, found, new),
     }
 }
@@ -138,16 +135,10 @@ fn serial(found: &Found, new: &New) -> Numbering {
 }
 
 /// The sequence, the column, numbers for new rows, numbers for existing rows, and NOT NULL.
-fn numbered(
-    rule: &Rule<'_>,
-    found: &Found,
-    new: &New,
-    by: &Numbering,
-    source: &str,
-) -> Result<Vec<Draft>, Refused> {
+fn numbered(rule: &Rule<'_>, found: &Found, new: &New, by: &Numbering) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
-        .why(format!("First without numbers, so that no row is written; rows to come get theirs from {source}."));
+        .why("First without numbers, so that no row is written; rows to come get theirs from a sequence.");
     Ok(vec![added, fill::backfill(rule, found, &new.name, &by.next)?, not_null::step(found, &new.name)])
 }
 
@@ -155,7 +146,7 @@ fn numbered(
 fn with_identity(rule: &Rule<'_>, found: &Found, new: &New, identity: &Identity) -> Result<Vec<Draft>, Refused> {
     let ours = found.name.beside(&found.name.own("numbers", &new.name));
     let numbering = Numbering::new(&ours, found, &new.name, &new.data_type, &identity.options);
-    let mut steps = numbered(rule, found, new, &numbering, "a sequence")?;
+    let mut steps = numbered(rule, found, new, &numbering)?;
     let Numbering { create, next, own } = numbering;
     let alter = |change: &str| found.name.alter_column(&new.name, change);
     let theirs = format!("{}::regclass", move_sequence::serial_sequence(&found.name, &new.name));
@@ -169,9 +160,8 @@ fn with_identity(rule: &Rule<'_>, found: &Found, new: &New, identity: &Identity)
     let revert = vec![create, resume, alter("DROP IDENTITY"), found.name.set_default(&new.name, &next), own];
     let why =
         "The sequence of the identity goes on where the first one stopped: the server changes its catalog only.";
-    steps.push(
-        found.ddl(format!("identity {}", found.shown(&new.name)), Phase::Validate, forward, revert).why(why),
-    );
+    let name = format!("identity {}", found.shown(&new.name));
+    steps.push(found.ddl(name, Phase::Validate, forward, revert).why(why));
     Ok(steps)
 }
 
@@ -197,7 +187,6 @@ fn add_complete(found: &Found, new: &New, default: Option<&Expr>) -> String {
 fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
     let is_volatile =
         new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default));
-
     if is_volatile {
         return Some(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     }

@@ -1,45 +1,31 @@
 //! ALTER COLUMN: defaults and NOT NULL.
 
-use crate::rules::postgres::column::alter_type::{self, NewDefault};
-use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
+use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
+use crate::rules::postgres::column::{self, Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation};
 
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    column: &Ident,
-    operation: &AlterColumnOperation,
-    all: &[AlterTableOperation],
-) -> Planned {
-    let column = name::meant(column);
-    match operation {
-        AlterColumnOperation::SetDefault { value } => set_default(rule, found, &column, Some(value)),
-        AlterColumnOperation::DropDefault => set_default(rule, found, &column, None),
-        AlterColumnOperation::SetNotNull => set_not_null(rule, found, &column),
-        AlterColumnOperation::DropNotNull => drop_not_null(rule, found, &column),
-        AlterColumnOperation::SetDataType { data_type, using, .. } => {
-            let default = NewDefault::of(&column, all);
-            let (mut drafts, takes_default_along) =
-                alter_type::plan(rule, found, &column, data_type, using.as_ref(), default)?;
-            let value = match default {
-                NewDefault::Set(value) => Some(value),
-                NewDefault::Dropped => None,
-                NewDefault::Kept => return Ok(drafts),
-            };
-            if !takes_default_along {
-                let now = Found { is_new: found.is_new, ..rule.found_named(found.name.clone())? };
-                drafts.append(set_default(rule, &now, &column, value)?);
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &Operation, all: &[Operation]) -> Planned {
+    let (column, change) = column::altered(operation).ok_or(Unreadable)?;
+    match change {
+        ColumnOperation::SetDefault { value } => set_default(rule, found, &column, Some(value)),
+        ColumnOperation::DropDefault => set_default(rule, found, &column, None),
+        ColumnOperation::SetNotNull => set_not_null(rule, found, &column),
+        ColumnOperation::DropNotNull => drop_not_null(rule, found, &column),
+        ColumnOperation::SetDataType { data_type, using, .. } => {
+            let (default, to) = (NewDefault::of(&column, all), &types::printed(rule.catalog, data_type));
+            let change = Retyping { found, there: found.column(&column)?, to, using: using.as_ref(), default };
+            let (mut drafts, takes_default_along) = alter_type::plan(rule, change)?;
+            if !takes_default_along && !matches!(default, NewDefault::Kept) {
+                let value = if let NewDefault::Set(value) = default { Some(value) } else { None };
+                drafts.append(set_default(rule, &rule.found(found.name.clone())?, &column, value)?);
             }
             Ok(drafts)
         }
-        AlterColumnOperation::AddGenerated { generated_as, sequence_options } => identity::add(
-            rule,
-            found,
-            &column,
-            &Identity::read(generated_as.as_ref(), sequence_options.as_deref()),
-        ),
+        ColumnOperation::AddGenerated { generated_as, sequence_options } => {
+            let identity = Identity::read(generated_as.as_ref(), sequence_options.as_deref());
+            identity::add(rule, found, &column, &identity)
+        }
     }
 }
 
@@ -66,7 +52,6 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
         return Ok(on(found, vec![step]));
     }
     // Whoever leaves the column out fails from then on.
-
     Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
 }
 
@@ -102,7 +87,7 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?;
     if known.nullable {
-        return Ok(nothing(found, hazard!(AlreadyNullable(found.shown(column)))));
+        return Ok(nothing(found, hazard!(Already(found.shown(column), "nullable"))));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
     Ok(on(found, vec![not_null::drop(found, column)]).with_hazard(hazard!(UnexpectedNull(found.shown(column)))))

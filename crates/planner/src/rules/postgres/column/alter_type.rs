@@ -2,13 +2,12 @@
 
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
-use crate::rules::postgres::column::{move_sequence, shadow, time_zone, types};
+use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::words;
 use crate::script::Kind;
-use sqlparser::ast::AlterColumnOperation::{self, DropDefault, SetDataType, SetDefault};
-use sqlparser::ast::{AlterTableOperation, DataType};
+use ColumnOperation::{DropDefault, SetDataType, SetDefault};
+use sqlparser::ast::AlterTable;
 
 /// What a statement says of the default of a column whose type it changes.
 #[derive(Clone, Copy)]
@@ -19,8 +18,8 @@ pub(crate) enum NewDefault<'a> {
 }
 
 impl<'a> NewDefault<'a> {
-    pub(crate) fn of(column: &str, operations: &'a [AlterTableOperation]) -> Self {
-        let of_column = operations.iter().filter_map(of_column).filter(|(name, _)| name::meant(name) == column);
+    pub(crate) fn of(column: &str, operations: &'a [Operation]) -> Self {
+        let of_column = operations.iter().filter_map(altered).filter(|(name, _)| name == column);
         of_column.fold(Self::Kept, |known, (_, operation)| match (operation, known) {
             (SetDefault { value }, _) => Self::Set(value),
             (DropDefault, Self::Kept) => Self::Dropped,
@@ -29,19 +28,10 @@ impl<'a> NewDefault<'a> {
     }
 }
 
-/// The column and the operation of an ALTER COLUMN.
-fn of_column(operation: &AlterTableOperation) -> Option<(&Ident, &AlterColumnOperation)> {
-    if let AlterTableOperation::AlterColumn { column_name, op } = operation {
-        Some((column_name, op))
-    } else {
-        None
-    }
-}
-
 /// True for a default that goes along with a new type, or that the same statement sets again: without one in between, inserts would fail.
-pub(crate) fn takes_along(operation: &AlterTableOperation, all: &[AlterTableOperation]) -> bool {
-    let Some((column, operation)) = of_column(operation) else { return false };
-    all.iter().filter_map(of_column).filter(|(name, _)| *name == column).any(|(_, other)| match operation {
+pub(crate) fn takes_along(operation: &Operation, all: &[Operation]) -> bool {
+    let Some((column, operation)) = altered(operation) else { return false };
+    all.iter().filter_map(altered).filter(|(name, _)| *name == column).any(|(_, other)| match operation {
         DropDefault => matches!(other, SetDataType { .. } | SetDefault { .. }),
         SetDefault { .. } => matches!(other, SetDataType { .. }),
         _ => false,
@@ -50,25 +40,20 @@ pub(crate) fn takes_along(operation: &AlterTableOperation, all: &[AlterTableOper
 
 /// The statements that follow each other and change the type and the default of one column, as one statement; and how many they are.
 pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
-    let read = |statement: &Statement| match statement.parsed()? {
-        Ast::AlterTable(alter) => Some(alter.clone()),
-        _ => None,
+    let read = |statement: &Statement| {
+        if let Ast::AlterTable(alter) = statement.parsed()? { Some(alter.clone()) } else { None }
     };
     let mut joined = read(rest.first()?)?;
-    let column = name::meant(of_column(joined.operations.first()?)?.0);
-    let is_of_column = |operations: &[AlterTableOperation]| {
-        operations.iter().map(of_column).all(|operation| {
-  matches!(operation, Some((name, DropDefault | SetDefault { .. } | SetDataType { .. })) if name::meant(name) == column)
- })
-    };
-    let more = rest[1..].iter().map_while(read);
-    let more: Vec<_> =
-        more.take_while(|alter| alter.name == joined.name && is_of_column(&alter.operations)).collect();
+    let (column, _) = altered(joined.operations.first()?)?;
+    let is_of_column = |operation: &Operation| matches!(altered(operation), Some((name, DropDefault | SetDefault { .. } | SetDataType { .. })) if name == column);
+    let follows = |alter: &AlterTable| alter.name == joined.name && alter.operations.iter().all(is_of_column);
+    let more: Vec<_> = rest[1..].iter().map_while(read).take_while(follows).collect();
     let count = 1 + more.len();
     joined.operations.extend(more.into_iter().flat_map(|alter| alter.operations));
     // A default before the type is one of the old type.
-    let first = joined.operations.iter().filter_map(of_column).find(|(_, operation)| **operation != DropDefault);
-    if count == 1 || !is_of_column(&joined.operations) || !matches!(first, Some((_, SetDataType { .. }))) {
+    let first = joined.operations.iter().filter_map(altered).find(|(_, operation)| **operation != DropDefault);
+    if count == 1 || !joined.operations.iter().all(is_of_column) || !matches!(first, Some((_, SetDataType { .. })))
+    {
         return None;
     }
     let statement = Statement {
@@ -82,12 +67,12 @@ pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
 
 /// A column and the type that it gets.
 #[derive(Clone, Copy)]
-struct Retyping<'a> {
-    found: &'a Found,
-    there: &'a Column,
-    to: &'a str,
-    using: Option<&'a Expr>,
-    default: NewDefault<'a>,
+pub(crate) struct Retyping<'a> {
+    pub(crate) found: &'a Found,
+    pub(crate) there: &'a Column,
+    pub(crate) to: &'a str,
+    pub(crate) using: Option<&'a Expr>,
+    pub(crate) default: NewDefault<'a>,
 }
 
 impl Retyping<'_> {
@@ -116,19 +101,11 @@ impl Retyping<'_> {
 }
 
 /// The steps, and whether they see to the default, too.
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    column: &str,
-    data_type: &DataType,
-    using: Option<&Expr>,
-    default: NewDefault<'_>,
-) -> Result<(Drafts, bool), Refused> {
-    let there = found.column(column)?.clone();
-    let to = types::printed(rule.catalog, data_type);
+pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts, bool), Refused> {
+    let Retyping { found, there, to, using, default } = change;
+    let column = &there.name;
     let shown = found.shown(column);
-    let change = Retyping { found, there: &there, to: &to, using, default };
-    move_sequence::retype(rule, found, &there, &to);
+    move_sequence::retype(rule, found, there, to);
     if found.is_new {
         return Ok((at_once(rule, change), false));
     }
@@ -136,10 +113,10 @@ pub(crate) fn plan(
         return Ok((nothing(found, hazard!(Already(shown, to))), false));
     }
     shadow::refuse_used(rule, found, column)?;
-    if using.is_none() && is_widening(&there.data_type, &to) {
+    if using.is_none() && is_widening(&there.data_type, to) {
         return Ok((widened(rule, change), false));
     }
-    let is_handed_over = found.primary_key_over(column).is_some() || move_sequence::is_numbered(&there);
+    let is_handed_over = found.primary_key_over(column).is_some() || move_sequence::is_numbered(there);
     if is_handed_over && found.is_empty_here() {
         return Ok((while_empty(rule, change), false));
     }
@@ -147,16 +124,12 @@ pub(crate) fn plan(
     let default_after = match default {
         NewDefault::Kept => there.default.clone(),
         NewDefault::Dropped => None,
-        NewDefault::Set(value) => types::kept_default(value, &to),
+        NewDefault::Set(value) => types::kept_default(value, to),
     };
     let planned = ways(rule, change).and_then(|(name, ways)| {
-        let wanted = Column { name, data_type: to.clone(), default: default_after, ..there.clone() };
+        let wanted = Column { name, data_type: to.to_owned(), default: default_after, ..there.clone() };
         let keeps_default = matches!(default, NewDefault::Kept);
-        replace_column::plan(
-            rule,
-            found,
-            Replacement { there: &there, wanted: &wanted, ways: &ways, keeps_default },
-        )
+        replace_column::plan(rule, found, Replacement { there, wanted: &wanted, ways: &ways, keeps_default })
     });
     if planned.is_err() && found.is_empty_here() {
         *rule.catalog = before;
@@ -222,7 +195,7 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
 fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
     let Retyping { found, there, to, using, .. } = change;
     if let Some((column, using, back)) = rule.statement.conversion() {
-        if words::expression(using).is_some_and(|using| is_cast(there, &using)) {
+        if syntax::expression(using).is_some_and(|using| is_cast(there, &using)) {
             conversion::check(rule.catalog, found, there, to)?;
         }
         let called = name::folded(column);
@@ -270,19 +243,19 @@ fn evident(rule: &Rule<'_>, there: &Column, to: &str, using: &Expr) -> Option<(S
     let is_column =
         |expression: &Expr| matches!(expression, Expr::Identifier(ident) if name::meant(ident) == there.name);
     let plain = q(&there.name);
+    let both_casts = |by: &str| (format!("{plain}{by}::{to}"), format!("{plain}{by}::{}", there.data_type));
     match using {
         Expr::Nested(inner) => evident(rule, there, to, inner),
-        // By way of its text, as enums go.
-        Expr::Cast { expr, data_type, .. }
-            if types::printed(rule.catalog, data_type) == to
-                && matches!(&**expr, Expr::Cast { expr: inner, data_type: by, .. }
-                    if is_column(inner) && is_text(&types::printed(rule.catalog, by))) =>
-        {
-            Some((format!("{plain}::text::{to}"), format!("{plain}::text::{}", there.data_type)))
-        }
-        Expr::Cast { expr, data_type, .. } if is_column(expr) && types::printed(rule.catalog, data_type) == to => {
+        Expr::Cast { data_type, .. } if types::printed(rule.catalog, data_type) != to => None,
+        Expr::Cast { expr, .. } if is_column(expr) => {
             let goes_back = is_assignable(to, &there.data_type) || is_assignable(&there.data_type, to);
-            goes_back.then(|| (format!("{plain}::{to}"), format!("{plain}::{}", there.data_type)))
+            goes_back.then(|| both_casts(""))
+        }
+        // By way of its text, as enums go.
+        Expr::Cast { expr, .. } => {
+            let Expr::Cast { expr: inner, data_type: by, .. } = &**expr else { return None };
+            let is_text = conversion::family(&types::printed(rule.catalog, by)) == "text";
+            (is_column(inner) && is_text).then(|| both_casts("::text"))
         }
         // A zone that is not said in full may be another in each session.
         Expr::AtTimeZone { timestamp, time_zone }
@@ -295,8 +268,4 @@ fn evident(rule: &Rule<'_>, there: &Column, to: &str, using: &Expr) -> Option<(S
         }
         _ => None,
     }
-}
-
-fn is_text(data_type: &str) -> bool {
-    data_type == "text" || data_type.starts_with("character varying")
 }

@@ -96,12 +96,8 @@ pub(crate) fn keeps_every_value(catalog: &Catalog, from: &str, to: &str) -> bool
         ("date", "timestamp without time zone") | ("json" | "jsonb", "json" | "jsonb") => true,
         ("cidr", "inet") | ("macaddr", "macaddr8") => true,
         (_, "text" | "character varying") => {
-            let longest = match (digits(&one), one.as_str()) {
-                (Some(digits), _) => Some(digits as usize + 1),
-                (_, "boolean") => Some(5),
-                (_, "uuid") => Some(36),
-                _ => None,
-            };
+            let longest = digits(&one).map(|digits| digits as usize + 1);
+            let longest = longest.or((one == "boolean").then_some(5)).or((one == "uuid").then_some(36));
             room.is_empty() || longest.is_some_and(|longest| has_room(to, longest))
         }
         _ => one == other && is_of_time(&one) && grows(&size, &room),
@@ -128,13 +124,17 @@ pub(crate) fn is_widening(from: &str, to: &str) -> bool {
 
 /// True when `to` only has more room than `from`: clients read, write and compare its values in the same way.
 pub(crate) fn widens_within_family(from: &str, to: &str) -> bool {
-    let family = |data_type: &str| match parts(data_type).0.as_str() {
+    family(from) == family(to) && keeps_every_value(&Catalog::default(), from, to)
+}
+
+/// One name for the types that differ in their room only. A foreign key compares them with each other by an index.
+pub(crate) fn family(data_type: &str) -> String {
+    match parts(data_type).0.as_str() {
         "smallint" | "bigint" => "integer".to_owned(),
         "character varying" => "text".to_owned(),
         "real" => "double precision".to_owned(),
         other => other.to_owned(),
-    };
-    family(from) == family(to) && keeps_every_value(&Catalog::default(), from, to)
+    }
 }
 
 /// True when a length or precision does not shrink; without one there is no limit.
@@ -148,7 +148,7 @@ pub(crate) fn is_citext(data_type: &str) -> bool {
 }
 
 /// `numeric(10,2)`: `numeric` and its numbers; `timestamp(3) with time zone`: `timestamp with time zone` and 3.
-fn parts(data_type: &str) -> (String, Vec<u32>) {
+pub(crate) fn parts(data_type: &str) -> (String, Vec<u32>) {
     let Some((head, rest)) = data_type.split_once('(') else { return (data_type.to_owned(), Vec::new()) };
     let Some((numbers, tail)) = rest.split_once(')') else { return (data_type.to_owned(), Vec::new()) };
     let numbers = numbers.split(',').filter_map(|number| number.trim().parse().ok()).collect();

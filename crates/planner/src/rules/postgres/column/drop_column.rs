@@ -1,12 +1,11 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
 use crate::catalog::column::generated_clause;
-use crate::catalog::postgres::{IndexDefinition, outside_quotes};
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{dependents, dialect, references};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists: bool, cascade: bool) -> Planned {
     let name = name::meant(column);
@@ -45,13 +44,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
 fn stands_alone(found: &Found, known: &Column) -> bool {
-    let is_free = shadow::carried(found, &known.name, &known.name, str::to_owned)
-        .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
+    let is_free = found.primary_key_over(&known.name).is_none()
+        && shadow::carried(found, &known.name, &known.name, false)
+            .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
     let is_plain = known.generated.is_none() && !move_sequence::is_numbered(known);
-    is_free
-        && is_plain
-        && found.primary_key_over(&known.name).is_none()
-        && has_stable_value(known.default.as_deref())
+    is_free && is_plain && has_stable_value(known.default.as_deref())
 }
 
 /// The statement that adds a column of the catalog.
@@ -88,16 +85,13 @@ fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bo
 
 /// True for a domain without a default that rejects NULL, itself or by its base type.
 fn domain_needs_value(rule: &Rule<'_>, data_type: &str) -> bool {
-    let definition = rule.catalog.object("type", data_type).and_then(|known| known.strip_prefix("domain "));
-    definition.filter(|definition| !definition.contains(" default ")).is_some_and(|definition| {
-        let base = &definition[..outside_quotes(definition, " ").unwrap_or(definition.len())];
-        definition.to_lowercase().contains(" not null") || domain_needs_value(rule, base)
-    })
+    let domain = rule.catalog.domain(data_type);
+    domain.is_some_and(|domain| !domain.has_default && (domain.not_null || domain_needs_value(rule, domain.base)))
 }
 
 /// Partitions and heirs, at any depth, that need a value in the column although their parent does not.
 fn stricter_children(rule: &Rule<'_>, parent: &Found, column: &Column) -> Vec<Found> {
-    let children = dialect::children(rule.catalog, &parent.name.key()).into_iter();
+    let children = children(rule.catalog, &parent.name.key()).into_iter();
     let children = children.filter_map(|(key, _)| Some(rule.assumed(Name::from_key(key)?)));
     let stricter = |child: Found| match child.column(&column.name) {
         Ok(own) if !own.nullable && (own.default.is_none() || column.default.is_none()) => vec![child],

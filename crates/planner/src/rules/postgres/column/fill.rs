@@ -3,8 +3,7 @@
 
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::references;
-use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::sync::Trigger;
 
 /// All steps, from the trigger to its end. `expression` is over the columns of the same row; `revert` takes the values out again.
 pub(crate) fn steps(

@@ -5,8 +5,8 @@ use crate::catalog::column::{Generation, set_identity};
 use crate::catalog::postgres::Sequence;
 use crate::rules::postgres::column::{self, Identity, Numbering, move_sequence};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{object, sync, undo_log};
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, ObjectType};
+use crate::rules::postgres::{object, undo_log};
+use sqlparser::ast::ObjectType;
 
 fn step(found: &Found, name: &str, phase: Phase, forward: String, revert: String) -> Draft {
     found.ddl(name, phase, forward, revert).why("The server changes its catalog only: no row is looked at.")
@@ -21,10 +21,8 @@ fn kind(found: &Found, column: &str, to: Generation) -> Vec<Draft> {
     if to != Generation::Always || found.is_new {
         return vec![step(found, &name, Phase::Expand, set(to), set(other))];
     }
-    vec![
-        switch(Phase::SwitchWrites, format!("leave {shown} out")),
-        step(found, &name, Phase::Contract, set(to), set(other)),
-    ]
+    let notify = switch(Phase::SwitchWrites, format!("leave {shown} out"));
+    vec![notify, step(found, &name, Phase::Contract, set(to), set(other))]
 }
 
 /// Notes a new identity and its sequence in the catalog.
@@ -40,7 +38,9 @@ pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generati
     let shown = found.shown(column);
     match Attributes::of(known).identity {
         None => Err(refusal!(NoIdentity(shown))),
-        Some(kind) if kind == to => Ok(nothing(found, hazard!(AlreadyGenerated(shown, to.words())))),
+        Some(kind) if kind == to => {
+            Ok(nothing(found, hazard!(Already(shown, format!("generated {}", to.words())))))
+        }
         Some(_) => {
             rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
             Ok(on(found, kind(found, column, to)))
@@ -74,16 +74,10 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
     let known = found.column(column)?.clone();
     let shown = found.shown(column);
     let Some(identity) = Attributes::of(&known).identity else {
-        return if if_exists {
-            Ok(nothing(found, hazard!(NoIdentity(shown))))
-        } else {
-            Err(refusal!(NoIdentity(shown)))
-        };
+        return if_exists.then(|| nothing(found, hazard!(NoIdentity(shown)))).ok_or(refusal!(NoIdentity(shown)));
     };
-    let mut steps = Vec::new();
-    if identity == Generation::Always {
-        steps.extend(kind(found, column, Generation::ByDefault));
-    }
+    let mut steps =
+        if identity == Generation::Always { kind(found, column, Generation::ByDefault) } else { Vec::new() };
     steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
     let revert = made_again(rule, found, &known)?;
     let forward = found.name.alter_column(column, "DROP IDENTITY");
@@ -112,71 +106,38 @@ fn made_again(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Str
     ])
 }
 
-/// What the statements say, in whatever order.
-#[derive(Default)]
-struct Said<'a> {
-    table: Option<&'a ObjectName>,
-    column: Option<String>,
-    drops_default: bool,
-    drops: Option<&'a ObjectName>,
-    identity: Option<Identity>,
-}
-
-impl<'a> Said<'a> {
-    /// False when the statement is about something else.
-    fn take(&mut self, statement: &'a Statement) -> bool {
-        match statement.parsed() {
-            Some(Ast::Drop { object_type: ObjectType::Sequence, names, cascade: false, .. }) => {
-                let is_first = self.drops.is_none() && names.len() == 1;
-                self.drops = names.first();
-                is_first
+/// The table, the column, its identity and the sequence, if the statements say no more than that, in whatever order.
+fn said(statements: &[Statement]) -> Option<(Name, String, Identity, Name)> {
+    use ColumnOperation::{AddGenerated, DropDefault};
+    let (mut dropped, mut changes) = (Vec::new(), Vec::new());
+    for statement in statements {
+        match statement.parsed()? {
+            Ast::Drop { object_type: ObjectType::Sequence, names, cascade: false, .. } => dropped.extend(names),
+            Ast::AlterTable(alter) => {
+                for operation in &alter.operations {
+                    let (column, change) = column::altered(operation)?;
+                    changes.push(((Name::of(&alter.name).ok()?, column), change));
+                }
             }
-            Some(Ast::AlterTable(alter)) => {
-                let is_same = self.table.is_none_or(|table| *table == alter.name);
-                self.table = Some(&alter.name);
-                is_same && alter.operations.iter().all(|operation| self.alter(operation))
-            }
-            _ => false,
+            _ => return None,
         }
     }
-
-    fn alter(&mut self, operation: &AlterTableOperation) -> bool {
-        let AlterTableOperation::AlterColumn { column_name, op } = operation else { return false };
-        let column = name::meant(column_name);
-        let is_same = self.column.as_ref().is_none_or(|known| *known == column);
-        self.column = Some(column);
-        match op {
-            AlterColumnOperation::DropDefault => self.drops_default = true,
-            AlterColumnOperation::AddGenerated { generated_as, sequence_options } if self.drops_default => {
-                self.identity = Some(Identity::read(generated_as.as_ref(), sequence_options.as_deref()));
-            }
-            _ => return false,
-        }
-        is_same
-    }
+    let [(one, DropDefault), (other, AddGenerated { generated_as, sequence_options })] = &changes[..] else {
+        return None;
+    };
+    let identity = Identity::read(generated_as.as_ref(), sequence_options.as_deref());
+    let sequence = Name::of(dropped.first().filter(|_| dropped.len() == 1)?).ok()?;
+    (one == other).then(|| (one.0.clone(), one.1.clone(), identity, sequence))
 }
 
 /// A `serial` becomes an identity: DROP DEFAULT, DROP SEQUENCE and ADD GENERATED run in one transaction. Between them, an INSERT
 /// without the column would fail, and a new sequence would repeat numbers. Also returns how many statements it takes.
 pub(crate) fn from_serial(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(usize, Planned)> {
-    let mut said = Said::default();
-    let completes = |statement| said.take(statement).then(|| said.identity.is_some() && said.drops.is_some());
-    let length = rest.iter().take(3).map_while(completes).position(|is_complete| is_complete)? + 1;
-    let (table, column, identity) = (said.table?, said.column?, said.identity?);
-    let found = rule.found(table).ok().filter(|found| !found.is_new)?;
-    let sequence = Name::of(said.drops?).ok()?;
+    let complete = |length| Some((length, said(rest.get(..length)?)?));
+    let (length, (table, column, identity, sequence)) = (2..=3).find_map(complete)?;
+    let found = &rule.found(table).ok().filter(|found| !found.is_new)?;
     let default = Some(format!("nextval('{sequence}'::regclass)"));
     let known = found.column(&column).ok().filter(|known| known.default == default)?;
-    Some((length, Ok(serial_replaced(rule, &found, known, &sequence, identity)?)))
-}
-
-fn serial_replaced(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    known: &Column,
-    sequence: &Name,
-    identity: Identity,
-) -> Option<Drafts> {
     let options = rule.catalog.sequence(&sequence.key())?.options();
     let alter = |change: &str| found.name.alter_column(&known.name, change);
     let theirs = format!("{}::pg_catalog.regclass", move_sequence::serial_sequence(&found.name, &known.name));
@@ -192,7 +153,8 @@ fn serial_replaced(
     // Clients that write the column go on doing so until they know.
     let add = alter(&format!("ADD {}", Identity { generation: Generation::ByDefault, ..identity }.sql()));
     forward.extend([alter("DROP DEFAULT"), moved(&old, &theirs, [drop, add])]);
-    let Numbering { create, next, own } = Numbering::new(sequence, found, &known.name, &known.data_type, &options);
+    let Numbering { create, next, own } =
+        Numbering::new(&sequence, found, &known.name, &known.data_type, &options);
     let mut revert = vec![
         format!("LOCK TABLE {} IN ACCESS EXCLUSIVE MODE", found.sql()),
         moved(&theirs, &old, [alter("DROP IDENTITY"), create]),
@@ -210,5 +172,5 @@ fn serial_replaced(
     rule.edit_column(found, &known.name, |mine| mine.default = None);
     rule.catalog.drop_object("sequence", &sequence.key());
     note(rule, found, known, identity.generation);
-    Some(on(found, steps))
+    Some((length, Ok(on(found, steps))))
 }

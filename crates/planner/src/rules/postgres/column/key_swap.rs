@@ -5,15 +5,14 @@
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
-use crate::catalog::postgres::Checking;
+use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::regclass;
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync::unless;
-use crate::rules::postgres::{dependents, references};
 
 /// A primary key over the column, and the foreign keys that point at it.
 pub(crate) struct Key {
@@ -33,28 +32,16 @@ pub(crate) fn key(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Key> {
 
 impl Key {
     /// A unique index like that of the key, over `other` instead of `column`: its name, and the statement that builds it.
-    pub(crate) fn index(
-        &self,
-        found: &Found,
-        purpose: &str,
-        column: &str,
-        other: &str,
-    ) -> Result<(String, String), Refused> {
-        let definition = references::with_column(&self.definition, column, other);
-        let definition = definition.ok_or_else(|| refusal!(UnreadablePrimaryKey(self.name)))?;
-        let name = found.name.own(purpose, &self.name);
+    pub(crate) fn index(&self, found: &Found, purpose: &str, column: &str, other: &str) -> (String, String) {
+        let (name, definition) =
+            (found.name.own(purpose, &self.name), references::with_column(&self.definition, column, other));
         let [build, _] = constraint::key_statements(found, &name, &name, &definition);
-        Ok((name, build))
+        (name, build)
     }
 }
 
 /// The steps that hand the key and the numbering over from `old` to `new`, in the transaction of the step `also`.
-pub(crate) fn steps(
-    rule: &Rule<'_>,
-    found: &Found,
-    [old, new]: [&Column; 2],
-    mut also: Draft,
-) -> Result<Vec<Draft>, Refused> {
+pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mut also: Draft) -> Vec<Draft> {
     // Forward before `also` renames the columns, back after it has restored their names.
     let mut forward = Vec::from_iter(move_sequence::moved(&found.name, old, [old, new]));
     forward.extend(statements(Some(&also.step.forward)));
@@ -63,10 +50,10 @@ pub(crate) fn steps(
     let Some(key) = &key(rule, found, &old.name) else {
         let is_needed = !forward.is_empty();
         (also.step.forward, also.step.revert) = (together(forward), Some(together(revert)));
-        return Ok(Vec::from_iter(is_needed.then_some(also)));
+        return Vec::from_iter(is_needed.then_some(also));
     };
-    let (going, build_going) = key.index(found, "old_key", &old.name, &old.name)?;
-    let (coming, build_coming) = key.index(found, "new_key", &old.name, &new.name)?;
+    let (going, build_going) = key.index(found, "old_key", &old.name, &old.name);
+    let (coming, build_coming) = key.index(found, "new_key", &old.name, &new.name);
     let mut spare = build::build(&found.name, build_going.clone(), &found.name.beside(&going))
         .why("A unique index on the old form, by which a rollback makes it the primary key again.")
         .requires_understanding();
@@ -80,13 +67,11 @@ pub(crate) fn steps(
     let [note, restore] = attributes(found, key).map(|statement| vec![statement]);
     let exchange = vec![taken_over(found, key, &coming)];
     let forward = [note.clone(), dropped.clone(), exchange, renamed, restore.clone(), forward].concat();
-    also.step.forward = one_by_one(unless(&format!("{is_coming} IS NULL"), &forward));
-    let added = key.pointing.iter().map(|key| {
-        key.of
-            .add_constraint(&key.name, format!("{} NOT VALID", Checking::of(&key.constraint.definition).validated))
-    });
+    also.step.forward = one_by_one(sync::unless(&format!("{is_coming} IS NULL"), &forward));
+    let unproven = |key: &IncomingKey| format!("{} NOT VALID", Checking::of(&key.constraint.definition).validated);
+    let added = key.pointing.iter().map(|key| key.of.add_constraint(&key.name, unproven(key)));
     let back = [note, dropped, revert, vec![taken_over(found, key, &going)], added.collect(), restore].concat();
-    let mut revert = vec![unless(&format!("{is_coming} IS NOT NULL OR {is_going} IS NULL"), &back)];
+    let mut revert = vec![sync::unless(&format!("{is_coming} IS NOT NULL OR {is_going} IS NULL"), &back)];
     let or_there = |build: String| build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
     revert.extend([build_coming, build_going].map(or_there));
     for pointing in &key.pointing {
@@ -99,7 +84,7 @@ pub(crate) fn steps(
         }
     }
     let others = key.pointing.iter().map(|pointing| &pointing.of).filter(|table| **table != found.name);
-    Ok(vec![spare, also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)])
+    vec![spare, also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)]
 }
 
 fn statements(action: Option<&Action>) -> Vec<String> {
@@ -149,13 +134,4 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
         }
     }
     Ok(())
-}
-
-/// Types that a foreign key compares with each other by an index.
-fn family(data_type: &str) -> &str {
-    match data_type.split('(').next().unwrap_or(data_type) {
-        "smallint" | "integer" | "bigint" => "integer",
-        "text" | "character varying" => "text",
-        other => other,
-    }
 }

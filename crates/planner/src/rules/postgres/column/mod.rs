@@ -1,15 +1,13 @@
 //! Columns as they are written, and as the server has them.
 
 pub(crate) mod add_column;
-
 pub(crate) mod alter_column;
 pub(crate) mod alter_type;
+pub(crate) mod column_option;
 pub(crate) mod conversion;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
-
 pub(crate) mod identity;
-
 pub(crate) mod key_swap;
 pub(crate) mod move_sequence;
 pub(crate) mod not_null;
@@ -22,11 +20,11 @@ pub(crate) mod types;
 
 use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
+use crate::rules::postgres::constraint;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{constraint, sync};
 use sqlparser::ast::{
     CheckConstraint, ColumnDef, ColumnOption, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
-    PrimaryKeyConstraint, SequenceOptions, TableConstraint, UniqueConstraint,
+    PrimaryKeyConstraint, SequenceOptions, UniqueConstraint,
 };
 
 /// A column that is to be made.
@@ -141,6 +139,12 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Re
         }
     }
     Ok(new)
+}
+
+/// The column and the operation of an ALTER COLUMN.
+pub(crate) fn altered(operation: &Operation) -> Option<(String, &ColumnOperation)> {
+    let Operation::AlterColumn { column_name, op } = operation else { return None };
+    Some((name::meant(column_name), op))
 }
 
 /// The sequence that `serial` or an identity makes.

@@ -4,7 +4,7 @@
 use crate::catalog::column::Generation;
 use crate::catalog::postgres::bounds;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{column, object, sync};
+use crate::rules::postgres::{column, object};
 
 /// True when an identity or a sequence numbers it.
 pub(crate) fn is_numbered(column: &Column) -> bool {

@@ -3,7 +3,7 @@
 
 use crate::rules::postgres::dependents::BEFORE_TABLE;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::words;
+use crate::tokens::plain_words;
 
 /// True when no column follows it.
 pub(crate) fn is_last(found: &Found, column: &str) -> bool {
@@ -33,7 +33,7 @@ fn goes_by_position(function: &str, table: &Name) -> bool {
     if !function.to_lowercase().contains(&table.replace('"', "\"\"")) {
         return false;
     }
-    let plain = words::plain(function);
+    let plain = plain_words(Engine::Postgres, function);
     let mut words: Vec<&str> = Vec::new();
     for word in plain.iter().filter(|word| *word != "strict") {
         if *word == table && words.ends_with(&[&schema, "."]) {
@@ -41,12 +41,16 @@ fn goes_by_position(function: &str, table: &Name) -> bool {
         }
         words.push(word);
     }
+    // Room for the windows below.
+    words.extend([""; 2]);
     let (mut returns_rows, mut variables) = (false, Vec::new());
-    for around in words.windows(4).filter(|around| around[2] == table) {
-        match (around[0], around[1], around[3]) {
-            (")", "::", _) | ("insert", "into", "values" | "select" | "with") => return true,
-            (_, "returns" | "setof", _) => returns_rows = true,
-            (_, name, "%" | ";" | ":=") if !BEFORE_TABLE.contains(&name) => variables.push(name),
+    for around in words.windows(6).filter(|around| around[3] == table) {
+        match around {
+            [")", ":", ":", ..] | [_, "insert", "into", _, "values" | "select" | "with", _] => return true,
+            [_, _, "returns" | "setof", ..] => returns_rows = true,
+            [.., name, _, "%" | ";", _] | [.., name, _, ":", "="] if !BEFORE_TABLE.contains(name) => {
+                variables.push(*name)
+            }
             _ => {}
         }
     }

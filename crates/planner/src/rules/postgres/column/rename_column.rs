@@ -1,14 +1,12 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
-use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::is_key;
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{dependents, references, sync};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident) -> Planned {
     let (from, to) = (name::meant(from), name::meant(to));
@@ -48,16 +46,18 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let following =
         shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Flow::Forward(Misfit::Fails));
     let (shown, carried) = (found.shown(to), &lookups(rule, found, from, to)?);
-    let second = Shadow { there: &before, new: &coming, using: &q(from), trigger: &trigger, carried };
-    let mut built = shadow::build(rule, found, from, &shown, second)?;
+    let second =
+        Shadow { original: from, there: &before, new: &coming, using: &q(from), trigger: &trigger, carried };
+    let mut built = shadow::build(rule, found, &shown, second)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     steps.push(shadow::hide(found, [from, &spare], [&exchanged, &following]));
     let carried = &lookups(rule, found, from, &spare)?;
-    let hidden = Shadow { there: &after, new: &hidden, using: &q(to), trigger: &following, carried };
-    let retired = shadow::build(rule, found, from, &found.shown(from), hidden)?.retire();
+    let hidden =
+        Shadow { original: from, there: &after, new: &hidden, using: &q(to), trigger: &following, carried };
+    let retired = shadow::build(rule, found, &found.shown(from), hidden)?.retire();
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
     Ok(functions
@@ -87,8 +87,7 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> 
 
 /// Indexes by which clients find rows under the other name, and by which ON CONFLICT does.
 fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refused> {
-    let Carried { mut indexes, constraints, .. } =
-        shadow::carried(found, column, other, |name| found.name.own("twin", name))?;
+    let Carried { mut indexes, constraints, .. } = shadow::carried(found, column, other, true)?;
     // An index checks at once, so that of a deferrable key cannot be unique.
     let lookup = |definition: &str, build: String| match Checking::of(definition).deferral {
         Some(_) => build.replacen("CREATE UNIQUE ", "CREATE ", 1),
@@ -99,7 +98,7 @@ fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<
         indexes.push((name, lookup(&key.definition, build)));
     }
     if let Some(key) = key_swap::key(rule, found, column) {
-        let (name, build) = key.index(found, "second_key", column, other)?;
+        let (name, build) = key.index(found, "second_key", column, other);
         indexes.push((name, lookup(&key.definition, build)));
     }
     Ok(Carried { indexes, ..Carried::default() })
@@ -129,18 +128,12 @@ pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str,
     let is_of_table = |text: &&mut String| references::mentions(text, &table.name);
     for kind in ["view", "statistics"] {
         let texts = catalog.schema.objects.get_mut(kind).into_iter().flat_map(|all| all.values_mut());
-        texts.filter(is_of_table).for_each(|text| replace(text, from, to));
-    }
-}
-
-fn replace(text: &mut String, from: &str, to: &str) {
-    if let Some(replaced) = references::with_column(text, from, to) {
-        *text = replaced;
+        texts.filter(is_of_table).for_each(|text| *text = references::with_column(text, from, to));
     }
 }
 
 fn rename_in_table(table: &mut Table, from: &str, to: &str) {
-    let replace = |text: &mut String| replace(text, from, to);
+    let replace = |text: &mut String| *text = references::with_column(text, from, to);
     for column in &mut table.columns {
         column.generated.iter_mut().for_each(replace);
         if column.name == from {
@@ -150,13 +143,9 @@ fn rename_in_table(table: &mut Table, from: &str, to: &str) {
     let of_columns = |name: &String| name.starts_with("policy ") || name == PARTITION_BY;
     table.options.iter_mut().filter(|(name, _)| of_columns(name)).for_each(|(_, text)| replace(text));
     for constraint in table.constraints.values_mut() {
-        if let Some(renamed) = foreign_key::with_own_column(constraint, from, to) {
-            *constraint = renamed;
-        }
+        *constraint = foreign_key::with_own_column(constraint, from, to);
     }
-    for index in
-        table.indexes.values_mut().filter(|index| IndexDefinition::of(index).is_some_and(|read| !read.is_only))
-    {
+    for index in table.indexes.values_mut() {
         *index = IndexDefinition::edited(index, |index| replace(&mut index.body));
     }
 }

@@ -4,11 +4,11 @@
 use crate::rules::postgres::column::conversion::{self, is_citext, is_zoned};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
-use crate::rules::postgres::dialect::is_key;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::references::with_column;
+use crate::rules::postgres::sync::Trigger;
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{constraint, dependents, references};
+use crate::rules::postgres::{constraint, dependents};
 use crate::rules::strategy::shadow_column::{Retirement, ShadowColumn};
 
 /// How values are converted, as SQL over the columns of the row.
@@ -55,12 +55,13 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let new = Column { nullable: true, ..after.clone() };
     let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
     let both_ways = shadow::trigger(found, [there, &new], [&ways.using, &ways.back], from, Flow::Both);
-    let (back, forth) = (over(&ways.back, from, hidden)?, over(&ways.using, from, hidden)?);
+    let (back, forth) = (with_column(&ways.back, from, hidden), with_column(&ways.using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
-    let [carried, kept] = shadow::both(rule, found, from, to, hidden)?;
+    let [carried, kept] = shadow::both(rule, found, [from, to, hidden])?;
 
-    let come = Shadow { there, new: &new, using: &ways.using, trigger: &both_ways, carried: &carried };
-    let mut built = shadow::build(rule, found, from, &shown, come)?;
+    let come =
+        Shadow { original: from, there, new: &new, using: &ways.using, trigger: &both_ways, carried: &carried };
+    let mut built = shadow::build(rule, found, &shown, come)?;
     built.add.require([dependents::column_is_free(found, from), dependents::no_trigger_uses(found, from)]);
     built.add.require(dependents::partitions_are_plain(found, from));
     built.add.require(dependents::default_fits(found, there, &new.data_type));
@@ -69,10 +70,11 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let moving_default = there.default.as_deref().filter(|_| new.default.is_none());
     let mut moved = moved_default(found, from, to, moving_default);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
-    steps.extend(key_swap::steps(rule, found, [there, &new], moved)?);
+    steps.extend(key_swap::steps(rule, found, [there, &new], moved));
     steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]));
-    let go = Shadow { there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
-    let retired = retire(rule, found, from, &found.shown(from), go)?;
+    let go =
+        Shadow { original: from, there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
+    let retired = retire(rule, found, &found.shown(from), go)?;
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
@@ -116,7 +118,8 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let after = Column { default: shared(wanted), options: Vec::new(), ..wanted.clone() };
     let new = Column { name: coming.clone(), nullable: true, ..after.clone() };
     let old = Column { name: going.clone(), default: shared(there), ..there.clone() };
-    let (back_from_new, forth_from_old) = (over(&ways.back, name, coming)?, over(&ways.using, name, going)?);
+    let (back_from_new, forth_from_old) =
+        (with_column(&ways.back, name, coming), with_column(&ways.using, name, going));
     let forward =
         |misfit| shadow::trigger(found, [there, &new], [&ways.using, &back_from_new], name, Flow::Forward(misfit));
     let back =
@@ -125,11 +128,11 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let (first, before_swap, after_swap) = (forward(at_first), forward(Misfit::Fails), back(Misfit::Fails));
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let last = back(if holds_more { Misfit::BecomesNull } else { Misfit::Fails });
-    let [carried, kept] = shadow::both(rule, found, name, coming, going)?;
+    let [carried, kept] = shadow::both(rule, found, [name, coming, going])?;
 
     let new_form = format!("the new form of {shown}");
-    let come = Shadow { there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
-    let mut built = shadow::build(rule, found, name, &new_form, come)?;
+    let come = Shadow { original: name, there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
+    let mut built = shadow::build(rule, found, &new_form, come)?;
     built.add.require([dependents::column_is_free(found, name)]);
     built.add.require(dependents::partitions_are_plain(found, name));
     built.add.require(dependents::default_fits(found, there, to).filter(|_| keeps_default));
@@ -160,15 +163,16 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     if let Some(reload) = dependents::reload_functions(rule, found) {
         swap.append(reload.clone(), reload);
     }
-    steps.extend(key_swap::steps(rule, found, [there, &new], swap)?);
+    steps.extend(key_swap::steps(rule, found, [there, &new], swap));
 
     let came_back = sync::differs(&q(name), &format!("({forth_from_old})::{to}"));
     let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
     steps.push(shadow_column::came_back(found, name, &came_back).why(why));
     let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
     let fits = shadow::fits(found, name, &ways.back, &there.data_type, again.as_deref());
-    let go = Shadow { there: &after, new: &old, using: &ways.back, trigger: &last, carried: &kept };
-    let mut retired = retire(rule, found, name, &format!("the old form of {shown}"), go)?;
+    let go =
+        Shadow { original: name, there: &after, new: &old, using: &ways.back, trigger: &last, carried: &kept };
+    let mut retired = retire(rule, found, &format!("the old form of {shown}"), go)?;
     if holds_more {
         // Clients need not wait for the rest, which takes longer to restore.
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
@@ -224,7 +228,7 @@ fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, trigg
 fn guard_unique_keys(found: &Found, column: &str, to: &str, built: &mut ShadowColumn) {
     let keys = found.table.constraints.iter().filter(|(_, constraint)| is_key(constraint));
     let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique);
-    let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(&index.definition, found)));
+    let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
     let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
     for (name, parts) in keys.filter(|(_, parts)| parts.iter().any(|part| part == column)) {
         let values =
@@ -241,21 +245,10 @@ fn guard_unique_keys(found: &Found, column: &str, to: &str, built: &mut ShadowCo
     }
 }
 
-/// The expression over `other` instead of `column`.
-fn over(sql: &str, column: &str, other: &str) -> Result<String, Refused> {
-    references::with_column(sql, column, other).ok_or_else(|| refusal!(UnreadableExpression(sql)))
-}
-
 /// Takes the old column away, by the reverse of the steps that would build it. Its sequences go over to the other one.
-fn retire(
-    rule: &Rule<'_>,
-    found: &Found,
-    name: &str,
-    shown: &str,
-    old: Shadow<'_>,
-) -> Result<Retirement, Refused> {
+fn retire(rule: &Rule<'_>, found: &Found, shown: &str, old: Shadow<'_>) -> Result<Retirement, Refused> {
     let (going, staying) = (old.new, old.there);
-    let mut built = shadow::build(rule, found, name, shown, old)?;
+    let mut built = shadow::build(rule, found, shown, old)?;
     move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);
     Ok(built.retire())
 }

@@ -1,22 +1,23 @@
 //! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
-use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::{Identity, REPLICA_IDENTITY};
 use crate::rules::postgres::column::{key_swap, not_null};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::dialect::{children, is_key, regclass};
+use crate::rules::postgres::dependents;
+use crate::rules::postgres::dialect::regclass;
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::{dependents, references};
+use crate::rules::postgres::sync::Trigger;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use std::collections::BTreeSet;
 
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {
+    /// The name that the table has for the column at present.
+    pub(crate) original: &'a str,
     /// The existing column.
     pub(crate) there: &'a Column,
     /// The column that is added beside it.
@@ -44,20 +45,15 @@ pub(crate) struct Carried {
     pub(crate) statistics: Vec<Statistics>,
 }
 
-/// What is on `column`, for a column `other`; `naming` gives the names.
-pub(crate) fn carried(
-    found: &Found,
-    column: &str,
-    other: &str,
-    naming: impl Fn(&str) -> String,
-) -> Result<Carried, Refused> {
+/// What is on `column`, for a column `other`: under the same names, or as twins under names of our own.
+pub(crate) fn carried(found: &Found, column: &str, other: &str, as_twins: bool) -> Result<Carried, Refused> {
+    let naming = |name: &str| if as_twins { found.name.own("twin", name) } else { name.to_owned() };
     let mut carried = Carried::default();
-    let unreadable = |what: &str| refusal!(UnreadableDefinition(what));
     for (name, known) in &found.table.indexes {
         let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
-        let index = index.ok_or_else(|| unreadable(name))?;
+        let index = index.ok_or_else(|| refusal!(UnreadableDefinition(name)))?;
         if references::mentions(&index.body, column) {
-            let body = references::with_column(&index.body, column, other).ok_or_else(|| unreadable(name))?;
+            let body = references::with_column(&index.body, column, other);
             let index =
                 IndexDefinition { name: q(&naming(name)), is_only: false, table: found.sql(), body, ..index };
             carried.indexes.push((naming(name), build::concurrently(&index.to_string())));
@@ -66,8 +62,7 @@ pub(crate) fn carried(
     for (name, known) in &found.table.constraints {
         // There is one primary key: it is handed over.
         if known.kind != ConstraintKind::PrimaryKey && references::mentions(foreign_key::own_part(known), column) {
-            let constraint = foreign_key::with_own_column(known, column, other).ok_or_else(|| unreadable(name))?;
-            carried.constraints.push((naming(name), constraint));
+            carried.constraints.push((naming(name), foreign_key::with_own_column(known, column, other)));
         }
     }
     Ok(carried)
@@ -77,13 +72,11 @@ pub(crate) fn carried(
 pub(crate) fn both(
     rule: &Rule<'_>,
     found: &Found,
-    column: &str,
-    new: &str,
-    old: &str,
+    [column, new, old]: [&str; 3],
 ) -> Result<[Carried; 2], Refused> {
     let key = key_swap::key(rule, found, column);
-    let mut come = carried(found, column, new, |name| found.name.own("twin", name))?;
-    let mut kept = carried(found, column, old, str::to_owned)?;
+    let mut come = carried(found, column, new, true)?;
+    let mut kept = carried(found, column, old, false)?;
     for pointing in foreign_key::pointing_at_column(rule.catalog, &found.name, column) {
         come.pointing.push(pointing.at(&found.name, column, new, &pointing.own()));
         if !key.as_ref().is_some_and(|key| key.pointing.contains(&pointing)) {
@@ -95,8 +88,8 @@ pub(crate) fn both(
         kept.statistics.push(going);
     }
     if let Some(key) = key {
-        come.keys.push(key.index(found, "new_key", column, new)?);
-        kept.keys.push(key.index(found, "old_key", column, old)?);
+        come.keys.push(key.index(found, "new_key", column, new));
+        kept.keys.push(key.index(found, "old_key", column, old));
     }
     Ok([come, kept])
 }
@@ -105,9 +98,8 @@ pub(crate) fn both(
 pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
     let keys = found.table.constraints.values().filter(|key| is_key(key)).map(|key| &key.definition);
     let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
-    keys.chain(indexes)
-        .any(|key| references::mentions(key, column))
-        .then(|| hazard!(UpsertsRace(found.shown(column))))
+    let is_unique = keys.chain(indexes).any(|key| references::mentions(key, column));
+    is_unique.then(|| hazard!(UpsertsRace(found.shown(column))))
 }
 
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
@@ -123,9 +115,13 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
 
 /// The backfill writes every row, so the server applies these checks to rows that were exempt.
 pub(crate) fn unvalidated_checks(found: &Found) -> impl Iterator<Item = Hazard> {
-    let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
-    checks
-        .filter(|(_, check)| !Checking::of(&check.definition).is_valid)
+    let is_exempt =
+        |known: &Constraint| known.kind == ConstraintKind::Check && !Checking::of(&known.definition).is_valid;
+    found
+        .table
+        .constraints
+        .iter()
+        .filter(move |(_, known)| is_exempt(known))
         .map(|(name, _)| hazard!(FillMeetsCheck(name)))
 }
 
@@ -179,7 +175,7 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
     if let Some(whole) = found.table.parents().next() {
         return Err(refusal!(InheritedColumn(shown, whole)));
     }
-    let carried = carried(found, column, column, str::to_owned)?;
+    let carried = carried(found, column, column, false)?;
     let is_indexed = found.primary_key_over(column).is_some()
         || !carried.indexes.is_empty()
         || !foreign_key::pointing_at_column(rule.catalog, &found.name, column).is_empty()
@@ -221,16 +217,14 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
     view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
 }
 
-/// The steps that add the second column, fill it, and build everything on it. `original` is the name that `found` has for the
-/// column, and `shown` stands for the second one in messages.
+/// The steps that add the second column, fill it, and build everything on it. `shown` stands for it in messages.
 pub(crate) fn build(
     rule: &Rule<'_>,
     found: &Found,
-    original: &str,
     shown: &str,
     shadow: Shadow<'_>,
 ) -> Result<ShadowColumn, Refused> {
-    let Shadow { there, new, using, trigger, carried } = shadow;
+    let Shadow { original, there, new, using, trigger, carried } = shadow;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
         return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
@@ -252,41 +246,27 @@ pub(crate) fn build(
         .as_scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
+    let not_null = (!there.nullable).then_some(not_null);
     let Carried { indexes, keys, constraints, pointing, .. } = carried;
     let index = |(name, sql): &(String, String)| {
         let step = build::build(table, sql.clone(), &table.beside(name));
         step.scans(found.rows).why("What the old form has, the new one has too; built online.")
     };
     let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
-    attach.extend(constraints.iter().map(|(name, constraint)| carried_constraint(found, name, constraint)));
-    for key in pointing {
-        attach.push(carried_constraint(&Found::unknown(key.of.clone()), &key.name, &key.constraint));
-    }
+    let constrained = |table: &Found, name: &str, constraint: &Constraint| {
+        drop_constraint::added_online(table, name, constraint)
+            .why("What holds of the old form holds of the new one; proven online.")
+    };
+    attach.extend(constraints.iter().map(|(name, constraint)| constrained(found, name, constraint)));
+    attach.extend(
+        pointing.iter().map(|key| constrained(&Found::unknown(key.of.clone()), &key.name, &key.constraint)),
+    );
     // The key is on the existing column.
     let in_force = |column: String| if column == original { there.name.clone() } else { column };
     let key = found.key_or_place(rule.target)?.into_iter().map(in_force).collect();
     let write = RowWrite::Copy(format!("{} = {using}", q(&new.name)));
     let fill = backfill::fill(found, shown, found.batches(key, write, Some(format!("{} IS NULL", q(&new.name)))));
-    Ok(ShadowColumn {
-        shown: shown.to_owned(),
-        add,
-        fill,
-        not_null: (!there.nullable).then_some(not_null),
-        attach,
-    })
-}
-
-fn carried_constraint(found: &Found, name: &str, constraint: &Constraint) -> Draft {
-    let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
-    if is_key(constraint) {
-        revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
-    }
-    let forward = drop_constraint::back(found, name, constraint);
-    let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, forward, revert)
-        .holds(found, ACCESS_EXCLUSIVE)
-        .why("What holds of the old form holds of the new one; proven online.");
-    // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
-    step.holds_all(foreign_key::target_of(constraint), ACCESS_EXCLUSIVE)
+    Ok(ShadowColumn { shown: shown.to_owned(), add, fill, not_null, attach })
 }
 
 /// Proof that both columns hold the same.

@@ -4,8 +4,8 @@
 use crate::rules::postgres::column::conversion::{is_of_time, is_text, is_zoned};
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{volatility, words};
-use sqlparser::ast::{BinaryOperator, Function, FunctionArguments};
+use crate::rules::postgres::volatility;
+use sqlparser::ast::{BinaryOperator, Function};
 
 const ZONED: &str = "timestamp with time zone";
 const LOCAL: &str = "timestamp without time zone";
@@ -17,7 +17,7 @@ pub(crate) fn check(
     expression: Option<&str>,
     to: &str,
 ) -> Result<(), Refused> {
-    let Some(parsed) = expression.and_then(words::expression) else { return Ok(()) };
+    let Some(parsed) = expression.and_then(syntax::expression) else { return Ok(()) };
     let row = Row { catalog, columns };
     row.converted(&parsed, to).map(drop).map_err(|NeedsZone| refusal!(ExpressionNeedsZone(parsed)))
 }
@@ -72,8 +72,7 @@ impl Row<'_> {
     }
 
     fn called(&self, function: &Function) -> Typed {
-        let FunctionArguments::List(list) = &function.args else { return Ok(None) };
-        let arguments: Vec<&Expr> = list.args.iter().filter_map(volatility::positional).collect();
+        let arguments = volatility::arguments(function);
         match (name::parts(&function.name).pop().unwrap_or_default().as_str(), &arguments[..]) {
             ("timezone", [_, moment]) => self.moved(moment),
             ("date_part", [field, _]) if field.to_string().eq_ignore_ascii_case("'epoch'") => Ok(None),

@@ -1,27 +1,23 @@
 //! Types and default expressions as the server prints them.
 
+use crate::rules::postgres::column::conversion;
 use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{
-    ArrayElemTypeDef, CharacterLength, DataType, ExactNumberInfo, TimezoneInfo, UnaryOperator, Value,
-};
+use sqlparser::ast::{ArrayElemTypeDef, CharacterLength, ExactNumberInfo, TimezoneInfo, UnaryOperator, Value};
 
 /// The type as `format_type` prints it with an empty search path. A type that the catalog does not know is taken as written.
 pub(crate) fn printed(catalog: &Catalog, data_type: &DataType) -> String {
     match data_type {
-        DataType::Int(_) | DataType::Integer(_) | DataType::Int4(_) | DataType::MediumInt(_) => {
-            "integer".to_owned()
-        }
+        DataType::Int(_) | DataType::Integer(_) | DataType::Int4(_) => "integer".to_owned(),
         DataType::BigInt(_) | DataType::Int8(_) => "bigint".to_owned(),
         DataType::SmallInt(_) | DataType::Int2(_) => "smallint".to_owned(),
         DataType::Varchar(length) | DataType::CharacterVarying(length) | DataType::CharVarying(length) => {
-            format!("character varying{}", length_of(length.as_ref(), ""))
+            format!("character varying{}", in_brackets(length_of(*length)))
         }
         DataType::Char(length) | DataType::Character(length) => {
-            format!("character{}", length_of(length.as_ref(), "(1)"))
+            format!("character({})", length_of(*length).unwrap_or(1))
         }
         DataType::Bit(length) => format!("bit({})", length.unwrap_or(1)),
         DataType::BitVarying(length) | DataType::VarBit(length) => format!("bit varying{}", in_brackets(*length)),
-        DataType::Text => "text".to_owned(),
         DataType::Bool | DataType::Boolean => "boolean".to_owned(),
         DataType::Numeric(info) | DataType::Decimal(info) | DataType::Dec(info) => match info {
             ExactNumberInfo::Precision(precision) => format!("numeric({precision},0)"),
@@ -58,11 +54,8 @@ fn custom(catalog: &Catalog, written: &ObjectName, modifiers: &[String]) -> Stri
     }
 }
 
-fn length_of(length: Option<&CharacterLength>, default: &str) -> String {
-    match length {
-        Some(CharacterLength::IntegerLength { length, .. }) => format!("({length})"),
-        _ => default.to_owned(),
-    }
+fn length_of(length: Option<CharacterLength>) -> Option<u64> {
+    if let CharacterLength::IntegerLength { length, .. } = length? { Some(length) } else { None }
 }
 
 fn in_brackets(number: Option<u64>) -> String {
@@ -89,11 +82,14 @@ pub(crate) fn serial(data_type: &DataType) -> Option<&'static str> {
 
 /// A default as the server prints it, as far as that is plain; otherwise as written.
 fn printed_default(expression: &Expr, data_type: &str) -> String {
+    let (base, _) = conversion::parts(data_type);
+    let of_text =
+        if base.starts_with("character") { data_type.split('(').next().unwrap_or(data_type) } else { data_type };
     match expression {
         Expr::Value(value) => match &value.value {
-            Value::SingleQuotedString(text) => format!("{}::{}", literal(text), without_length(data_type)),
-            Value::Boolean(value) => value.to_string(),
-            Value::Null => format!("NULL::{}", without_modifiers(data_type)),
+            Value::SingleQuotedString(text) => format!("{}::{}", literal(text), of_text),
+            Value::Null if data_type.starts_with("character(") => "NULL::bpchar".to_owned(),
+            Value::Null => format!("NULL::{base}"),
             other => other.to_string(),
         },
         Expr::UnaryOp { op: UnaryOperator::Minus, expr } if matches!(**expr, Expr::Value(_)) => {
@@ -108,16 +104,4 @@ fn printed_default(expression: &Expr, data_type: &str) -> String {
 pub(crate) fn kept_default(expression: &Expr, data_type: &str) -> Option<String> {
     let printed = printed_default(expression, data_type);
     (!printed.starts_with("NULL::") || data_type.contains('(')).then_some(printed)
-}
-
-fn without_modifiers(data_type: &str) -> String {
-    match data_type.split_once('(') {
-        Some(("character", _)) => "bpchar".to_owned(),
-        Some((head, rest)) => format!("{head}{}", rest.split_once(')').map_or("", |(_, tail)| tail)),
-        None => data_type.to_owned(),
-    }
-}
-
-fn without_length(data_type: &str) -> &str {
-    if data_type.starts_with("character") { data_type.split('(').next().unwrap_or(data_type) } else { data_type }
 }

@@ -1,51 +1,36 @@
 //! ADD CONSTRAINT: checks and foreign keys first for new rows only, then validated online; keys by an index that
 //! was built concurrently.
 
-use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
-use crate::rules::postgres::constraint::{self, New, columns_of};
+use crate::rules::postgres::constraint::{self, New, columns_of, drop_constraint};
 use crate::rules::postgres::dialect;
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{ConstraintUsingIndex, TableConstraint};
+use sqlparser::ast::ConstraintUsingIndex;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint, not_valid: bool) -> Planned {
-    if let TableConstraint::UniqueUsingIndex(using) | TableConstraint::PrimaryKeyUsingIndex(using) = written {
-        return using_index(rule, found, written, using);
-    }
-    let mut drafts = steps(rule, found, written, None)?;
-    if not_valid {
-        drafts.steps.retain(|draft| draft.role != Some(Role::Validation));
-        drafts.as_written = None;
-        let name = match written {
-            TableConstraint::Check(check) => check.name.clone(),
-            TableConstraint::ForeignKey(key) => key.name.clone(),
-            _ => None,
-        };
-        if let Some(name) = name
-            && let Some(mine) = rule.table_mut(found).constraints.get_mut(&name::meant(&name))
-        {
-            mine.definition.push_str(" NOT VALID");
-        }
-    }
-    Ok(drafts)
+/// Where a statement has a constraint.
+#[derive(Clone, Copy)]
+pub(crate) enum Place<'a> {
+    /// Behind ADD.
+    Alone {
+        not_valid: bool,
+    },
+    BesideColumn(&'a str),
 }
 
-/// The steps for a constraint. `of_column`: it stands beside this column.
-pub(crate) fn steps(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    written: &TableConstraint,
-    of_column: Option<&str>,
-) -> Planned {
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint, place: Place<'_>) -> Planned {
     let (outgoing, found) = &replace_key::take(rule, found, written);
-    let new = constraint::read(rule.catalog, &found.name, &found.table, written, of_column)?;
+    if let TableConstraint::UniqueUsingIndex(using) | TableConstraint::PrimaryKeyUsingIndex(using) = written {
+        return using_index(rule, found, written, using, outgoing);
+    }
+    let of_column = if let Place::BesideColumn(column) = place { Some(column) } else { None };
+    let mut new = constraint::read(rule.catalog, &found.name, &found.table, written, of_column)?;
     if found.table.constraints.contains_key(&new.name) {
         return Err(refusal!(ConstraintExists(new.name, found)));
     }
-    let drafts = match new.kind {
+    let mut drafts = match new.kind {
         _ if found.is_new => on(found, vec![at_once(found, &new)]),
         ConstraintKind::Check => check(found, &new),
         ConstraintKind::ForeignKey => foreign_key(found, &new)?,
@@ -57,6 +42,11 @@ pub(crate) fn steps(
         }
         ConstraintKind::Exclusion => return Err(refusal!(ExclusionBlocks(new.name, found))),
     };
+    if let Place::Alone { not_valid: true } = place {
+        drafts.steps.retain(|draft| draft.role != Some(Role::Validation));
+        drafts.as_written = None;
+        new.definition.push_str(" NOT VALID");
+    }
     constraint::put(rule.table_mut(found), &new.name, new.in_catalog());
     Ok(drafts)
 }
@@ -137,9 +127,7 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -
 }
 
 fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
-    let mut steps = Vec::new();
-
-    let partitions = partition_index::partitions(rule, found)?;
+    let (mut steps, partitions) = (Vec::new(), partition_index::partitions(rule, found)?);
     if new.kind == ConstraintKind::PrimaryKey {
         if let Some((name, _)) = dialect::primary_key(&found.table) {
             return Err(refusal!(SecondPrimaryKey(found, name)));
@@ -152,8 +140,8 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
         }
     }
     let keys: Vec<String> = new.columns.iter().map(|column| q(column)).collect();
+    (!keys.is_empty()).then_some(()).ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
     let duplicates = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct);
-    let duplicates = duplicates.ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
     let (built, swap) = match outgoing {
         _ if found.table.is_partitioned() => (partition_index::key(found, &partitions, new), None),
         [] => (by_index(found, new), None),
@@ -170,12 +158,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
 
 /// One step, so that its revert leaves what was there before: the constraint takes its index along.
 fn by_index(found: &Found, new: &New) -> Draft {
-    let forward = constraint::key_statements(found, &new.name, &new.name, &new.definition).to_vec();
-    // Left by work that stopped half-way.
-    let drop_index = format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(&new.name).sql());
-    let revert = vec![drop(found, new), drop_index];
-    Draft::autocommit(format!("add {} of {found}", new.name), Phase::Validate, forward, revert)
-        .holds(found, ACCESS_EXCLUSIVE)
+    drop_constraint::added_online(found, &new.name, &new.in_catalog())
         .makes("constraint", &new.name, Some(&found.name.key()))
         .why("The index is built concurrently; then the constraint takes it over, which looks at no row.")
 }
@@ -200,12 +183,12 @@ fn using_index(
     found: &Found,
     written: &TableConstraint,
     using: &ConstraintUsingIndex,
+    outgoing: &[Key],
 ) -> Planned {
-    let (outgoing, found) = &replace_key::take(rule, found, written);
     let index = name::meant(&using.index_name);
     let known = found.table.indexes.get(&index).ok_or_else(|| refusal!(NoIndexForKey(found, index)))?;
     let name = using.name.as_ref().map_or_else(|| index.clone(), name::meant);
-    let columns = columns_of(&known.definition, found);
+    let columns = columns_of(known, found);
     let is_primary = matches!(written, TableConstraint::PrimaryKeyUsingIndex(_));
     let is_nullable =
         |column: &&String| is_primary && !found.is_new && found.column(column).is_ok_and(|known| known.nullable);
@@ -218,9 +201,7 @@ fn using_index(
             .holds(found, ACCESS_EXCLUSIVE)
             .why("The constraint takes the index over, which looks at no row.")
     } else {
-        let build = |other: &str| {
-            build::concurrently(&IndexDefinition::edited(known, |index| index.name = q(other)).definition)
-        };
+        let build = |other: &str| build::again_as(known, other);
         replace_key::swap(found, outgoing, Incoming { name: &name, index: &index, build: &build, add })
     });
     let kind = if is_primary { ConstraintKind::PrimaryKey } else { ConstraintKind::Unique };

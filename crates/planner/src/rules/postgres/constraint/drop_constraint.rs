@@ -1,21 +1,19 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
-use crate::catalog::postgres::Checking;
 use crate::rules::postgres::constraint::foreign_key::{self, target_of};
 use crate::rules::postgres::constraint::{self, replace_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::is_key;
 use crate::rules::postgres::index::build::concurrently;
 use crate::rules::postgres::prelude::*;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: bool, cascade: bool) -> Planned {
     let name = name::meant(name);
     if if_exists && found.constraint(&name).is_err() {
-        return Ok(nothing(found, hazard!(NoConstraint(found, name))));
+        return Ok(nothing(found, hazard!(Absent("constraint", format!("{name} of {found}")))));
     }
     let known = found.constraint(&name)?.clone();
     if cascade {
-        return Err(refusal!(CascadeOfConstraint(name)));
+        return Err(refusal!(Cascade(name)));
     }
     dependents::refuse_identity(found, &name)?;
     let steps = if replace_key::postpone(rule, found, &(name.clone(), known.clone())) {
@@ -27,13 +25,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: 
 
     // A foreign key needs this key, unless another one has the same columns.
     let alike = found.table.constraints.values().filter(|other| is_key(other) && other.columns == known.columns);
-    let pointing =
-        foreign_key::pointing_at(rule.catalog, &found.name, |columns| columns == constraint::list(&known.columns));
-    if is_key(&known)
-        && alike.count() == 1
-        && let Some(key) = pointing.first()
-    {
-        return Err(refusal!(KeyReferenced(key.name, key.of, name)));
+    if is_key(&known) && alike.count() == 1 {
+        foreign_key::refuse_relying(rule, found, &known.columns, &name)?;
     }
     Ok(on(found, steps)
         .of_index(found.dropping(&name, true).filter(|_| known.kind == ConstraintKind::Unique))
@@ -71,6 +64,23 @@ pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&
         let build = concurrently(&found.table.indexes.get(name)?.definition);
         Some(Draft::autocommit(name, Phase::Contract, drop, build).holds(found, SHARE_UPDATE_EXCLUSIVE))
     })
+}
+
+/// The step that adds a constraint by [`back`].
+pub(crate) fn added_online(found: &Found, name: &str, constraint: &Constraint) -> Draft {
+    let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
+    // Left by work that stopped half-way.
+    revert.extend(
+        is_key(constraint).then(|| format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql())),
+    );
+    let step = Draft::autocommit(
+        format!("add {name} of {found}"),
+        Phase::Validate,
+        back(found, name, constraint),
+        revert,
+    );
+    // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
+    step.holds(found, ACCESS_EXCLUSIVE).holds_all(target_of(constraint), ACCESS_EXCLUSIVE)
 }
 
 /// The statements that bring a constraint back without a lock across a scan.

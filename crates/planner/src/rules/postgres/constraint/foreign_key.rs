@@ -2,7 +2,6 @@
 
 use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::references;
 
 /// A foreign key, piece by piece.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,9 +37,9 @@ impl<'a> ForeignKey<'a> {
         format!("{} REFERENCES {}({}){}", self.own, self.target, self.columns, self.rules)
     }
 
-    /// True when it points at the table.
-    pub(crate) fn is_at(&self, table: &Name) -> bool {
-        self.target == table.key()
+    /// True when its rows are deleted or changed when their parent is deleted.
+    pub(crate) fn follows_deletes(&self) -> bool {
+        self.rules.contains(" ON DELETE CASCADE") || self.rules.contains(" ON DELETE SET ")
     }
 }
 
@@ -62,11 +61,8 @@ impl IncomingKey {
     /// The same key under another name, pointing at `other` instead of `column`.
     pub(crate) fn at(&self, target: &Name, column: &str, other: &str, name: &str) -> Self {
         let definition = with_target(&self.constraint, target, column, other);
-        Self {
-            of: self.of.clone(),
-            name: name.to_owned(),
-            constraint: Constraint { definition, ..self.constraint.clone() },
-        }
+        let constraint = Constraint { definition, ..self.constraint.clone() };
+        Self { of: self.of.clone(), name: name.to_owned(), constraint }
     }
 
     /// A name of our own for the one that takes its place.
@@ -80,13 +76,25 @@ pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&s
     let mut keys = Vec::new();
     for (table, known) in &catalog.schema.tables {
         for (name, constraint) in &known.constraints {
-            if ForeignKey::of(constraint).is_some_and(|key| key.is_at(target) && is_meant(key.columns)) {
+            if ForeignKey::of(constraint).is_some_and(|key| key.target == target.key() && is_meant(key.columns)) {
                 let key = |of| IncomingKey { of, name: name.clone(), constraint: constraint.clone() };
                 keys.extend(Name::from_key(table).map(key));
             }
         }
     }
     keys
+}
+
+/// Refuses to drop `what`, which makes these columns unique, while a foreign key points at them.
+pub(crate) fn refuse_relying(
+    rule: &Rule<'_>,
+    found: &Found,
+    columns: &[String],
+    what: &str,
+) -> Result<(), Refused> {
+    let list = joined(columns, ", ", |column| as_printed(column));
+    let keys = pointing_at(rule.catalog, &found.name, |of_key| of_key == list);
+    keys.first().map_or(Ok(()), |key| Err(refusal!(KeyReferenced(key.name, key.of, what))))
 }
 
 /// Those that point at the column.
@@ -96,11 +104,11 @@ pub(crate) fn pointing_at_column(catalog: &Catalog, target: &Name, column: &str)
 
 /// The definition of a constraint, pointing at `other` where it pointed at `column` of the target.
 pub(crate) fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str) -> String {
-    let key = ForeignKey::of(constraint).filter(|key| key.is_at(target));
-    let columns = key.and_then(|key| references::with_column(key.columns, column, other));
-    match (key, columns) {
-        (Some(key), Some(columns)) => ForeignKey { columns: &columns, ..key }.definition(),
-        _ => constraint.definition.clone(),
+    match ForeignKey::of(constraint).filter(|key| key.target == target.key()) {
+        Some(key) => {
+            ForeignKey { columns: &references::with_column(key.columns, column, other), ..key }.definition()
+        }
+        None => constraint.definition.clone(),
     }
 }
 
@@ -109,12 +117,12 @@ pub(crate) fn own_part(constraint: &Constraint) -> &str {
     ForeignKey::of(constraint).map_or(&constraint.definition, |key| key.own)
 }
 
-/// The constraint over `other` instead of its own `column`; `None` when it cannot be read.
-pub(crate) fn with_own_column(constraint: &Constraint, column: &str, other: &str) -> Option<Constraint> {
+/// The constraint over `other` instead of its own `column`.
+pub(crate) fn with_own_column(constraint: &Constraint, column: &str, other: &str) -> Constraint {
     let own = own_part(constraint);
-    let definition = references::with_column(own, column, other)? + &constraint.definition[own.len()..];
+    let definition = references::with_column(own, column, other) + &constraint.definition[own.len()..];
     let columns = constraint.columns.iter().map(|known| if known == column { other } else { known }.to_owned());
-    Some(Constraint { kind: constraint.kind, columns: columns.collect(), definition })
+    Constraint { kind: constraint.kind, columns: columns.collect(), definition }
 }
 
 /// The table that a foreign key points at.

@@ -5,12 +5,11 @@ pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
 pub(crate) mod replace_key;
 
-use crate::catalog::postgres::Checking;
+use crate::rules::postgres::dialect;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{dialect, references};
 use sqlparser::ast::{
     ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, ForeignKeyConstraint, IndexColumn,
-    NullsDistinctOption, ReferentialAction, TableConstraint,
+    NullsDistinctOption, ReferentialAction,
 };
 
 /// A constraint that is to be made.
@@ -58,13 +57,12 @@ pub(crate) fn read(
     let named = |written: &Option<Ident>, columns: &str, label: &str| {
         written.as_ref().map_or_else(|| table.default_index_name(taken, columns, label), name::meant)
     };
-    let or_own = |columns: Vec<String>| {
-        if columns.is_empty() { of_column.map(str::to_owned).into_iter().collect() } else { columns }
-    };
+    let or_own =
+        |columns: Vec<String>| of_column.filter(|_| columns.is_empty()).map_or(columns, |own| vec![own.into()]);
     match written {
         TableConstraint::PrimaryKey(key) => {
             let columns = or_own(key.columns.iter().map(plain_column).collect::<Result<_, _>>()?);
-            let rest = including(&key.include) + &deferring(key.characteristics.as_ref());
+            let rest = including(&key.include) + deferring(key.characteristics.as_ref());
             let definition = format!("PRIMARY KEY ({}){rest}", list(&columns));
             Ok(New::of(ConstraintKind::PrimaryKey, named(&key.name, "", "pkey"), columns, definition))
         }
@@ -72,7 +70,7 @@ pub(crate) fn read(
             let columns = or_own(unique.columns.iter().map(plain_column).collect::<Result<_, _>>()?);
             let nulls_distinct = unique.nulls_distinct != NullsDistinctOption::NotDistinct;
             let nulls = if nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
-            let rest = including(&unique.include) + &deferring(unique.characteristics.as_ref());
+            let rest = including(&unique.include) + deferring(unique.characteristics.as_ref());
             let definition = format!("UNIQUE{nulls} ({}){rest}", list(&columns));
             let name = named(&unique.name, &columns.join("_"), "key");
             Ok(New { nulls_distinct, ..New::of(ConstraintKind::Unique, name, columns, definition) })
@@ -89,10 +87,8 @@ pub(crate) fn read(
             let definition =
                 format!("FOREIGN KEY ({}) REFERENCES {target}({}){}", list(&columns), list(&there), rules(key));
             let name = named(&key.name, &columns.join("_"), "fkey");
-            Ok(New {
-                refers_to: Some((target, there)),
-                ..New::of(ConstraintKind::ForeignKey, name, columns, definition)
-            })
+            let new = New::of(ConstraintKind::ForeignKey, name, columns, definition);
+            Ok(New { refers_to: Some((target, there)), ..new })
         }
         TableConstraint::Check(check) => {
             let condition = check.expr.to_string();
@@ -125,7 +121,7 @@ fn rules(key: &ForeignKeyConstraint) -> String {
         |event, action: Option<_>| clause(event, action.filter(|action| *action != ReferentialAction::NoAction));
     let matching = key.match_kind.as_ref().map(|kind| format!(" {kind}")).filter(|kind| !kind.ends_with("SIMPLE"));
     let actions = action("ON UPDATE", key.on_update) + &action("ON DELETE", key.on_delete);
-    matching.unwrap_or_default() + &actions + &deferring(key.characteristics.as_ref())
+    matching.unwrap_or_default() + &actions + deferring(key.characteristics.as_ref())
 }
 
 fn plain_column(column: &IndexColumn) -> Result<String, Refused> {
@@ -146,11 +142,12 @@ pub(crate) fn including(columns: &[Ident]) -> String {
     if list.is_empty() { list } else { format!(" INCLUDE ({list})") }
 }
 
-fn deferring(characteristics: Option<&ConstraintCharacteristics>) -> String {
-    let Some(characteristics) = characteristics else { return String::new() };
-    let deferred = characteristics.initially == Some(DeferrableInitial::Deferred);
-    let deferrable = characteristics.deferrable == Some(true) || deferred;
-    format!("{}{}", if deferrable { " DEFERRABLE" } else { "" }, if deferred { " INITIALLY DEFERRED" } else { "" })
+fn deferring(characteristics: Option<&ConstraintCharacteristics>) -> &'static str {
+    match characteristics {
+        Some(how) if how.initially == Some(DeferrableInitial::Deferred) => " DEFERRABLE INITIALLY DEFERRED",
+        Some(how) if how.deferrable == Some(true) => " DEFERRABLE",
+        _ => "",
+    }
 }
 
 /// How a key is added to a table in use: the concurrent build of its `index`, and the statement by which it takes that over.
@@ -167,9 +164,8 @@ pub(crate) fn key_statements(found: &Found, name: &str, index: &str, definition:
     ]
 }
 
-/// The plain columns of an index, by its definition.
-pub(crate) fn columns_of(definition: &str, found: &Found) -> Vec<String> {
-    let inside = definition.split_once(" (").map_or("", |(_, rest)| rest.split(')').next().unwrap_or(rest));
-    let known = |part: &str| found.table.columns.iter().find(|column| name::same(part.trim(), &column.name));
-    inside.split(',').filter_map(known).map(|column| column.name.clone()).collect()
+/// The plain columns of an index.
+pub(crate) fn columns_of(index: &Index, found: &Found) -> Vec<String> {
+    let known = |key: &str| Some(found.column(&name::folded(key)).ok()?.name.clone());
+    IndexDefinition::of(index).iter().flat_map(IndexDefinition::columns).filter_map(known).collect()
 }

@@ -2,10 +2,10 @@
 //! transaction swaps them. Without a key in between, duplicates would get in, and a published table would reject UPDATE and DELETE.
 
 use crate::rules::postgres::dialect::regclass;
+use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::unless;
-use crate::rules::postgres::{column, constraint, references};
-use sqlparser::ast::{AlterColumnOperation, AlterTableOperation, TableConstraint};
+use crate::rules::postgres::{column, constraint};
 
 /// A key with its name.
 pub(crate) type Key = (String, Constraint);
@@ -23,16 +23,13 @@ pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
 
 /// True: the statement replaces the key. False: it may need the key gone. `None`: neither.
 fn fate(rule: &Rule<'_>, found: &Found, old: &Key, statement: &Statement) -> Option<bool> {
-    use AlterColumnOperation::{DropNotNull, SetDataType};
+    use ColumnOperation::{DropNotNull, SetDataType};
     let is_of_key = |text: String| old.1.columns.iter().any(|column| references::mentions(&text, column));
     let operations = match statement.parsed().filter(|_| !statement.says(&Directive::Opaque)) {
         Some(Ast::AlterTable(alter)) if Name::of(&alter.name).is_ok_and(|name| name == found.name) => {
             &alter.operations
         }
-        Some(Ast::CreateIndex(create)) => {
-            let takes_name = create.name.as_ref().is_some_and(|name| name::parts(name).last() == Some(&old.0));
-            return takes_name.then_some(false);
-        }
+        Some(Ast::CreateIndex(create)) => return (build::name_of(create)? == old.0).then_some(false),
         Some(Ast::Update(update)) => {
             return update.assignments.iter().any(|one| is_of_key(one.target.to_string())).then_some(false);
         }
@@ -40,25 +37,25 @@ fn fate(rule: &Rule<'_>, found: &Found, old: &Key, statement: &Statement) -> Opt
         _ => return Some(false),
     };
     let is_replaced = operations.iter().any(|operation| match operation {
-        AlterTableOperation::AddConstraint { constraint, .. } => replaces(constraint, old),
-        AlterTableOperation::AddColumn { column_def, if_not_exists: false, .. } => {
+        Operation::AddConstraint { constraint, .. } => replaces(constraint, old),
+        Operation::AddColumn { column_def, if_not_exists: false, .. } => {
             let new = column::read(rule.target, rule.catalog, column_def);
             new.is_ok_and(|new| new.constraints.iter().any(|constraint| replaces(constraint, old)))
         }
         _ => false,
     });
     let needs_it_gone = operations.iter().any(|operation| match operation {
-        AlterTableOperation::AlterColumn { column_name, op: DropNotNull | SetDataType { .. } } => {
+        Operation::AlterColumn { column_name, op: DropNotNull | SetDataType { .. } } => {
             is_of_key(column_name.to_string())
         }
-        AlterTableOperation::AddColumn { column_def, .. } => is_of_key(column_def.name.to_string()),
+        Operation::AddColumn { column_def, .. } => is_of_key(column_def.name.to_string()),
         // Within one statement, columns are dropped last, unless it adds them again.
-        AlterTableOperation::DropColumn { column_names, .. } => {
+        Operation::DropColumn { column_names, .. } => {
             !is_replaced && column_names.iter().any(|column| is_of_key(column.to_string()))
         }
-        AlterTableOperation::RenameTable { .. }
-        | AlterTableOperation::RenameColumn { .. }
-        | AlterTableOperation::RenameConstraint { .. } => true,
+        Operation::RenameTable { .. } | Operation::RenameColumn { .. } | Operation::RenameConstraint { .. } => {
+            true
+        }
         _ => false,
     });
     (is_replaced || needs_it_gone).then_some(!needs_it_gone)

@@ -4,29 +4,37 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 pub(crate) mod partition_index;
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::SHARE;
-use crate::rules::postgres::index::build::{concurrently, duplicates_of, find};
+use crate::rules::postgres::index::build::{body, columns_in_name, concurrently, duplicates_of};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{dependents, reparse};
-use sqlparser::ast::{CreateIndex, IndexColumn, OrderBySort};
+use crate::rules::postgres::table::unknown_columns;
+use crate::rules::postgres::{dependents, kept};
+use sqlparser::ast::CreateIndex;
 
-pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
-    let table = Name::of(&create.table_name)?;
-    // A concurrent build suits any table; its name must be sure, for the way back.
-    if rule.catalog.table(&table.key()) == Known::Unknown && create.name.is_some() {
-        return rule.on_unknown(&table, |rule, found| create_on(rule, found, create));
+pub(crate) fn create(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
+    let Some(Ast::CreateIndex(create)) = &syntax::tree(rule.statement)? else { return Err(Unreadable) };
+    let found = rule.assumed(Name::of(&create.table_name)?);
+    if found.is_new && !found.is_known {
+        let index = found.name.beside(&build::name_of(create).ok_or(Refused::UnnamedIndex)?);
+        return Ok(unknown_columns::as_written(
+            rule,
+            &found,
+            Some(vec![format!("DROP INDEX {}", index.sql())]),
+            Vec::new(),
+        ));
     }
-    let found = rule.found_named(table)?;
-    create_on(rule, &found, create)
+    // A concurrent build suits any table; its name must be sure, for the way back.
+    if rule.catalog.table(&found.name.key()) == Known::Unknown && create.name.is_some() {
+        return rule.on_unknown(&found.name, |rule, found| create_on(rule, found, create));
+    }
+    let found = rule.found(found.name)?;
+    kept::created_index(rule, &found, create).map_or_else(|| create_on(rule, &found, create), Ok)
 }
 
 fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planned {
-    let index = found.name.beside(&match &create.name {
-        Some(written) => name::parts(written).pop().unwrap_or_default(),
-        None => found.name.default_index_name(&found.table, &columns_in_name(create), "idx"),
-    });
+    let unnamed = || found.name.default_index_name(&found.table, &columns_in_name(create), "idx");
+    let index = found.name.beside(&build::name_of(create).unwrap_or_else(unnamed));
     let known = found.table.indexes.get(&index.name);
     if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
         return Ok(match known.filter(|known| !known.valid) {
@@ -36,7 +44,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     }
     let written = build::named(create, &index, &found.name);
     let is_whole = found.table.is_partitioned();
-    let is_only = is_whole && reparse::is_on_only(&rule.statement.sql);
+    let is_only = is_whole && syntax::without_only(&lex(&rule.statement.sql)).is_some();
     let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
     let (name, table, unique) = (as_printed(&index.name), found.name.key(), create.unique);
     let definition = IndexDefinition { unique, name, is_only: is_whole, table, body: body(create) };
@@ -55,11 +63,10 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
 fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Drafts {
     rule.table_mut(found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
     let forward = format!("REINDEX INDEX CONCURRENTLY {}", index.sql());
-    let step = Draft::autocommit(format!("rebuild index {index}"), Phase::Expand, forward, None)
+    let step = Draft::traceless(format!("rebuild index {index}"), Phase::Expand, one_by_one(forward))
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
-        .why("The index exists, but its build did not finish. It is built again online.")
-        .reverted_by(Action::Nothing);
+        .why("The index exists, but its build did not finish. It is built again online.");
     on(found, vec![step])
 }
 
@@ -77,14 +84,12 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
         let why = "Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.";
         build::build(&found.name, written.to_string(), index).scans(found.rows).why(why)
     } else {
-        partition_index::create(found, partitions, (index, made), &written, &columns_in_name(&written))
+        partition_index::create(found, partitions, (index, made), &written)
     };
     let keys: Vec<String> = written.columns.iter().map(|column| column.column.expr.to_string()).collect();
     let condition = written.predicate.as_ref().map(|predicate| format!("({predicate})"));
     let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct != Some(false));
-    if let Some(query) = duplicates.filter(|_| written.unique) {
-        step = step.only_if(format!("no two rows are equal by {index}"), query);
-    }
+    step.require(written.unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
     let hazard = written.unique.then_some(Hazard::DuplicatesFail);
     on(found, vec![step])
         .can_follow_release_if(!written.unique)
@@ -96,35 +101,30 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
         .of_columns(&[])
 }
 
-/// DROP INDEX.
-pub(crate) fn drop(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool) -> Planned {
-    let one = |written| {
-        let index = Name::of(written)?;
-        match find(rule, &index) {
-            Some((table, known)) => drop_known(rule, &rule.found_named(table)?, &index, &known),
-            None if if_exists && rule.catalog.is_complete => Ok(nothing(&index, hazard!(Absent("index", index)))),
-            None => drop_unknown(rule, &index),
-        }
-    };
-    names.iter().map(one).collect()
-}
-
-/// A foreign key may point at columns that only a unique index makes unique.
-fn refuse_needed(rule: &Rule<'_>, found: &Found, index: &Name, known: &Index) -> Result<(), Refused> {
-    dependents::refuse_identity(found, &index.name)?;
-    let columns = constraint::columns_of(&known.definition, found);
-    let is_other = |name: &String, columns_of_other: &[String]| *name != index.name && columns_of_other == columns;
-    let has_other = found.table.constraints.iter().any(|(name, other)| {
-        !matches!(other.kind, ConstraintKind::ForeignKey | ConstraintKind::Check) && is_other(name, &other.columns)
-    });
-    let needing =
-        foreign_key::pointing_at(rule.catalog, &found.name, |of_key| of_key == constraint::list(&columns));
-    let needing = needing.first().filter(|_| known.unique && !has_other);
-    needing.map_or(Ok(()), |key| Err(refusal!(IndexReferenced(key.name, key.of, index))))
+/// DROP INDEX. One that the statement drops alone may be kept.
+pub(crate) fn drop(rule: &mut Rule<'_>, index: &Name, if_exists: bool, is_alone: bool) -> Planned {
+    if let Some(found) = rule.table_of_index(index)
+        && let Some(known) = found.table.indexes.get(&index.name)
+    {
+        let kept = is_alone.then(|| kept::dropped_index(rule, &found, &index.name)).flatten();
+        return kept.map_or_else(|| drop_known(rule, &found, index, known), Ok);
+    }
+    if if_exists && rule.catalog.is_complete {
+        return Ok(nothing(index, hazard!(Absent("index", index))));
+    }
+    let (forward, revert) = (format!("DROP INDEX CONCURRENTLY {}", index.sql()), rule.revert_of("index", index)?);
+    Ok(anywhere(vec![
+        Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, revert).why("Dropped online."),
+    ]))
 }
 
 fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Planned {
-    refuse_needed(rule, found, index, known)?;
+    dependents::refuse_identity(found, &index.name)?;
+    // A foreign key may point at columns that only a unique index makes unique.
+    let columns = constraint::columns_of(known, found);
+    if known.unique && !found.table.constraints.values().any(|other| is_key(other) && other.columns == columns) {
+        foreign_key::refuse_relying(rule, found, &columns, &format!("index {index}"))?;
+    }
     partition_index::refuse_part(rule, found, index)?;
     let partitions = partition_index::partitions(rule, found)?;
     rule.table_mut(found).indexes.remove(&index.name);
@@ -149,55 +149,4 @@ fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -
         .with_hazards(known.unique.then(|| hazard!(OnConflictFails(index))))
         .of_index(found.dropping(&index.name, known.unique))
         .touching(partitions))
-}
-
-fn drop_unknown(rule: &Rule<'_>, index: &Name) -> Planned {
-    let reverts = rule.statement.revert_or(refusal!(UnknownIndex(index)))?;
-    let forward = format!("DROP INDEX CONCURRENTLY {}", index.sql());
-    let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, reverts);
-    Ok(anywhere(vec![step.why("Dropped online.")]))
-}
-
-/// As `ChooseIndexColumnNames` does it.
-fn columns_in_name(create: &CreateIndex) -> String {
-    let part = |expression: &Expr| match expression {
-        Expr::Identifier(ident) => name::meant(ident),
-        Expr::Function(function) => name::parts(&function.name).pop().unwrap_or_default(),
-        _ => "expr".to_owned(),
-    };
-    let mut parts: Vec<String> = Vec::new();
-    for column in &create.columns {
-        let plain = part(&column.column.expr);
-        let numbered = (1..).map(|number| format!("{plain}{number}"));
-        let unique = [plain.clone()].into_iter().chain(numbered).find(|name| !parts.contains(name));
-        parts.extend(unique);
-    }
-    parts.join("_")
-}
-
-/// What follows USING as the server prints it, as far as that is plain.
-pub(crate) fn body(create: &CreateIndex) -> String {
-    let method = create.using.as_ref().map_or("btree".to_owned(), |using| using.to_string().to_lowercase());
-    let column = |column: &IndexColumn| {
-        let key = match &column.column.expr {
-            Expr::Identifier(ident) => as_printed(&name::meant(ident)),
-            Expr::Function(function) => function.to_string(),
-            Expr::Nested(inner) => format!("({inner})"),
-            other => format!("({other})"),
-        };
-        let class = column.operator_class.as_ref().map(|class| format!(" {class}")).unwrap_or_default();
-        let options = &column.column.options;
-        let order = match (matches!(options.sort, Some(OrderBySort::Desc)), options.nulls_first) {
-            (true, Some(false)) => " DESC NULLS LAST",
-            (true, _) => " DESC",
-            (false, Some(true)) => " NULLS FIRST",
-            (false, _) => "",
-        };
-        format!("{key}{class}{order}")
-    };
-    let columns = joined(&create.columns, ", ", column);
-    let including = constraint::including(&create.include);
-    let nulls = if create.nulls_distinct == Some(false) { " NULLS NOT DISTINCT" } else { "" };
-    let condition = create.predicate.as_ref().map(|predicate| format!(" WHERE ({predicate})")).unwrap_or_default();
-    format!("{method} ({columns}){including}{nulls}{condition}")
 }

@@ -2,12 +2,11 @@
 //! the whole takes them in. The server has no way to do so in one statement, nor to take one partition's out again: what undoes it
 //! drops the whole, which takes a moment.
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Lock;
-use crate::rules::postgres::dialect::{SHARE, children};
+use crate::rules::postgres::constraint;
+use crate::rules::postgres::dialect::SHARE;
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{constraint, sync};
 use sqlparser::ast::CreateIndex;
 
 /// The partitions, all of which must be known; none of a plain table.
@@ -17,7 +16,7 @@ pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, R
     }
     let parts = children(rule.catalog, &whole.name.key()).into_iter().filter(|(_, table)| table.is_partition());
     let names = parts.filter_map(|(key, _)| Name::from_key(key));
-    let found = names.map(|name| rule.found_named(name)).collect::<Result<Vec<_>, _>>()?;
+    let found = names.map(|name| rule.found(name)).collect::<Result<Vec<_>, _>>()?;
     if !rule.catalog.is_complete && !whole.is_new {
         return Err(refusal!(UnknownPartitions(whole)));
     }
@@ -50,7 +49,6 @@ struct Part {
     index: Name,
     /// Statements that make it.
     make: Vec<String>,
-
     /// Of an existing index: the name and the build of the copy that takes its place in a revert.
     kept: Option<(Name, String)>,
 }
@@ -81,8 +79,9 @@ fn built(whole: &Found, index: &Name, is_key: bool, head: String, parts: &[Part]
             revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.index.sql()));
         }
     }
-    Draft::autocommit(name, phase, forward, revert).holds(whole, of_whole).holds_all(parts.iter().map(|part| &part.table), of_parts)
-.why("Over the whole it is made without the partitions, which takes a moment; for each partition it is built online, and taken in.")
+    let why = "Over the whole it is made without the partitions, which takes a moment; for each partition it is built online, and taken in.";
+    let step = Draft::autocommit(name, phase, forward, revert).holds(whole, of_whole);
+    step.holds_all(parts.iter().map(|part| &part.table), of_parts).why(why)
 }
 
 fn attaching(whole: &Name, part: &Name) -> String {
@@ -104,7 +103,6 @@ pub(crate) fn create(
     partitions: &[Found],
     (index, made): (&Name, &Index),
     written: &CreateIndex,
-    columns_in_name: &str,
 ) -> Draft {
     // Another index of the whole has taken in what the partitions have.
     let mut others = whole.table.indexes.iter().filter(|(name, _)| **name != index.name);
@@ -113,12 +111,11 @@ pub(crate) fn create(
         let table = partition.name.clone();
         if let Some((own, there)) = part_of(partition, made).filter(|_| !is_taken) {
             let again = table.beside(&name::own("again", &[&table.schema, own]));
-            let build = build::concurrently(
-                &IndexDefinition::edited(there, |index| index.name = q(&again.name)).definition,
-            );
+            let build = build::again_as(there, &again.name);
             return Part { index: table.beside(own), table, make: Vec::new(), kept: Some((again, build)) };
         }
-        let index = table.beside(&table.default_index_name(&partition.table, columns_in_name, "idx"));
+        let index =
+            table.beside(&table.default_index_name(&partition.table, &build::columns_in_name(written), "idx"));
         Part { make: vec![build::named(written, &index, &table).to_string()], index, table, kept: None }
     };
     built(whole, index, false, on_only(index, written), &Vec::from_iter(partitions.iter().map(part)))
@@ -143,10 +140,9 @@ pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) ->
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
 pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
     let revert = rule.statement.revert_or(refusal!(AttachIndex(part, whole)))?;
-
     let step = step(format!("attach {part} to {whole}"), Phase::Validate, attaching(whole, part), revert)
         .why("The server compares the two definitions, and reads no row.");
-    let tables = [whole, part].into_iter().filter_map(|index| build::find(rule, index)).map(|(table, _)| table);
+    let tables = [whole, part].into_iter().filter_map(|index| rule.table_of_index(index));
     Ok(anywhere(vec![step.holds_all(tables, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
@@ -188,10 +184,11 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
         revert.push(build::concurrently(&part.definition));
         revert.push(attaching(index, &partition.name.beside(own)));
     }
-    let step = step(format!("drop index {index}"), Phase::Contract, format!("DROP INDEX {}", index.sql()), None).reverted_by(one_by_one(revert))
-        .holds(&whole.name, ACCESS_EXCLUSIVE)
-        .why("The server drops it from all partitions at once, and reads no row. A rollback builds it again, online.");
-    Ok(step.holds_all(partitions, ACCESS_EXCLUSIVE))
+    let why =
+        "The server drops it from all partitions at once, and reads no row. A rollback builds it again, online.";
+    let step =
+        whole.ddl(format!("drop index {index}"), Phase::Contract, format!("DROP INDEX {}", index.sql()), None);
+    Ok(step.reverted_by(one_by_one(revert)).holds_all(partitions, ACCESS_EXCLUSIVE).why(why))
 }
 
 /// Forgets the indexes of the partitions.
@@ -207,7 +204,7 @@ pub(crate) fn forget(rule: &mut Rule<'_>, partitions: &[Found], known: &Index) {
 pub(crate) fn refuse_part(rule: &Rule<'_>, found: &Found, index: &Name) -> Result<(), Refused> {
     let whole = found.table.parents().next().filter(|_| found.table.is_partition());
     let Some(whole) = whole.and_then(Name::from_key) else { return Ok(()) };
-    let whole = rule.found_named(whole)?;
+    let whole = rule.found(whole)?;
     let owns = |over: &Index| part_of(found, over).is_some_and(|(name, _)| *name == index.name);
     let owner = whole.table.indexes.iter().find(|(_, over)| owns(over));
     owner.map_or(Ok(()), |(name, _)| Err(refusal!(PartOfIndex(index, name, whole))))

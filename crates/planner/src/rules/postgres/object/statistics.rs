@@ -1,10 +1,8 @@
 //! ANALYZE and extended statistics, also as they are carried over to a second column.
 
+use crate::rules::postgres::object::Object;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::words::{Words, parsed};
-use crate::rules::postgres::{object, references, sync, undo_log};
-use crate::script::Kind;
-use sqlparser::ast::Analyze;
+use crate::rules::postgres::{object, undo_log};
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]
@@ -55,86 +53,55 @@ pub(crate) fn of(
     let uses = |text: &str| references::mentions(text, column) && references::mentions(text, &found.name.name);
     let mut all = Vec::new();
     for (key, text) in known.filter(|(_, text)| uses(text)) {
-        let unreadable = || refusal!(UnreadableStatistics(key));
-        let name = Name::from_key(key).ok_or_else(unreadable)?;
-        let (kinds, columns) = parts(text).ok_or_else(unreadable)?;
+        let (name, tokens) = (Name::from_key(key).ok_or_else(|| refusal!(UnreadableDefinition(key)))?, lex(text));
+        let mut words = Reader::new(&tokens);
+        let head = words.take_until(&["ON"]).rest;
+        let kinds =
+            Reader::new(&head[head.iter().position(|token| token.is_symbol("(")).unwrap_or(head.len())..]).text();
+        let columns = words.take_until(&["FROM"]).text();
         let over = |other: &str| {
-            let columns = references::with_column(columns, column, other).ok_or_else(unreadable)?;
-            Ok::<_, Refused>(format!("{kinds}ON {columns} FROM {}", found.sql()))
+            format!("{kinds} {} FROM {}", references::with_column(&columns, column, other), found.sql())
+                .trim()
+                .to_owned()
         };
         let own = name.beside(&name::own("twin", &[&name.schema, &name.name]));
         all.push([
-            Statistics { name: own.clone(), like: name.clone(), definition: over(new)? },
-            Statistics { name, like: own, definition: over(old)? },
+            Statistics { name: own.clone(), like: name.clone(), definition: over(new) },
+            Statistics { name, like: own, definition: over(old) },
         ]);
     }
     Ok(all)
 }
 
-/// The kinds in brackets, if there are any, and the columns.
-fn parts(definition: &str) -> Option<(String, &str)> {
-    let upper = definition.to_ascii_uppercase();
-    let (on, from) = (upper.find(" ON ")?, upper.rfind(" FROM ")?);
-    let kinds = definition[..on].rfind('(').map(|at| format!("{} ", &definition[at..on])).unwrap_or_default();
-    Some((kinds, definition.get(on + " ON ".len()..from)?))
-}
-
-/// CREATE STATISTICS.
-pub(crate) fn create(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    words.words(&["IF", "NOT", "EXISTS"]);
-    let name = words.name()?;
-    let (forward, revert) = (rule.statement.sql.clone(), format!("DROP STATISTICS {}", name.sql()));
-    object::put(rule, "statistics", &name.key(), rule.statement.sql.clone());
-    let why = "The server notes it in its catalog; ANALYZE fills it.";
-    let step = object::expand(format!("statistics {name}"), forward, revert, why).can_follow_release();
+pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, mut words: Reader<'_>) -> Planned {
+    object::put(rule, new.kind, &new.key(), rule.sql());
+    let step =
+        object::expand(new, rule.sql(), new.drop(), "The server notes it in its catalog; ANALYZE fills it.");
     words.skip_past("FROM");
-    Ok(anywhere(vec![step.holds_all(words.name(), SHARE_UPDATE_EXCLUSIVE)]))
+    Ok(anywhere(vec![step.can_follow_release().holds(words.full_name()?, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// Nobody says the name of statistics; queries may be planned in another way.
-pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    let if_exists = words.words(&["IF", "EXISTS"]);
-    let name = words.name()?;
-    let known = rule.object("statistics", &name.key());
-    if known.is_none() && if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(hazard!(NoStatistics(name))));
-    }
-    let drop = format!("DROP STATISTICS {}", name.sql());
-    let (mut forward, back) = match known.filter(|definition| !definition.is_empty()) {
+pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object) -> Planned {
+    let (keep, back) = match old.definition(rule).filter(|definition| !definition.is_empty()) {
         Some(definition) if rule.statement.directed_revert().is_none() => {
-            let (keep, restore) = undo_log::keeping(rule, &drop);
+            let (keep, restore) = undo_log::keeping(rule, &old.drop());
             (keep, Some([definition].into_iter().chain(restore).collect()))
         }
-        _ => (Vec::new(), rule.statement.revert_or(Refused::UnknownStatistics)?),
+        _ => (Vec::new(), rule.revert_of("statistics object", old.key())?),
     };
-    forward.push(drop);
-    rule.catalog.drop_object("statistics", &name.key());
     let why = "The server plans queries without them from here on; after a rollback ANALYZE fills them again.";
-    object::one_step(format!("drop statistics {name}"), forward, back, why)
+    object::one_step(format!("drop {old}"), [keep, vec![old.drop()]].concat(), back, why)
 }
 
-/// ANALYZE: the server looks at a sample of rows, online.
-pub(crate) fn analyze(rule: &Rule<'_>, analyze: &Analyze) -> Planned {
-    let name = Name::of(analyze.table_name.as_ref().ok_or(Refused::AnalyzeAll)?)?;
-    let forward = rule.statement.sql.clone();
-    let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
-        .holds(&name, SHARE_UPDATE_EXCLUSIVE)
-        .can_follow_release()
-        .why("The server looks at a sample of the rows, online.");
-    Ok(on(&name, vec![step]))
-}
-
-/// ANALYZE of several tables, each in a statement of its own.
-pub(crate) fn analyze_each(rule: &mut Rule<'_>, mut words: Words) -> Planned {
+/// ANALYZE: each table in a statement of its own.
+pub(crate) fn analyze(_: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     words.word("VERBOSE");
-    let parts = words.parts();
-    if parts.len() < 2 || parts.iter().any(|part| part.clone().name().is_err()) {
-        return Err(Unreadable);
-    }
-    let one = |part: Words| {
-        let sql = format!("ANALYZE {}", part.text());
-        let kind = Kind::Parsed(parsed(&sql).ok_or(Unreadable)?.into());
-        rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })
+    let one = |mut table: Reader<'_>| {
+        let (forward, name) = (format!("ANALYZE {}", table.text()), table.full_name()?);
+        let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
+            .why("The server looks at a sample of the rows, online.");
+        Ok(on(&name, vec![step.holds(&name, SHARE_UPDATE_EXCLUSIVE).can_follow_release()]))
     };
-    parts.into_iter().map(one).collect()
+    if words.is_empty() { Err(Refused::AnalyzeAll) } else { words.items().into_iter().map(one).collect() }
 }

@@ -1,130 +1,115 @@
-//! Types and domains.
+//! ALTER TYPE and ALTER DOMAIN. What the server would prove of the rows of all tables that use a domain it proves while writes wait:
+//! that is done only where no table uses it.
 
-use crate::rules::postgres::column::types;
-use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::object::{self, NOTED, Object, one_step};
 use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{AlterType, AlterTypeOperation, CreateDomain, UserDefinedTypeRepresentation};
 
-pub(crate) fn create(
-    rule: &mut Rule<'_>,
-    written: &ObjectName,
-    representation: Option<&UserDefinedTypeRepresentation>,
-) -> Planned {
-    let name = Name::of(written)?;
-    let key = name.key();
-    object::refuse_known(rule, "type", &key)?;
-    let definition = match representation {
-        Some(UserDefinedTypeRepresentation::Enum { labels }) => {
-            format!("enum {}", joined(labels, ", ", |label| literal(&label.value)))
+/// Refuses a type that a column has, or that another type is made of.
+fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused) -> Result<(), Refused> {
+    if !rule.catalog.is_complete {
+        return Err(refusal!(UnknownTypeUsers(name)));
+    }
+    let uses = |text: &str| references::mentions_type(text, &name.name);
+    let table =
+        rule.catalog.schema.tables.iter().find(|(_, table)| table.columns.iter().any(|one| uses(&one.data_type)));
+    let other = rule.catalog.objects("type").find(|(key, text)| **key != name.key() && uses(text));
+    let user = table.map(|(key, _)| format!("table {key}")).or(other.map(|(key, _)| format!("type {key}")));
+    user.map(refusal).map_or(Ok(()), Err)
+}
+
+/// The words behind ALTER DOMAIN and its name.
+pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, mut words: Reader<'_>) -> Planned {
+    let (name, forward) = (&domain.name, domain.alter(words.text()));
+    let back = |change: &str| Some(vec![domain.alter(change)]);
+    let revert = if words.word("ADD CONSTRAINT") {
+        return constraint_added(rule, domain, forward, words);
+    } else if words.word("RENAME CONSTRAINT") {
+        let (from, to) = words.old_and_new_name()?;
+        back(&format!("RENAME CONSTRAINT {} TO {}", q(&to), q(&from)))
+    } else if words.word("SET NOT NULL") {
+        refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain(user, name)))?;
+        back("DROP NOT NULL")
+    } else if words.is_word("DROP NOT NULL") && refuse_used(rule, name, |_| Unreadable).is_ok() {
+        back("SET NOT NULL")
+    } else {
+        if words.one_of(&["VALIDATE", "DROP", "SET DEFAULT"]).ok_or(Unreadable)? == "VALIDATE" {
+            refuse_used(rule, name, |user| refusal!(ValidateUsedDomain(user, name)))?;
         }
-        Some(other) => format!("composite {other}"),
-        None => "shell".to_owned(),
+        rule.revert_of("domain", name)?
     };
-    let sql = object::qualified(&rule.statement.sql, "TYPE", written, &name)?;
-    object::put(rule, "type", &key, definition);
-    Ok(object::creating("type", &key, &name.sql(), sql))
+    one_step(domain, forward, revert, NOTED)
 }
 
-pub(crate) fn create_domain(rule: &mut Rule<'_>, create: &CreateDomain) -> Planned {
-    let name = Name::of(&create.name)?;
-    let key = name.key();
-    object::refuse_known(rule, "type", &key)?;
-    let sql = object::qualified(&rule.statement.sql, "DOMAIN", &create.name, &name)?;
-    let constraints = create.constraints.iter().map(|constraint| format!(" {constraint}")).collect::<String>();
-    let default = create.default.as_ref().map(|default| format!(" default {default}")).unwrap_or_default();
-    let definition = format!("domain {}{default}{constraints}", types::printed(rule.catalog, &create.data_type));
-    object::put(rule, "type", &key, definition);
-    Ok(object::creating("domain", &key, &name.sql(), sql))
+fn constraint_added(rule: &mut Rule<'_>, domain: &Object, forward: String, mut words: Reader<'_>) -> Planned {
+    let (name, constraint) = (&domain.name, words.bare_name()?);
+    let is_valid = words.find(&["NOT VALID"]).is_none();
+    if is_valid {
+        refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain(user, name)))?;
+    }
+    if let Some(known) = domain.definition(rule) {
+        object::put(rule, "type", &name.key(), format!("{known} {constraint} {}", words.on_one_line()));
+    }
+    let revert = domain.alter(format!("DROP CONSTRAINT {}", q(&constraint)));
+    Ok(one_step(format!("{constraint} of {domain}"), forward, revert, NOTED)?
+        .with_hazards((!is_valid).then(|| hazard!(ViolationsFail(constraint)))))
 }
 
-pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterType) -> Planned {
-    let name = Name::of(&alter.name)?;
-    let key = name.key();
-    match &alter.operation {
-        AlterTypeOperation::AddValue(add) => {
-            let old = rule.object("type", &key);
-            let value = literal(&add.value.value);
-            if rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&&*value)) && add.if_not_exists {
-                return Ok(nothing_at_all(hazard!(HasValue(key, value))));
-            }
-            // The server cannot take a value out of an enum again.
-            let reverts = rule.statement.directed_revert();
-            let sql = object::qualified(&rule.statement.sql, "TYPE", &alter.name, &name)?;
-            if let Some(old) = old {
-                // Where it stands among the others does not matter to any rule.
-                object::put(rule, "type", &key, format!("{old}, {value}"));
-            }
-            let step = Draft::autocommit(format!("value {value} of {key}"), Phase::Expand, sql, None)
-                .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.")
-                .reverted_by(reverts.map(together));
-            Ok(anywhere(vec![step]))
+/// The words behind ALTER TYPE and its name.
+pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, mut words: Reader<'_>) -> Planned {
+    let (key, forward) = (of.key(), of.alter(words.text()));
+    let forms =
+        ["ADD VALUE", "RENAME VALUE", "ADD ATTRIBUTE", "RENAME ATTRIBUTE", "DROP ATTRIBUTE", "ALTER ATTRIBUTE"];
+    match words.one_of(&forms).filter(|_| words.items().len() == 1).ok_or(Unreadable)? {
+        "ADD VALUE" => value_added(rule, of, forward, words),
+        "RENAME VALUE" => value_renamed(rule, of, words),
+        "ADD ATTRIBUTE" => {
+            let attribute = words.bare_name()?;
+            let back = of.alter(format!("DROP ATTRIBUTE {}", q(&attribute)));
+            Ok(one_step(format!("attribute {attribute} of {key}"), forward, back, NOTED)?
+                .with_hazards([hazard!(RowNeedsAttribute(key)), hazard!(RollbackDropsAttribute(attribute))]))
         }
-        AlterTypeOperation::RenameValue(rename) if rule.catalog.is_object_created_here("type", &key) => {
-            let (from, to) = (literal(&rename.from.value), literal(&rename.to.value));
-            if let Some(labels) = rule.object("type", &key) {
-                object::put(rule, "type", &key, labels.replacen(&from, &to, 1));
-            }
-            let say = |from: &str, to: &str| format!("ALTER TYPE {} RENAME VALUE {from} TO {to}", name.sql());
-            let step = step(format!("value {to} of {key}"), Phase::Expand, say(&from, &to), say(&to, &from));
-            Ok(anywhere(vec![object::at_once(step)]))
+        "RENAME ATTRIBUTE" => {
+            let (from, to) = words.old_and_new_name()?;
+            let back = of.alter(format!("RENAME ATTRIBUTE {} TO {}", q(&to), q(&from)));
+            let what = format!("attribute {from} of {key}");
+            let step = step(format!("rename {what}"), Phase::Contract, forward, back).restored_at_once();
+            Ok(anywhere(vec![removal::do_without(what), step.why("No client is left that says the old name.")]))
         }
-        AlterTypeOperation::RenameValue(rename) => Err(refusal!(RenameEnumValue(rename.from, key, rename.to))),
-        AlterTypeOperation::Rename(rename) => renamed(rule, &name, &name::meant(&rename.new_name)),
+        "DROP ATTRIBUTE" => {
+            let attribute = words.after("IF EXISTS").unwrap_or(words).bare_name()?;
+            let forward = of.alter(format!("DROP ATTRIBUTE {}", q(&attribute)));
+            Ok(object::dropping(rule, format!("attribute {attribute} of {key}"), forward, None))
+        }
+        _ => Err(refusal!(AlterAttribute(key))),
     }
 }
 
-/// A domain under the old name, whose values are those of the type, until every client says the new one.
-fn renamed(rule: &mut Rule<'_>, name: &Name, to: &str) -> Planned {
-    let after = name.beside(to);
-    object::refuse_known(rule, "type", &after.key())?;
-    let (key, is_new) = (name.key(), rule.catalog.is_object_created_here("type", &name.key()));
-    let rename = |from: &Name, to: &str| format!("ALTER TYPE {} RENAME TO {}", from.sql(), q(to));
-    let make = format!("CREATE DOMAIN {} AS {}", name.sql(), after.sql());
-    let unmake = format!("DROP DOMAIN {}", name.sql());
-    let (forward, back) = (rename(name, to), rename(&after, &name.name));
-    rename_in_catalog(rule, &key, &after.key(), is_new);
-    if is_new {
-        let step = step(format!("rename type {key}"), Phase::Expand, forward, back);
-        return Ok(anywhere(vec![object::at_once(step)]));
+/// The server cannot take a value out of an enum again.
+fn value_added(rule: &mut Rule<'_>, of: &Object, forward: String, mut words: Reader<'_>) -> Planned {
+    let (key, if_not_exists, value) = (of.key(), words.word("IF NOT EXISTS"), words.literal().ok_or(Unreadable)?);
+    if if_not_exists && rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&&*value)) {
+        return Ok(nothing_at_all(hazard!(HasValue(key, value))));
     }
-    let both = expand(
-        format!("rename type {key}, and keep the old name"),
-        vec![forward, make.clone()],
-        vec![unmake.clone(), back],
-        "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.",
-    );
-    let dropped = step(format!("drop the old name of type {key}"), Phase::Contract, unmake, make)
-        .why("No client is left that says the old name.")
-        .restored_at_once();
-    Ok(anywhere(vec![both, switch(Phase::SwitchReads, format!("say type {after}")), dropped])
-        .with_hazards([hazard!(ArrayNeedsCast(key, after)), hazard!(RollbackDropsTypeName(key))]))
+    if let Some(old) = of.definition(rule) {
+        // Where it stands among the others does not matter to any rule.
+        object::put(rule, "type", &key, format!("{old}, {value}"));
+    }
+    let step = Draft::autocommit(format!("value {value} of {key}"), Phase::Expand, forward, None)
+        .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.");
+    Ok(anywhere(vec![step.reverted_by(rule.statement.directed_revert().map(together))]))
 }
 
-/// Columns and their defaults follow a type to its new name.
-pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str, is_new: bool) {
-    if let Some(definition) = rule.catalog.drop_object("type", from) {
-        rule.catalog.put_object("type", to, definition);
+fn value_renamed(rule: &mut Rule<'_>, of: &Object, mut words: Reader<'_>) -> Planned {
+    let from = words.literal().ok_or(Unreadable)?;
+    let to = words.after("TO").and_then(|mut rest| rest.literal()).ok_or(Unreadable)?;
+    let key = of.key();
+    if !of.is_new(rule) {
+        return Err(refusal!(RenameEnumValue(from, key, to)));
     }
-    if is_new {
-        rule.catalog.create_object("type", to);
+    if let Some(labels) = of.definition(rule) {
+        object::put(rule, "type", &key, labels.replacen(&from, &to, 1));
     }
-    for column in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.columns) {
-        let head = column.data_type.strip_suffix("[]").unwrap_or(&column.data_type);
-        if head == from {
-            column.data_type = column.data_type.replacen(from, to, 1);
-        }
-        if let Some(default) = &mut column.default {
-            *default = default.replace(&format!("::{from}"), &format!("::{to}"));
-        }
-    }
-}
-
-pub(crate) fn drop(rule: &mut Rule<'_>, written: &ObjectName, if_exists: bool, word: &str) -> Planned {
-    let name = Name::of(written)?;
-    let (key, sql) = (name.key(), name.sql());
-    object::drop_if_there(rule, ("type", &key), if_exists, |rule, _| {
-        let labels = rule.catalog.labels(&key).map(|labels| labels.join(", "));
-        let back = labels.map(|labels| vec![format!("CREATE TYPE {sql} AS ENUM ({labels})")]);
-        Ok(object::dropping_known(rule, "type", &key, format!("DROP {word} {sql}"), back))
-    })
+    let rename = |from: &str, to: &str| of.alter(format!("RENAME VALUE {from} TO {to}"));
+    let step = step(format!("value {to} of {key}"), Phase::Expand, rename(&from, &to), rename(&to, &from));
+    Ok(anywhere(vec![object::at_once(step)]))
 }

@@ -1,42 +1,32 @@
 //! Views and materialised views.
 
-use crate::catalog::table::DEFINITION;
-use crate::rules::postgres::object::{self, expand};
+use crate::rules::postgres::object::{self, Object, expand};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::words::Words;
-use crate::rules::postgres::{references, undo_log};
+use crate::rules::postgres::undo_log;
 use lockstep_core::schema::Schema;
-use sqlparser::ast::CreateView;
 
-pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateView) -> Planned {
-    if create.temporary {
-        return Err(refusal!(Temporary("view")));
+/// The query of the statement, as the catalog has it.
+fn query(rule: &Rule<'_>) -> Result<String, Refused> {
+    if let Some(Ast::CreateView(create)) = syntax::tree(rule.statement)? {
+        Ok(create.query.to_string())
+    } else {
+        Err(Unreadable)
     }
-    let name = Name::of(&create.name)?;
-    let sql = object::qualified(&rule.statement.sql, "VIEW", &create.name, &name)?;
-    let key = name.key();
-    if create.materialized {
-        return materialized(rule, &name, create, sql);
-    }
-    let drop = format!("DROP VIEW {}", name.sql());
-    let old = rule.object("view", &key);
-    let mut forward = Vec::new();
-    let revert = match &old {
-        Some(_) if !create.or_replace => return Err(refusal!(NeedsReplace("view", key))),
+}
+
+pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Planned {
+    let (key, query, old) = (new.key(), query(rule)?, new.replaced(rule, replaces)?);
+    let (mut forward, revert) = match &old {
         Some(old) => {
-            let (keep, restore) = undo_log::keeping(rule, &drop);
-            forward = keep;
-            Some([drop].into_iter().chain(restored(rule, &name, old)).chain(restore).collect())
+            let (keep, restore) = undo_log::keeping(rule, &new.drop());
+            (keep, Some([new.drop()].into_iter().chain(restored(rule, &new.name, old)).chain(restore).collect()))
         }
-        None if create.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_or(refusal!(UnknownPrevious("view", key)))?
-        }
-        None => Some(vec![drop]),
+        None => (Vec::new(), new.unmade(rule, replaces)?),
     };
-    object::put(rule, "view", &key, create.query.to_string());
+    object::put(rule, "view", &key, query);
+    forward.push(syntax::qualified(&rule.statement.sql, "VIEW")?);
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
-    forward.push(sql);
-    let made = expand(format!("view {key}"), forward, revert, why).makes("view", &key, None);
+    let made = expand(new, forward, revert, why).makes("view", &key, None);
     Ok(anywhere(vec![made]).with_hazards(old.map(|_| hazard!(RollbackRecreatesView(key)))))
 }
 
@@ -49,67 +39,41 @@ fn attached(rule: &Rule<'_>, view: &Name) -> Vec<(&'static str, String, String)>
 
 /// The statements that make a view of the catalog, with its triggers and rules.
 fn restored(rule: &Rule<'_>, name: &Name, definition: &str) -> Vec<String> {
-    let attached = attached(rule, name).into_iter().map(|(_, _, text)| text.trim_end_matches(';').to_owned());
-    [as_statement(name, definition)].into_iter().chain(attached).collect()
-}
-
-/// The statement that makes a view of the catalog.
-fn as_statement(name: &Name, definition: &str) -> String {
     let query = [definition.find("SELECT"), definition.find("WITH ")].into_iter().flatten().min().unwrap_or(0);
     let (options, query) = definition.split_at(query);
     let options: Vec<&str> = options.split_whitespace().collect();
     let options = if options.is_empty() { String::new() } else { format!(" WITH ({})", options.join(", ")) };
-    format!("CREATE VIEW {}{options} AS {}", name.sql(), query.trim_end_matches(';'))
+    let create = format!("CREATE VIEW {}{options} AS {query}", name.sql());
+    let attached = attached(rule, name).into_iter().map(|(_, _, text)| text);
+    [create].into_iter().chain(attached).map(|text| text.trim_end_matches(';').to_owned()).collect()
 }
 
-fn materialized(rule: &mut Rule<'_>, name: &Name, create: &CreateView, sql: String) -> Planned {
-    let key = name.key();
-    if rule.has_table(&key) {
-        if create.if_not_exists {
-            return Ok(nothing_at_all(hazard!(Present("materialized view", key))));
-        }
-        return Err(refusal!(MaterializedViewExists(key)));
-    }
-    let mut table = Table::default();
-    table.options.insert(DEFINITION.to_owned(), create.query.to_string());
-    rule.catalog.create_table(&key, table);
-    let revert = Some(vec![format!("DROP MATERIALIZED VIEW {}", name.sql())]);
+pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object) -> Planned {
+    object::put_table(rule, new, query(rule)?);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    Ok(anywhere(vec![expand(format!("materialized view {key}"), sql, revert, why)])
-        .with_hazard(Hazard::LongTransaction))
+    let drafts = object::one_step(new, syntax::qualified(&rule.statement.sql, "VIEW")?, new.drop(), why)?;
+    Ok(drafts.with_hazard(Hazard::LongTransaction))
 }
 
-pub(crate) fn drop(
-    rule: &mut Rule<'_>,
-    names: &[ObjectName],
-    if_exists: bool,
-    cascade: bool,
-    materialized: bool,
-) -> Planned {
-    let mut all = Drafts::default();
-    let together = names.iter().map(Name::of).collect::<Result<Vec<_>, _>>()?;
-    let mut gone: Vec<Name> = Vec::new();
-    for name in &together {
-        let key = name.key();
-        if gone.contains(name) {
+pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> Planned {
+    let (mut all, mut gone) = (Drafts::default(), Vec::new());
+    for old in together {
+        if gone.contains(&old.name) {
+            continue;
+        } else if let Some(skipped) = old.skipped(rule) {
+            all.append(skipped);
             continue;
         }
-        let is_there = if materialized { rule.has_table(name) } else { rule.object("view", &key).is_some() };
-        if if_exists && !is_there && rule.catalog.is_complete {
-            all.append(nothing_at_all(hazard!(Absent("view", key))));
-            continue;
-        }
-        let users = users_of(rule, name);
-        if let Some(user) = users.iter().find(|user| !cascade && !together.contains(user)) {
-            return Err(refusal!(ViewUsed(user, key)));
+        let users = users_of(rule, &old.name);
+        if let Some(user) = users.iter().find(|user| !cascade && together.iter().all(|one| one.name != **user)) {
+            return Err(refusal!(ViewUsed(user, old.name)));
         }
         if cascade && !rule.catalog.is_complete {
-            return Err(refusal!(Cascade(key)));
+            return Err(refusal!(Cascade(old.name)));
         }
-        for user in users.iter().rev().chain([name]) {
-            all.append(drop_one(rule, user, materialized && user == name));
-            gone.push(user.clone());
-        }
+        users.iter().rev().for_each(|user| all.append(drop_one(rule, user, false)));
+        all.append(drop_one(rule, &old.name, old.kind == "table"));
+        gone.extend(users);
     }
     Ok(all)
 }
@@ -151,7 +115,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
         let indexes = table.indexes.values().map(|index| index.definition.clone());
         let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query}"));
         let back = made.map(|made| [made].into_iter().chain(indexes).collect());
-        let drafts = object::dropping(rule, &format!("view {key}"), format!("DROP MATERIALIZED VIEW {sql}"), back);
+        let drafts = object::dropping(rule, format!("view {key}"), format!("DROP MATERIALIZED VIEW {sql}"), back);
         object::locking(drafts, name)
     } else {
         let back = rule.object("view", &key).map(|old| restored(rule, name, &old));
@@ -166,9 +130,9 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
     drafts
 }
 
-/// REFRESH MATERIALIZED VIEW, which the parser does not know.
-pub(crate) fn refresh(rule: &mut Rule<'_>, mut words: Words) -> Planned {
-    let view = rule.assumed(words.name()?);
+/// REFRESH MATERIALIZED VIEW.
+pub(crate) fn refresh(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
+    let view = rule.assumed(words.after("CONCURRENTLY").unwrap_or(words).full_name()?);
     let (label, sql) = (format!("refresh {view}"), view.sql());
     let step = if view.is_new {
         // One without data cannot be refreshed concurrently.

@@ -1,34 +1,35 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
 use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
-use crate::draft::EVERYTHING;
+use crate::rules::postgres::column;
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::is_key;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::partition;
-use crate::rules::postgres::{column, reparse, sync};
-use sqlparser::ast::{ColumnOption, CreateTable, TableConstraint};
+use sqlparser::ast::{ColumnOption, CreateTable};
 use std::collections::BTreeSet;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
-    let name = Name::of(&create.name)?;
-    if create.temporary {
-        return Err(refusal!(Temporary("table")));
-    }
+pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
+    let (if_not_exists, name) = (words.word("IF NOT EXISTS"), words.full_name()?);
     let mut drafts = on(&name, Vec::new());
     match rule.catalog.table(&name.key()) {
-        Known::Table(_) if create.if_not_exists => return Ok(nothing(&name, hazard!(Present("table", name)))),
+        Known::Table(_) if if_not_exists => return Ok(nothing(&name, hazard!(Present("table", name)))),
         Known::Table(_) => return Err(refusal!(TableExists(name))),
-        Known::Unknown if create.if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
+        Known::Unknown if if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
         Known::Absent | Known::Unknown => {}
     }
-    if create.query.is_some() || create.like.is_some() {
-        return Ok(Drafts { hazards: drafts.hazards, ..as_written(rule, &name, create.query.is_some())? });
-    }
-    let parents = create.inherits.iter().flatten().chain(&create.partition_of).map(|parent| rule.found(parent));
+    let is_tied = words.rest.iter().any(|word| word.is_word("REFERENCES") || word.is_word("INHERITS"));
+    let create = &match syntax::tree(rule.statement)? {
+        Some(Ast::CreateTable(create)) if create.query.is_none() && create.like.is_none() => create,
+        Some(Ast::CreateTable(create)) => return Ok(as_written(rule, &name, drafts, create.query.is_some())),
+        // What it points at, or belongs to, would be locked.
+        _ if is_tied || words.is_word("PARTITION OF") => return Err(Unreadable),
+        _ => return Ok(as_written(rule, &name, drafts, words.find(&["AS"]).is_some())),
+    };
+    let parents =
+        create.inherits.iter().flatten().chain(&create.partition_of).map(|one| rule.found(Name::of(one)?));
     let parents = parents.collect::<Result<Vec<_>, _>>()?;
     let table = in_catalog(rule, &name, create, &parents)?;
-    let step = created(&name, create, &parents, reparse::toast_settings(&rule.statement.sql))?;
+    let step = created(&name, create, &parents, syntax::toast_settings(words.rest).map(|(_, toast)| toast))?;
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
         (Some(_), [parent]) => partition::with_default(rule, parent, keeping_rows(&name, parent, step)),
         _ => step,
@@ -57,25 +58,19 @@ fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
 }
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
-pub(crate) fn as_written(rule: &mut Rule<'_>, name: &Name, reads: bool) -> Planned {
-    if rule.has_table(name) {
-        return Err(refusal!(TableExists(name)));
-    }
-    let mut step = creating(name, rule.statement.sql.clone());
+fn as_written(rule: &mut Rule<'_>, name: &Name, drafts: Drafts, reads: bool) -> Drafts {
+    let mut step = creating(name, rule.sql());
     // Beside the lock of another step, its query would hold others up.
     step.impact.scans = reads;
     rule.catalog.create_formless_table(&name.key());
-    Ok(on(name, vec![step]).touching([EVERYTHING]).with_hazards(reads.then_some(Hazard::LongTransaction)))
+    Drafts { steps: vec![step], ..drafts }
+        .touching([EVERYTHING])
+        .with_hazards(reads.then_some(Hazard::LongTransaction))
 }
 
 /// The table as it will be. Constraints are named as the server names them.
-fn in_catalog(
-    rule: &mut Rule<'_>,
-    name: &Name,
-    create: &CreateTable,
-    parents: &[Found],
-) -> Result<Table, Refused> {
-    let mut table = inherited(name, parents);
+fn in_catalog(rule: &mut Rule<'_>, name: &Name, create: &CreateTable, bases: &[Found]) -> Result<Table, Refused> {
+    let mut table = inherited(name, bases);
     // Columns first: a constraint may name one that comes after it.
     let mut of_columns: Vec<(String, TableConstraint)> = Vec::new();
     for written in &create.columns {
@@ -99,7 +94,7 @@ fn in_catalog(
         ("persistence", create.unlogged.then(|| "unlogged".to_owned())),
         (PARTITION_BY, create.partition_by.as_ref().map(ToString::to_string)),
         (PARTITION_FOR, create.for_values.as_ref().map(ToString::to_string)),
-        (INHERITS, (!parents.is_empty()).then(|| joined(parents, ", ", ToString::to_string))),
+        (INHERITS, (!bases.is_empty()).then(|| joined(bases, ", ", ToString::to_string))),
     ];
     table.options.extend(options.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))));
     Ok(table)

@@ -5,24 +5,24 @@ use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, names: &[ObjectName], if_exists: bool, cascade: bool) -> Planned {
-    let together = names.iter().map(Name::of).collect::<Result<Vec<_>, _>>()?;
-    together.iter().map(|name| one(rule, name, &together, if_exists, cascade)).collect()
-}
-
-fn one(rule: &mut Rule<'_>, name: &Name, together: &[Name], if_exists: bool, cascade: bool) -> Planned {
+/// One of the tables that a statement drops `together`.
+pub(crate) fn plan(
+    rule: &mut Rule<'_>,
+    name: &Name,
+    together: &[Name],
+    if_exists: bool,
+    cascade: bool,
+) -> Planned {
     if if_exists && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let mut found = match rule.catalog.table(&name.key()) {
         // What is dropped need not be known: nothing of it stays.
         Known::Unknown => rule.assumed(name.clone()),
-        _ => rule.found_named(name.clone())?,
+        _ => rule.found(name.clone())?,
     };
     refuse_dependents(rule, name, together, cascade)?;
-    let refusal = |table: &str, function: &str| refusal!(TriggerNeedsTable(table, function, name));
-    let functions = dependents::functions_on(rule, name, together, refusal)?;
-    let hazards = functions.into_iter().map(|function| hazard!(FunctionLosesTable(function, name))).collect();
+    let hazards = dependents::functions_on(rule, name, together)?;
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));

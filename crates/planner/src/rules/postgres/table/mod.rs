@@ -1,10 +1,8 @@
 //! Tables: made, changed, dropped and renamed, with their partitions.
 
 pub(crate) mod alter_table;
-pub(crate) mod alter_table_unparsed;
 pub(crate) mod create_table;
 pub(crate) mod drop_table;
-pub(crate) mod foreign_table;
 pub(crate) mod partition;
 pub(crate) mod rename_table;
 pub(crate) mod table_option;

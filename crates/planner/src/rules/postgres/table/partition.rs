@@ -1,16 +1,12 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{INHERITS, Method, PARTITION_FOR};
-use crate::rules::postgres::dialect::children;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync;
-use crate::rules::postgres::words::Words;
 
 /// ATTACH PARTITION. `words` are those behind it.
-pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
-    let child = rule.found_named(words.name()?)?;
-    let bound = words.text();
+pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    let child = rule.found(words.full_name()?)?;
+    let bound = words.on_one_line();
     let attaching =
         |forward, revert| Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert);
     let step = if child.is_new || child.is_empty_here() {
@@ -93,17 +89,16 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refused> {
     let known =
         parent.table.columns.iter().find(|known| as_printed(&known.name) == column || known.name == column);
     let column = q(&known.ok_or_else(unknown)?.name);
-    let inside =
-        |text: &str| text.trim().strip_prefix('(')?.split_once(')').map(|(inside, _)| inside.trim().to_owned());
-    let upper = bound.to_uppercase();
-    let after = |word: &str| upper.find(word).and_then(|at| inside(&bound[at + word.len()..]));
+    let tokens = lex(bound);
+    let after = |word: &str| {
+        let mut words = Reader::new(&tokens);
+        words.skip_past(word);
+        words.group().map(Reader::text).ok_or_else(unknown)
+    };
     match by.method {
-        Method::List => {
-            let values = after("FOR VALUES IN").ok_or_else(unknown)?;
-            Ok(format!("{column} IS NOT NULL AND {column} IN ({values})"))
-        }
+        Method::List => Ok(format!("{column} IS NOT NULL AND {column} IN ({})", after("IN")?)),
         Method::Range => {
-            let (from, to) = (after(" FROM").ok_or_else(unknown)?, after(" TO").ok_or_else(unknown)?);
+            let (from, to) = (after("FROM")?, after("TO")?);
             let lower = (!from.eq_ignore_ascii_case("minvalue")).then(|| format!("{column} >= {from}"));
             let higher = (!to.eq_ignore_ascii_case("maxvalue")).then(|| format!("{column} < {to}"));
             let parts = [Some(format!("{column} IS NOT NULL")), lower, higher];
@@ -114,8 +109,8 @@ fn condition(parent: &Found, bound: &str) -> Result<String, Refused> {
 }
 
 /// DETACH PARTITION. `words` are those behind it.
-pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, mut words: Words) -> Planned {
-    let child = rule.found_named(words.name()?)?;
+pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    let child = rule.found(words.full_name()?)?;
     let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition(child)))?;
     let mut back = match condition(found, bound) {
         Ok(condition) => proven(found, &child, bound, &condition),

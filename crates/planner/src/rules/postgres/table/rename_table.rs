@@ -1,10 +1,9 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{dependents, sync};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
@@ -22,14 +21,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
 }
 
 fn moves(from: &Name, to: &Name) -> Vec<String> {
-    let mut moves = Vec::new();
-    if from.schema != to.schema {
-        moves.push(from.alter_part("SET SCHEMA", &to.schema));
-    }
-    if from.name != to.name {
-        moves.push(Name::new(&to.schema, &from.name).alter_part("RENAME TO", &to.name));
-    }
-    moves
+    let moved = (from.schema != to.schema).then(|| from.alter_part("SET SCHEMA", &to.schema));
+    let renamed = (from.name != to.name).then(|| to.beside(&from.name).alter_part("RENAME TO", &to.name));
+    moved.into_iter().chain(renamed).collect()
 }
 
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {

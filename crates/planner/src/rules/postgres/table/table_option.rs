@@ -1,124 +1,140 @@
-//! Forms of ALTER TABLE that concern the table as a whole, or something of it that is no column.
+//! Operations of ALTER TABLE that are read word by word: all but those that define a column or a constraint.
 
 use crate::catalog::table::{Identity, REPLICA_IDENTITY, ROW_SECURITY};
 use crate::catalog::trigger::State;
+use crate::rules::postgres::column::column_option;
+use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::object::{NOTED, expand, trigger};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{refused, undo_log};
-use sqlparser::ast::{AlterTableOperation, ReplicaIdentity};
+use crate::rules::postgres::table::{partition, rename_table};
+use crate::rules::postgres::undo_log;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Planned {
-    let one_step = |what: &str, forward: String, revert: Option<Vec<String>>, why: &str| {
-        Ok(on(found, vec![found.ddl(format!("{what} of {found}"), Phase::Expand, forward, revert).why(why)]))
-    };
-    match operation {
-        AlterTableOperation::RenameConstraint { old_name, new_name } => {
-            let (from, to) = (name::meant(old_name), name::meant(new_name));
-            let constraints = &mut rule.table_mut(found).constraints;
-            if let Some(constraint) = constraints.remove(&from) {
-                constraints.insert(to.clone(), constraint);
-            }
-            let (forward, revert) =
-                (found.name.rename_constraint(&from, &to), found.name.rename_constraint(&to, &from));
-            let why = "Only ON CONFLICT ON CONSTRAINT says a constraint's name.";
-            one_step(&format!("name {to}"), forward, Some(vec![revert]), why)
-                .map(|drafts: Drafts| drafts.can_follow_release_if(true))
-        }
-        AlterTableOperation::EnableTrigger { name } => Ok(trigger_state(rule, found, name, State::Enabled)),
-        AlterTableOperation::DisableTrigger { name } => Ok(trigger_state(rule, found, name, State::Disabled)),
-        AlterTableOperation::EnableAlwaysTrigger { name } => Ok(trigger_state(rule, found, name, State::Always)),
-        AlterTableOperation::EnableReplicaTrigger { name } => Ok(trigger_state(rule, found, name, State::Replica)),
-        AlterTableOperation::EnableRowLevelSecurity
-        | AlterTableOperation::DisableRowLevelSecurity
-        | AlterTableOperation::ForceRowLevelSecurity
-        | AlterTableOperation::NoForceRowLevelSecurity => Ok(row_security(rule, found, operation)),
-        AlterTableOperation::OwnerTo { .. } => {
-            let revert = match rule.statement.revert_or(Refused::UnknownOwner) {
-                Err(_) if found.is_new => Some(vec![found.name.alter("OWNER TO CURRENT_USER")]),
-                revert => revert?,
-            };
-            one_step("owner", found.name.alter(operation), revert, "The server notes it in its catalog.")
-        }
-        AlterTableOperation::SetOptionsParens { .. } => Ok(settings(rule, found, &operation.to_string())),
-        AlterTableOperation::ReplicaIdentity { identity } => {
-            let known = match identity {
-                ReplicaIdentity::Default => None,
-                ReplicaIdentity::Full => Some("full".to_owned()),
-                ReplicaIdentity::Nothing => Some("nothing".to_owned()),
-                ReplicaIdentity::Index(index) => Some(format!("index {}", name::meant(index))),
-            };
-            let options = &mut rule.table_mut(found).options;
-            options.remove(REPLICA_IDENTITY);
-            options.extend(known.map(|known| (REPLICA_IDENTITY.to_owned(), known)));
-            let before = match Options::of(&found.table).replica_identity {
-                Identity::Default => "DEFAULT".to_owned(),
-                Identity::Full => "FULL".to_owned(),
-                Identity::Nothing => "NOTHING".to_owned(),
-                Identity::Index(index) => format!("USING INDEX {}", q(index)),
-            };
-            let revert = rule
-                .statement
-                .directed_revert()
-                .or(Some(vec![found.name.alter(format!("REPLICA IDENTITY {before}"))]));
-            let why =
-                "It counts for what is written to the log from here on; subscribers must be able to read it.";
-            one_step("replica identity", found.name.alter(operation), revert, why)
-        }
-        _ => refused::without_rule(rule),
+/// Plans what follows the first words of an operation.
+type Plan = fn(&mut Rule<'_>, &Found, Reader<'_>) -> Planned;
+
+/// First words, and the rule for what follows them. The first that match count.
+const RULES: &[(&str, Plan)] = &[
+    ("ADD", named_not_null),
+    ("ALTER CONSTRAINT", deferring),
+    ("ALTER", column_option::plan),
+    ("ATTACH PARTITION", partition::attach),
+    ("DETACH PARTITION", partition::detach),
+    ("DISABLE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["DISABLE", "ENABLE"], None)),
+    ("DISABLE TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Disabled)),
+    ("ENABLE ALWAYS TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Always)),
+    ("ENABLE REPLICA TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Replica)),
+    ("ENABLE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["ENABLE", "DISABLE"], ENABLED)),
+    ("ENABLE TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Enabled)),
+    ("FORCE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["FORCE", "NO FORCE"], FORCED)),
+    ("NO FORCE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["NO FORCE", "FORCE"], ENABLED)),
+    ("OWNER TO", owner),
+    ("RENAME CONSTRAINT", rename_constraint),
+    ("RENAME TO", |rule, found, mut to| rename_table::plan(rule, found, &found.name.beside(&to.bare_name()?))),
+    ("REPLICA IDENTITY", replica_identity),
+    ("SET SCHEMA", |rule, found, mut to| {
+        rename_table::plan(rule, found, &Name::new(&to.bare_name()?, &found.name.name))
+    }),
+];
+
+/// Row security, as the catalog has it.
+const ENABLED: Option<&str> = Some("enabled");
+const FORCED: Option<&str> = Some("forced");
+
+/// Plans one operation.
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    if let Some((plan, rest)) = RULES.iter().find_map(|(head, plan)| Some((plan, words.after(head)?))) {
+        return plan(rule, found, rest);
     }
-}
-
-/// ENABLE and DISABLE TRIGGER.
-fn trigger_state(rule: &mut Rule<'_>, found: &Found, written: &Ident, after: State) -> Drafts {
-    let (trigger, table) = (name::meant(written), found.name.key());
-    let before = match rule.table_mut(found).triggers.get_mut(&trigger) {
-        Some(definition) => {
-            let (_, before) = State::split(definition);
-            *definition = after.mark(definition);
-            before
-        }
-        // ALL and USER.
-        None if after == State::Enabled => State::Disabled,
-        None => State::Enabled,
-    };
-    let say = |state: State| found.name.alter(format!("{} TRIGGER {written}", state.keywords()));
-    let step = step(format!("trigger {written} of {found}"), Phase::Expand, say(after), say(before))
-        .holds(found, SHARE_ROW_EXCLUSIVE)
-        .why("The server notes it in its catalog.");
-    let step = match after {
-        State::Enabled => step.makes("trigger", &trigger, Some(&table)),
-        State::Disabled => step.drops_object("trigger", &trigger, Some(&table)),
-        State::Always | State::Replica => step,
-    };
-    on(found, vec![step])
-}
-
-fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperation) -> Drafts {
-    use AlterTableOperation::{DisableRowLevelSecurity, EnableRowLevelSecurity, ForceRowLevelSecurity};
-    let (word, opposite, option) = match operation {
-        EnableRowLevelSecurity => ("ENABLE", "DISABLE", Some("enabled")),
-        DisableRowLevelSecurity => ("DISABLE", "ENABLE", None),
-        ForceRowLevelSecurity => ("FORCE", "NO FORCE", Some("forced")),
-        _ => ("NO FORCE", "FORCE", Some("enabled")),
-    };
-    let options = &mut rule.table_mut(found).options;
-    match option {
-        Some(option) => options.insert(ROW_SECURITY.to_owned(), option.to_owned()),
-        None => options.remove(ROW_SECURITY),
-    };
-    let say = |word: &str| found.name.alter(format!("{word} ROW LEVEL SECURITY"));
-    let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
-    let name = format!("row security of {found}");
-    let change = found
-        .ddl(&name, phase, say(word), say(opposite))
-        .why("From here on the policies decide which rows a client sees.");
-    let notify = (!found.is_new).then(|| switch(Phase::SwitchReads, format!("see only allowed rows of {found}")));
-    on(found, notify.into_iter().chain([change]).collect())
-}
-
-/// `SET (...)` and `RESET (...)`.
-pub(crate) fn settings(rule: &mut Rule<'_>, found: &Found, change: &str) -> Drafts {
-    let (forward, revert) = undo_log::settings(rule, &format!("ALTER TABLE {}", found.sql()), &found.name, change);
+    let (change, name) = (words.text(), format!("settings of {found}"));
     let step =
-        step(format!("settings of {found}"), Phase::Expand, forward, revert).holds(found, SHARE_UPDATE_EXCLUSIVE);
-    on(found, vec![step.why("It counts for rows that are written from here on.")])
+        if let Some(form) = words.one_of(&["SET TABLESPACE", "SET LOGGED", "SET UNLOGGED", "SET ACCESS METHOD"]) {
+            return Err(refusal!(RewritesTable(form)));
+        } else if words.one_of(&["CLUSTER ON", "SET WITHOUT CLUSTER"]).is_some() {
+            expand(name, found.name.alter(change), rule.revert_of("the clustering of", found)?, NOTED)
+        } else {
+            words.one_of(&["SET", "RESET"]).and(words.group()).ok_or(Unreadable)?;
+            let (forward, revert) = undo_log::settings(rule, "TABLE", &found.name, &change);
+            expand(name, forward, revert, "It counts for rows that are written from here on.")
+        };
+    Ok(on(found, vec![step.holds(found, SHARE_UPDATE_EXCLUSIVE)]))
+}
+
+/// ADD CONSTRAINT ... NOT NULL, which PostgreSQL 18 knows.
+fn named_not_null(_: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    words.take(if words.is_word("CONSTRAINT") { 2 } else { 0 });
+    Err(refusal!(NamedNotNull(found, q(&words.after("NOT NULL").ok_or(Unreadable)?.bare_name()?))))
+}
+
+fn rename_constraint(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    let (from, to) = words.old_and_new_name()?;
+    rule.rename_index_or_constraint(found, &from, &to);
+    let (forward, revert) = (found.name.rename_constraint(&from, &to), found.name.rename_constraint(&to, &from));
+    let step = found.ddl(format!("name {to} of {found}"), Phase::Expand, forward, revert).can_follow_release();
+    Ok(on(found, vec![step.why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.")]))
+}
+
+/// ALTER CONSTRAINT: when a foreign key is checked.
+fn deferring(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    let constraint = words.bare_name()?;
+    let known = found.constraint(&constraint)?;
+    let says = |phrase| words.find(&[phrase]).is_some();
+    let plain = known.definition.replace(" INITIALLY DEFERRED", "").replace(" DEFERRABLE", "");
+    let after = match (says("DEFERRABLE") && !says("NOT DEFERRABLE"), says("INITIALLY DEFERRED")) {
+        (_, true) => format!("{plain} DEFERRABLE INITIALLY DEFERRED"),
+        (true, false) => format!("{plain} DEFERRABLE"),
+        (false, false) => plain,
+    };
+    let say = |definition: &str| {
+        let how = Checking::of(definition).deferral.unwrap_or(" NOT DEFERRABLE");
+        found.name.alter(format!("ALTER CONSTRAINT {}{how}", q(&constraint)))
+    };
+    let step = found
+        .ddl(format!("when {constraint} is checked"), Phase::Expand, say(&after), say(&known.definition))
+        .why("The server notes it in its catalog: no row is looked at.")
+        .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
+    rule.redefine_constraint(found, &constraint, after);
+    Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime(constraint))))
+}
+
+fn owner(rule: &mut Rule<'_>, found: &Found, role: Reader<'_>) -> Planned {
+    let revert = match rule.revert_of("the owner of", found) {
+        Err(_) if found.is_new => Some(vec![found.name.alter("OWNER TO CURRENT_USER")]),
+        revert => revert?,
+    };
+    let forward = found.name.alter(format!("OWNER TO {}", role.text()));
+    Ok(on(found, vec![found.ddl(format!("owner of {found}"), Phase::Expand, forward, revert).why(NOTED)]))
+}
+
+/// Sets or removes an option of the table in the catalog.
+fn set_option(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<impl Display>) {
+    let options = &mut rule.table_mut(found).options;
+    options.remove(name);
+    options.extend(value.map(|value| (name.to_owned(), value.to_string())));
+}
+
+fn replica_identity(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+    let say = |identity: &str| found.name.alter(format!("REPLICA IDENTITY {identity}"));
+    let (forward, kind) = (say(&words.text()), if words.word("USING INDEX") { "index " } else { "" });
+    let known = format!("{kind}{}", words.bare_name()?);
+    set_option(rule, found, REPLICA_IDENTITY, (known != "default").then_some(known));
+    let before = match Options::of(&found.table).replica_identity {
+        Identity::Default => say("DEFAULT"),
+        Identity::Full => say("FULL"),
+        Identity::Nothing => say("NOTHING"),
+        Identity::Index(index) => say(&format!("USING INDEX {}", q(index))),
+    };
+    let revert = rule.statement.directed_revert().unwrap_or(vec![before]);
+    let why = "It counts for what is written to the log from here on; subscribers must be able to read it.";
+    Ok(on(found, vec![found.ddl(format!("replica identity of {found}"), Phase::Expand, forward, revert).why(why)]))
+}
+
+/// `verbs` are that of the statement and that of its revert.
+fn row_security(rule: &mut Rule<'_>, found: &Found, verbs: [&str; 2], after: Option<&str>) -> Planned {
+    set_option(rule, found, ROW_SECURITY, after);
+    let [forward, revert] = verbs.map(|verb| found.name.alter(format!("{verb} ROW LEVEL SECURITY")));
+    let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
+    let why = "From here on the policies decide which rows a client sees.";
+    let change = found.ddl(format!("row security of {found}"), phase, forward, revert).why(why);
+    let notify = (!found.is_new).then(|| switch(Phase::SwitchReads, format!("see only allowed rows of {found}")));
+    Ok(on(found, notify.into_iter().chain([change]).collect()))
 }
