@@ -70,6 +70,8 @@ pub(crate) enum Role {
     Switch,
     /// It inserts, updates or deletes rows.
     RowWrite,
+    /// Nothing is known of what it does.
+    Opaque,
     /// It checks existing rows against a constraint that an earlier step added.
     Validation,
     /// It only changes how applications see its own column or table, so the housekeeping of other statements can follow it.

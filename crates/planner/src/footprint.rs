@@ -5,7 +5,7 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, bare, first_word};
 use crate::script::{Directive, Statement};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
@@ -109,7 +109,8 @@ impl Claims<'_> {
             self.writes.extend(named(self.engine, touched));
             return Some(());
         }
-        if statement.says(&Directive::Opaque) {
+        if statement.says(&Directive::Opaque) || drafts.steps.iter().any(|draft| draft.role == Some(Role::Opaque))
+        {
             return None;
         }
         let mut words = Words::default();

@@ -274,6 +274,8 @@ messages! {
     UnprovableBound(bound): "nothing is known of what proves that rows are within `{bound}`",
         "attach the partition while it is empty, or accept the statement {AS_OPAQUE}";
     UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
+    UnsafeInCode(what): "the code, or a function that it calls, has `{what}`, which may break or block clients",
+        "write that as a statement of its own, so that it gets safe steps; or accept the code {AS_OPAQUE}";
     UpdateNotBatchable: "this UPDATE cannot be done in batches of rows",
         "write `SET column = expression` for each column, and what comes from other tables after FROM";
     UpdateNotRowByRow(because): "this UPDATE cannot be done in batches of rows: {because}",

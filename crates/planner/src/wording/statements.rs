@@ -59,7 +59,7 @@ pub(crate) const POSTGRES: &[Entry] = &[
     ),
     (
         &["DO"],
-        "what its loops and conditions do is not known",
+        "only PL/pgSQL between dollar quotes is read",
         "write the statements themselves, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
     ),
     (&["COPY"], "it reads a file of the server", "load rows from a client"),

@@ -3,6 +3,7 @@
 use crate::rules::batchable;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::procedural;
 use crate::rules::postgres::{dialect, volatility};
 use sqlparser::ast::{
     Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, Query, SelectItem, SetExpr, TableFactor,
@@ -15,7 +16,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
         Some(Ast::Update(parsed)) => update(rule, &parsed),
         Some(Ast::Delete(parsed)) => delete(rule, &parsed),
         Some(Ast::Query(parsed)) => query(rule, &parsed),
-        _ => Err(Unreadable),
+        _ => procedural::query(rule),
     }
 }
 
@@ -225,7 +226,7 @@ fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
             match select.projection.as_slice() {
                 [SelectItem::UnnamedExpr(Expr::Value(_))] => Ok(nothing_at_all(Hazard::ChangesNothing)),
                 [SelectItem::UnnamedExpr(Expr::Function(call))] if is_setval(call) => Ok(counted(rule, call)),
-                _ => Err(Unreadable),
+                _ => procedural::query(rule),
             }
         }
         SetExpr::Insert(Ast::Insert(Insert { table: TableObject::TableName(table), .. })) => {
@@ -238,7 +239,7 @@ fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
         SetExpr::Delete(Ast::Delete(Delete { from: FromTable::WithFromKeyword(tables), .. })) => {
             small(tables.first(), "delete from")
         }
-        _ => Err(Unreadable),
+        _ => procedural::query(rule),
     }
 }
 

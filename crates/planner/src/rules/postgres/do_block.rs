@@ -2,10 +2,11 @@
 //!
 //! Three forms are known: statements one after the other; one statement with `EXCEPTION WHEN duplicate_... THEN NULL`; statements
 //! behind `IF [NOT] EXISTS (...) THEN` whose query asks the server's catalog for something that they name. `EXECUTE 'statement'`
-//! counts as the statement. Everything else, such as loops and variables, stays opaque.
+//! counts as the statement. Everything else, such as loops and variables, is [`procedural`].
 
 use crate::plan::Finding;
 use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::procedural;
 
 /// The failures that a block ignores.
 #[derive(Clone)]
@@ -34,6 +35,7 @@ impl Guard {
 
 /// The plan for what is in the block.
 pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
+    let Some(inner) = statements(body(words).ok_or(Unreadable)?) else { return procedural::plan(rule) };
     let one = |(sql, guard): (String, Guard)| {
         let before = rule.catalog.clone();
         match rule.plan_text(&sql) {
@@ -44,7 +46,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
             planned => planned,
         }
     };
-    statements(body(words).ok_or(Unreadable)?).ok_or(Unreadable)?.into_iter().map(one).collect()
+    inner.into_iter().map(one).collect()
 }
 
 /// What stands between the dollar quotes, if it is PL/pgSQL.

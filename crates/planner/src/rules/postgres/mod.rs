@@ -10,6 +10,7 @@ mod index;
 mod kept;
 mod object;
 mod prelude;
+mod procedural;
 pub(crate) mod references;
 pub(crate) mod sync;
 pub(crate) mod syntax;

@@ -7,8 +7,12 @@ use crate::rules::rule::Rule;
 /// One step that runs it. No other statement overtakes it.
 pub(crate) fn plan<D: Dialect>(rule: &Rule<'_, D>) -> Planned {
     let reverts = rule.statement.revert_or(Refused::UnknownRevert)?;
-    let step = D::ddl("run a statement as written", Phase::Expand, rule.statement.sql.clone(), reverts)
-        .unmerged()
-        .why("A directive accepts the statement as written: its locks and its effect are not known.");
-    Ok(anywhere(vec![step]).with_hazard(Hazard::Opaque))
+    let why = "A directive accepts the statement as written: its locks and its effect are not known.";
+    Ok(as_written(rule, reverts, why))
+}
+
+/// The same, with any revert or none.
+pub(crate) fn as_written<D: Dialect>(rule: &Rule<'_, D>, reverts: Option<Vec<String>>, why: &str) -> Drafts {
+    let step = D::ddl("run a statement as written", Phase::Expand, rule.statement.sql.clone(), reverts);
+    anywhere(vec![step.unmerged().role(Role::Opaque).why(why)]).with_hazard(Hazard::Opaque)
 }

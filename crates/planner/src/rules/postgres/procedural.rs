@@ -1,0 +1,90 @@
+//! Calls of the application's functions, and DO blocks that are more than a wrapping. They run as written, like an opaque statement,
+//! unless they visibly do what would be refused in a file, or would need steps of its own.
+
+use crate::draft::add_missing;
+use crate::rules::postgres::prelude::*;
+use crate::rules::strategy::opaque;
+use crate::wording::statements;
+use lockstep_sql::{Kind, unquoted};
+
+/// Functions of the server that end sessions or change the server.
+const OF_THE_SERVER: &str = "pg_cancel_backend pg_promote pg_reload_conf pg_terminate_backend";
+
+/// A query that calls a function of the application.
+pub(crate) fn query(rule: &Rule<'_>) -> Planned {
+    let tokens = lex(&rule.statement.sql);
+    let is_plain = Reader::new(&tokens).after("SELECT").is_some_and(|rest| rest.find(&["INTO"]).is_none());
+    if is_plain && called(rule, &tokens).next().is_some() { plan(rule) } else { Err(Unreadable) }
+}
+
+/// Without a directive it has no revert, and so waits for approval.
+pub(crate) fn plan(rule: &Rule<'_>) -> Planned {
+    let (mut texts, mut read) = (vec![&rule.statement.sql], 0);
+    while let Some(tokens) = texts.get(read).map(|text| opened(text)) {
+        for piece in tokens.split(|token| token.is_symbol(";")) {
+            // Within a piece, statements begin behind these words and in strings.
+            let leads =
+                |token: &Token| token.kind == Kind::Text || name::is_listed("begin else loop then", &token.value);
+            (0..piece.len())
+                .filter(|at| *at == 0 || leads(&piece[at - 1]))
+                .try_for_each(|at| check(&piece[at..]))?;
+        }
+        add_missing(&mut texts, called(rule, &tokens));
+        read += 1;
+    }
+    let why = "The planner cannot take the code apart, and finds nothing unsafe in it: it runs as written.";
+    Ok(opaque::as_written(rule, rule.statement.directed_revert(), why))
+}
+
+/// The definitions of the application's functions that the tokens call.
+fn called<'a>(rule: &'a Rule<'_>, tokens: &[Token]) -> impl Iterator<Item = &'a String> {
+    let is_called =
+        |key: &str| tokens.windows(2).any(|call| call[0].names(name::bare(key)) && call[1].is_symbol("("));
+    rule.catalog.objects("function").filter(move |(key, _)| is_called(key)).map(|(_, definition)| definition)
+}
+
+/// The tokens of a text. Each string is followed by its own tokens, since it may be executed.
+fn opened(sql: &str) -> Vec<Token> {
+    let open = |token: Token| {
+        let quoted = || unquoted(token.text.trim_start_matches(['e', 'E'])).replace("\\n", " ");
+        let inner =
+            (token.kind == Kind::Text).then(|| opened(&token.dollar_body().map_or_else(quoted, String::from)));
+        [token].into_iter().chain(inner.unwrap_or_default())
+    };
+    lex(sql).into_iter().flat_map(open).collect()
+}
+
+/// Refuses a statement within the code that is refused in a file, or that would break clients or block them.
+fn check(statement: &[Token]) -> Result<(), Refused> {
+    let words = Reader::new(statement);
+    let has = |list: &str| statement.iter().skip(2).any(|token| name::is_listed(list, &token.value));
+    let is_of_language = |head: &str| name::is_listed("BEGIN DO SELECT WITH", head);
+    if let Some(refusal) =
+        statements::refusal(statements::POSTGRES, |head| !is_of_language(head) && words.is_word(head))
+    {
+        return Err(refusal);
+    }
+    let heads = [
+        "ALTER TABLE",
+        "ALTER",
+        "CREATE INDEX",
+        "CREATE UNIQUE INDEX",
+        "DROP",
+        "REFRESH",
+        "REINDEX",
+        "REVOKE",
+        "GRANT",
+    ];
+    let head = heads.into_iter().find(|head| words.is_word(head));
+    let is_unsafe = match head {
+        Some("ALTER TABLE") => {
+            has("add attach detach drop logged method null rename schema tablespace type unlogged")
+        }
+        Some("ALTER") => has("constraint drop null rename schema tablespace") || words.is_word("ALTER USER"),
+        Some("GRANT") => !has("on"),
+        other => other.is_some(),
+    };
+    let of_server =
+        statement.iter().find(|token| name::is_listed(OF_THE_SERVER, &token.value)).map(|token| &*token.text);
+    head.filter(|_| is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode(what))))
+}
