@@ -86,6 +86,8 @@ messages! {
     JsonbNormalizes(column): "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
     Kept(name, line): "{name} is not dropped: line {line} creates the same again";
+    LabelChangesLater(name, from, to): "type {name} has {from} until older releases have left, and {to} from then on. A \
+         release that runs before must work with both labels: declare it with `--understands`";
     LocksDeletedRows(because): "it runs in one transaction, which holds the locks of all rows that go: {because}";
     NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
     NoIdentity(column): "{column} has no identity: nothing is done";

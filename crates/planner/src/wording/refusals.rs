@@ -188,8 +188,6 @@ messages! {
         "write REINDEX INDEX or REINDEX TABLE for each partition";
     RenameComputed(column): "{column} is computed",
         "add a second one that is computed in the same way, and drop this one when no client reads it any more";
-    RenameEnumValue(from, name, to): "clients that say {from} of type {name} would fail from that moment on",
-        "add {to} as a value, move the rows with UPDATE, and leave {from} unused";
     RenameViewColumn(name):
         "clients could say neither the old nor the new name of a column of {name} until the change is through",
         "make a view of another name with the new column, and drop this one in a change of its own";

@@ -99,17 +99,29 @@ fn value_added(rule: &mut Rule<'_>, of: &Object, forward: String, mut words: Rea
     Ok(anywhere(vec![step.reverted_by(rule.statement.directed_revert().map(together))]))
 }
 
+/// No client can say both labels at once: the rename waits until older releases have left.
 fn value_renamed(rule: &mut Rule<'_>, of: &Object, mut words: Reader<'_>) -> Planned {
     let from = words.literal().ok_or(Unreadable)?;
     let to = words.after("TO").and_then(|mut rest| rest.literal()).ok_or(Unreadable)?;
-    let key = of.key();
-    if !of.is_new(rule) {
-        return Err(refusal!(RenameEnumValue(from, key, to)));
-    }
+    let (key, what) = (of.key(), format!("value {from} of {}", of.key()));
     if let Some(labels) = of.definition(rule) {
         object::put(rule, "type", &key, labels.replacen(&from, &to, 1));
     }
+    for table in rule.catalog.schema.tables.values_mut() {
+        let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
+        let checks = table.constraints.values_mut().map(|known| &mut known.definition);
+        for text in defaults.chain(checks).chain(table.indexes.values_mut().map(|known| &mut known.definition)) {
+            *text = text.replace(&format!("{from}::{key}"), &format!("{to}::{key}"));
+        }
+    }
     let rename = |from: &str, to: &str| of.alter(format!("RENAME VALUE {from} TO {to}"));
-    let step = step(format!("value {to} of {key}"), Phase::Expand, rename(&from, &to), rename(&to, &from));
-    Ok(anywhere(vec![object::at_once(step)]))
+    let step = step(format!("value {to} of {key}"), Phase::Contract, rename(&from, &to), rename(&to, &from));
+    if of.is_new(rule) {
+        return Ok(anywhere(vec![object::at_once(step)]));
+    }
+    let step = step.why("No older release is left. Rows keep their values: only the label changes.");
+    let functions = rule.catalog.objects("function").filter(|(_, text)| text.contains(&from));
+    Ok(anywhere(vec![removal::do_without(&what), step, shadow_column::in_effect(&format!("type {key}"))])
+        .with_hazards([hazard!(BreaksClients(from)), hazard!(LabelChangesLater(key, from, to))])
+        .with_hazards(functions.map(|(function, _)| hazard!(FunctionUsesOldName(function, from)))))
 }
