@@ -286,6 +286,8 @@ messages! {
     ViewUsed(user, name): "view {user} uses {name}", "drop it before, by its name, or write CASCADE";
     VirtualColumn(column, version): "`{column}` is computed when it is read, which PostgreSQL can from {version} on",
         "write STORED behind the expression, or compute it in a view";
+    WritesCatalog(name): "the application has no table {name}, and writing the server's catalog can corrupt it",
+        "write the DDL that has this effect, or accept the statement {AS_OPAQUE}";
 
     // MariaDB and MySQL.
     AlterRoutine(kind): "ALTER {kind}: what it was before is not said",

@@ -6,17 +6,24 @@ use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::procedural;
 use crate::rules::postgres::{dialect, volatility};
 use sqlparser::ast::{
-    Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, Query, SelectItem, SetExpr, TableFactor,
+    Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, SelectItem, SetExpr, TableFactor,
     TableObject, TableWithJoins, Update, UpdateTableFromKind, Value,
 };
 
-pub(crate) fn plan(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
+/// INSERT, UPDATE and DELETE.
+pub(crate) fn write(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
+    words.one_of(&["INTO", "FROM ONLY", "FROM", "ONLY"]);
+    if let Ok(table) = words.full_name()
+        && table.may_be_system()
+        && rule.lacks_table(&table)
+    {
+        return Err(refusal!(WritesCatalog(table.name)));
+    }
     match syntax::tree(rule.statement)? {
         Some(Ast::Insert(parsed)) => insert(rule, &parsed),
         Some(Ast::Update(parsed)) => update(rule, &parsed),
         Some(Ast::Delete(parsed)) => delete(rule, &parsed),
-        Some(Ast::Query(parsed)) => query(rule, &parsed),
-        _ => procedural::query(rule),
+        _ => Err(Unreadable),
     }
 }
 
@@ -212,7 +219,9 @@ pub(crate) fn truncate(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     words.expect_end().map(|()| row_writes::at_once(&found, "truncate", &rule.statement.sql))
 }
 
-fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
+/// SELECT and WITH.
+pub(crate) fn query(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
+    let Some(Ast::Query(query)) = rule.statement.parsed() else { return procedural::query(rule) };
     // Behind WITH, an UPDATE or DELETE runs only where its table is small.
     let small = |table: Option<&TableWithJoins>, verb| {
         let found = rule.assumed(table.and_then(Target::of).ok_or(Unreadable)?.name);

@@ -53,7 +53,7 @@ const RULES: &[(&[&str], Plan)] = &[
     (&["CREATE TABLE", "CREATE UNLOGGED TABLE"], create_table::plan),
     (&["CREATE TRIGGER", "CREATE CONSTRAINT TRIGGER", "CREATE OR REPLACE TRIGGER"], trigger::create),
     (&["CREATE"], create_object::plan),
-    (&["DELETE", "INSERT", "SELECT", "UPDATE", "WITH"], dml::plan),
+    (&["DELETE", "INSERT", "UPDATE"], dml::write),
     (&["DO"], do_block::plan),
     (&["DROP POLICY"], policy::drop),
     (&["DROP PUBLICATION"], publication::drop),
@@ -64,6 +64,7 @@ const RULES: &[(&[&str], Plan)] = &[
     (&["REFRESH MATERIALIZED VIEW"], view::refresh),
     (&["REINDEX"], alter_index::reindex),
     (&["REVOKE"], rights::revoke),
+    (&["SELECT", "WITH"], dml::query),
     (&["TRUNCATE"], dml::truncate),
 ];
 

@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &Rule<'_>) -> Planned {
                 |token: &Token| token.kind == Kind::Text || name::is_listed("begin else loop then", &token.value);
             (0..piece.len())
                 .filter(|at| *at == 0 || leads(&piece[at - 1]))
-                .try_for_each(|at| check(&piece[at..]))?;
+                .try_for_each(|at| check(rule, &piece[at..]))?;
         }
         add_missing(&mut texts, called(rule, &tokens));
         read += 1;
@@ -55,7 +55,7 @@ fn opened(sql: &str) -> Vec<Token> {
 }
 
 /// Refuses a statement within the code that is refused in a file, or that would break clients or block them.
-fn check(statement: &[Token]) -> Result<(), Refused> {
+fn check(rule: &Rule<'_>, statement: &[Token]) -> Result<(), Refused> {
     let words = Reader::new(statement);
     let has = |list: &str| statement.iter().skip(2).any(|token| name::is_listed(list, &token.value));
     let is_of_language = |head: &str| name::is_listed("BEGIN DO SELECT WITH", head);
@@ -63,6 +63,11 @@ fn check(statement: &[Token]) -> Result<(), Refused> {
         statements::refusal(statements::POSTGRES, |head| !is_of_language(head) && words.is_word(head))
     {
         return Err(refusal);
+    }
+    let written =
+        ["UPDATE", "INSERT INTO", "DELETE FROM"].iter().find_map(|verb| words.after(verb)?.full_name().ok());
+    if let Some(table) = written.filter(|table| table.may_be_system() && rule.lacks_table(table)) {
+        return Err(refusal!(WritesCatalog(table.name)));
     }
     let heads = [
         "ALTER TABLE",

@@ -41,6 +41,11 @@ impl Name {
         format!("{}.{}", q(&self.schema), q(&self.name))
     }
 
+    /// True when it may mean a table of `pg_catalog`, where the server looks first. Applications have such names, too.
+    pub(crate) fn may_be_system(&self) -> bool {
+        self.schema == "pg_catalog" || (self.schema == DEFAULT_SCHEMA && self.name.starts_with("pg_"))
+    }
+
     /// Another name in the same schema.
     pub(crate) fn beside(&self, other: &str) -> Self {
         Self::new(&self.schema, other)

@@ -38,7 +38,9 @@ fn rights_and_objects(words: &mut Reader<'_>, until: &str) -> Result<(String, St
     }
     let written = objects.on_one_line();
     let kind = if objects.one_of(&["TABLE", "SEQUENCE"]) == Some("SEQUENCE") { "SEQUENCE " } else { "" };
-    let whole_name = |mut item: Reader<'_>| Some(item.full_name().ok().filter(|_| item.is_empty())?.sql());
+    let whole_name = |mut item: Reader<'_>| {
+        Some(item.full_name().ok().filter(|name| item.is_empty() && !name.may_be_system())?.sql())
+    };
     let names: Option<Vec<String>> = objects.items().into_iter().map(whole_name).collect();
     Ok((rights, names.map_or(written, |names| format!("{kind}{}", names.join(", ")))))
 }
