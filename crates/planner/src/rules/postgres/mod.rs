@@ -136,6 +136,14 @@ mod tests {
     }
 
     #[test]
+    fn what_follows_a_forgotten_semicolon_is_not_lost() {
+        let schema = "CREATE TABLE t (id int PRIMARY KEY); CREATE POLICY p ON t USING (true)";
+        for sql in ["DROP POLICY p ON t", "ALTER TABLE t RENAME TO u", "ALTER TABLE t ENABLE ROW LEVEL SECURITY"] {
+            crate::plan::postgres_steps(schema, &format!("{sql}\nCREATE TABLE other (id int)")).expect_err(sql);
+        }
+    }
+
+    #[test]
     fn a_serial_that_becomes_an_identity_swallows_no_other_drop() {
         let schema = "CREATE TABLE t (id serial PRIMARY KEY); CREATE SEQUENCE other;";
         let change =

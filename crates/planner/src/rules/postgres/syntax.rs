@@ -115,6 +115,17 @@ impl Reader<'_> {
         self.name().ok_or(Unreadable)
     }
 
+    /// The name that ends a statement. What follows a forgotten semicolon must not get lost.
+    pub(crate) fn last_name(mut self) -> Result<String, Refused> {
+        self.bare_name().and_then(|name| self.cascade().map(|_| name))
+    }
+
+    /// True for CASCADE at the end of a statement. Only that or RESTRICT may be left.
+    pub(crate) fn cascade(mut self) -> Result<bool, Refused> {
+        let word = self.one_of(&["CASCADE", "RESTRICT"]);
+        self.expect_end().map(|()| word == Some("CASCADE"))
+    }
+
     /// Takes a name that may have a schema.
     pub(crate) fn full_name(&mut self) -> Result<Name, Refused> {
         let mut parts = vec![quoted(&self.bare_name()?)];
@@ -124,9 +135,9 @@ impl Reader<'_> {
         Name::of(&parts.into())
     }
 
-    /// Takes `from TO to`.
-    pub(crate) fn old_and_new_name(&mut self) -> Result<(String, String), Refused> {
-        Ok((self.bare_name()?, self.expect("TO").and_then(|()| self.bare_name())?))
+    /// The names in `from TO to`.
+    pub(crate) fn old_and_new_name(mut self) -> Result<(String, String), Refused> {
+        Ok((self.bare_name()?, self.after("TO").ok_or(Unreadable)?.last_name()?))
     }
 
     /// What is left as written, with the white space before it.

@@ -14,7 +14,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let online = |step: Draft| vec![step.holds_all(&table, SHARE_UPDATE_EXCLUSIVE).can_follow_release()];
     match words.one_of(&["RENAME TO", "ATTACH PARTITION", "SET TABLESPACE", "SET", "RESET"]).ok_or(Unreadable)? {
         "RENAME TO" => {
-            let to = words.bare_name()?;
+            let to = words.last_name()?;
             // The index of a key has its name, and the key gets the new one with it.
             table.iter().for_each(|table| rule.rename_index_or_constraint(table, &name.name, &to));
             let (forward, revert) = (name.rename_index(&to), name.beside(&to).rename_index(&name.name));

@@ -22,12 +22,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     }
     let mut new = old.clone();
     if words.word("RENAME TO") {
-        new.name.name = words.bare_name()?;
+        new.name.name = words.last_name()?;
         return renamed(rule, old, &new);
     }
     // Clients name the schema, or find it by their search path: a move is like a rename.
     if !matches!(old.kind, "table" | "schema") && words.word("SET SCHEMA") {
-        new.name.schema = words.bare_name()?;
+        new.name.schema = words.last_name()?;
         return renamed(rule, old, &new);
     }
     match old.keywords {

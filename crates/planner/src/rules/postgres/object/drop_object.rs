@@ -11,8 +11,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     while words.symbol(",") {
         all.push(all[0].next(rule.catalog, &mut words)?);
     }
-    let cascade = words.one_of(&["CASCADE", "RESTRICT"]) == Some("CASCADE");
-    words.expect_end()?;
+    let cascade = words.cascade()?;
     if all[0].keywords.ends_with("VIEW") {
         return view::drop(rule, &all, cascade);
     }

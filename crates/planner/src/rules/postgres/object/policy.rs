@@ -26,6 +26,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let if_exists = words.word("IF EXISTS");
     let (policy, found) = rule.name_and_table(&mut words, "ON")?;
+    words.cascade()?;
     if rule.table_mut(&found).options.remove(&option(&policy)).is_none() && if_exists {
         return Ok(nothing_at_all(hazard!(Absent("policy", format!("{policy} of {found}")))));
     }

@@ -36,7 +36,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let condition = if words.word("IF EXISTS") { "IF EXISTS " } else { "" };
-    let name = words.bare_name()?;
+    let name = words.last_name()?;
     let (forward, revert) =
         (format!("DROP PUBLICATION {condition}{}", q(&name)), rule.revert_of("publication", &name)?);
     Ok(object::dropping(rule, format!("publication {name}"), forward, revert))

@@ -20,6 +20,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let if_exists = words.word("IF EXISTS");
     let (name, found) = rule.name_and_table(&mut words, "ON")?;
+    words.cascade()?;
     let key = format!("{name} of {found}");
     let back = match rule.catalog.drop_object("rule", &key) {
         Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),

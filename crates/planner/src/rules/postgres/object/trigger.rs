@@ -28,6 +28,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let if_exists = words.word("IF EXISTS");
     let (trigger, found) = rule.name_and_table(&mut words, "ON")?;
+    words.cascade()?;
     match found.table.triggers.get(&trigger) {
         Some(_) => Ok(without(rule, &found, &trigger)),
         None if if_exists => Ok(nothing_at_all(hazard!(Absent("trigger", format!("{trigger} of {found}"))))),
@@ -58,7 +59,7 @@ pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Draf
 /// No client says a trigger's name.
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (from, found) = rule.name_and_table(&mut words, "ON")?;
-    let to = words.after("RENAME TO").ok_or(Refused::UnknownAlterTrigger)?.bare_name()?;
+    let to = words.after("RENAME TO").ok_or(Refused::UnknownAlterTrigger)?.last_name()?;
     let triggers = &mut rule.table_mut(&found).triggers;
     if let Some(definition) = triggers.remove(&from) {
         let head = |name: &str| format!("TRIGGER {} ", as_printed(name));
@@ -73,8 +74,8 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 }
 
 /// ENABLE and DISABLE TRIGGER.
-pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>, after: State) -> Planned {
-    let (written, trigger, table) = (words.text(), words.bare_name()?, found.name.key());
+pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>, after: State) -> Planned {
+    let (written, trigger, table) = (words.text(), words.last_name()?, found.name.key());
     let before = match rule.table_mut(found).triggers.get_mut(&trigger) {
         Some(definition) => State::split(&std::mem::replace(definition, after.mark(definition))).1,
         // ALL and USER.

@@ -76,7 +76,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, mut words: Reader<'_>) -> 
             Ok(anywhere(vec![removal::do_without(what), step.why("No client is left that says the old name.")]))
         }
         "DROP ATTRIBUTE" => {
-            let attribute = words.after("IF EXISTS").unwrap_or(words).bare_name()?;
+            let attribute = words.after("IF EXISTS").unwrap_or(words).last_name()?;
             let forward = of.alter(format!("DROP ATTRIBUTE {}", q(&attribute)));
             Ok(object::dropping(rule, format!("attribute {attribute} of {key}"), forward, None))
         }
@@ -102,7 +102,7 @@ fn value_added(rule: &mut Rule<'_>, of: &Object, forward: String, mut words: Rea
 /// No client can say both labels at once: the rename waits until older releases have left.
 fn value_renamed(rule: &mut Rule<'_>, of: &Object, mut words: Reader<'_>) -> Planned {
     let from = words.literal().ok_or(Unreadable)?;
-    let to = words.after("TO").and_then(|mut rest| rest.literal()).ok_or(Unreadable)?;
+    let to = words.after("TO").filter(|rest| rest.rest.len() == 1).ok_or(Unreadable)?.text();
     let (key, what) = (of.key(), format!("value {from} of {}", of.key()));
     if let Some(labels) = of.definition(rule) {
         object::put(rule, "type", &key, labels.replacen(&from, &to, 1));

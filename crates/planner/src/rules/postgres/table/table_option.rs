@@ -19,31 +19,35 @@ const RULES: &[(&str, Plan)] = &[
     ("ALTER", column_option::plan),
     ("ATTACH PARTITION", partition::attach),
     ("DETACH PARTITION", partition::detach),
-    ("DISABLE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["DISABLE", "ENABLE"], None)),
     ("DISABLE TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Disabled)),
     ("ENABLE ALWAYS TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Always)),
     ("ENABLE REPLICA TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Replica)),
-    ("ENABLE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["ENABLE", "DISABLE"], ENABLED)),
     ("ENABLE TRIGGER", |rule, found, name| trigger::switched(rule, found, name, State::Enabled)),
-    ("FORCE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["FORCE", "NO FORCE"], FORCED)),
-    ("NO FORCE ROW LEVEL SECURITY", |rule, found, _| row_security(rule, found, ["NO FORCE", "FORCE"], ENABLED)),
     ("OWNER TO", owner),
     ("RENAME CONSTRAINT", rename_constraint),
-    ("RENAME TO", |rule, found, mut to| rename_table::plan(rule, found, &found.name.beside(&to.bare_name()?))),
+    ("RENAME TO", |rule, found, to| rename_table::plan(rule, found, &found.name.beside(&to.last_name()?))),
     ("REPLICA IDENTITY", replica_identity),
-    ("SET SCHEMA", |rule, found, mut to| {
-        rename_table::plan(rule, found, &Name::new(&to.bare_name()?, &found.name.name))
+    ("SET SCHEMA", |rule, found, to| {
+        rename_table::plan(rule, found, &Name::new(&to.last_name()?, &found.name.name))
     }),
 ];
 
-/// Row security, as the catalog has it.
-const ENABLED: Option<&str> = Some("enabled");
-const FORCED: Option<&str> = Some("forced");
+/// What stands before ROW LEVEL SECURITY, its opposite, and what the catalog has afterwards.
+const SECURITY: [(&str, &str, Option<&str>); 4] = [
+    ("DISABLE", "ENABLE", None),
+    ("ENABLE", "DISABLE", Some("enabled")),
+    ("FORCE", "NO FORCE", Some("forced")),
+    ("NO FORCE", "FORCE", Some("enabled")),
+];
 
 /// Plans one operation.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
     if let Some((plan, rest)) = RULES.iter().find_map(|(head, plan)| Some((plan, words.after(head)?))) {
         return plan(rule, found, rest);
+    }
+    let is_meant = |verb: &str| words.after(&format!("{verb} ROW LEVEL SECURITY")).is_some_and(Reader::is_empty);
+    if let Some((verb, opposite, after)) = SECURITY.into_iter().find(|(verb, ..)| is_meant(verb)) {
+        return row_security(rule, found, [verb, opposite], after);
     }
     let (change, name) = (words.text(), format!("settings of {found}"));
     let step =
@@ -65,7 +69,7 @@ fn named_not_null(_: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Pla
     Err(refusal!(NamedNotNull(found, q(&words.after("NOT NULL").ok_or(Unreadable)?.bare_name()?))))
 }
 
-fn rename_constraint(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
+fn rename_constraint(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>) -> Planned {
     let (from, to) = words.old_and_new_name()?;
     rule.rename_index_or_constraint(found, &from, &to);
     let (forward, revert) = (found.name.rename_constraint(&from, &to), found.name.rename_constraint(&to, &from));
