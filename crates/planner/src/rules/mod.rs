@@ -7,7 +7,6 @@ mod dialect;
 mod mysql;
 mod postgres;
 mod prelude;
-mod reader;
 mod rule;
 mod sqlite;
 mod strategy;

@@ -14,7 +14,8 @@ pub(crate) fn plan(rule: &Rule<'_>, head: &Head) -> Planned {
         "delete" => delete(rule, &found, head)?,
         _ => insert(rule, &found, head),
     };
-    Ok(Drafts { touches: touched(rule.catalog, &head.sql), ..drafts })
+    // The table that it writes stays the first.
+    Ok(drafts.touching(touched(rule.catalog, &head.sql).into_iter().filter(|table| *table != found.name)))
 }
 
 fn update(rule: &Rule<'_>, found: &Found, head: &Head) -> Planned {
