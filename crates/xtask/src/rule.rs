@@ -45,8 +45,8 @@ fn declare(file: &Path, name: &str) -> anyhow::Result<()> {
 fn skeleton(engine: &str) -> String {
     format!(
         "//! What the statement would do to clients, and the steps that avoid it.\n\n\
-         use crate::rules::{engine}::dialect::Rule;\nuse crate::rules::rule::Planned;\nuse crate::wording::Refused;\n\n\
-         /// The steps for the statement.\npub(crate) fn plan(_rule: &mut Rule<'_>) -> Planned {{\n    Err(Refused::NoRule)\n}}\n"
+         use crate::rules::{engine}::prelude::*;\n\n\
+         /// The steps for the statement.\npub(crate) fn plan(_rule: &mut Rule<'_>, _words: Reader<'_>) -> Planned {{\n    Err(Unreadable)\n}}\n"
     )
 }
 

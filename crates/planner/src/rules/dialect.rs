@@ -52,11 +52,8 @@ pub(crate) trait Dialect: Clone {
     /// Columns by which batches can go through a table: its primary key, or a unique key without NULL.
     fn batch_key(table: &Table) -> Option<Vec<String>>;
 
-    /// The refusal for a column that does not exist.
-    fn no_column(table: &Self::Name, column: &str) -> Refused {
-        refusal!(NoColumn(table, column))
-    }
-
     /// The refusal for a table without a [`Self::batch_key`].
-    fn no_batch_key(table: &Self::Name) -> Refused;
+    fn no_batch_key(table: &Self::Name) -> Refused {
+        refusal!(NoUniqueKey(table))
+    }
 }

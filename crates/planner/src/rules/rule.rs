@@ -104,7 +104,7 @@ impl<D: Dialect> Found<D> {
 
     pub(crate) fn column(&self, column: &str) -> Result<&Column, Refused> {
         let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
-        known.ok_or_else(|| D::no_column(&self.name, column))
+        known.ok_or_else(|| refusal!(NoColumn(self, column)))
     }
 
     /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.

@@ -24,7 +24,10 @@ messages! {
     BreaksClients(name): "as written every client that says {name} fails from that moment on";
     CallMayWrite(function): "it calls function {function}, which may write to any table, and a rollback does not revert \
          that: check the function before you approve";
+    ChangesNothing: "it changes nothing: nothing is done";
     ColumnExists(column): "{column} is there already: nothing is done";
+    DuplicatesFail: "from here on writes fail that would make two rows equal";
+    Exists(kind, name): "{kind} {name} already exists: nothing is done";
     FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \
          setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";
     HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
@@ -33,9 +36,11 @@ messages! {
          statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
     IrreversibleAccepted(step): "nothing undoes `{step}`";
     KeepsNewName(column): "the column is called {column} in the end, so that clients tell the two forms apart";
+    LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "one transaction, as long as its query takes";
     ManyRows(rows): "{rows} rows in one statement";
     NoColumn(column): "there is no {column}: nothing is done";
+    ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RowsLost: "the last step cannot be taken back: the rows are gone";
     TwoFormsBreakInsert(column): "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
@@ -58,11 +63,9 @@ messages! {
     // PostgreSQL.
     Already(name, state): "{name} is {state} already: nothing is done";
     ArrayNeedsCast(name, after): "a client that gives an array of {name} to a column of {after} has to cast it";
-    ChangesNothing: "it changes nothing: nothing is done";
     CheckedAtOtherTime(constraint):
         "a client meets what breaks {constraint} earlier or later in its transaction from here on";
     DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
-    DuplicatesFail: "from here on writes fail that would make two rows equal";
     ExtensionFiles: "its files must be on every node";
     FillMeetsCheck(name): "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
@@ -71,7 +74,6 @@ messages! {
          change, and backfill it with SET NOT NULL";
     ForeignServer: "its server must be there on every node; whether the rows there are as the columns say shows when \
          they are read";
-    ForeignTableLost: "the last step cannot be taken back; `-- lockstep: revert CREATE FOREIGN TABLE ...` says how";
     FunctionLosesTable(function, name): "{function} uses {name}, and will fail";
     FunctionMayUseColumn(name, column): "{name} may use {column}: replace it before the old column goes";
     FunctionNeedsColumns(function, table): "{function} takes the columns of {table} by position, and may fail while \
@@ -88,7 +90,6 @@ messages! {
     Kept(name, line): "{name} is not dropped: line {line} creates the same again";
     LabelChangesLater(name, from, to): "type {name} has {from} until older releases have left, and {to} from then on. A \
          release that runs before must work with both labels: declare it with `--understands`";
-    LocksDeletedRows(because): "it runs in one transaction, which holds the locks of all rows that go: {because}";
     NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
     NoIdentity(column): "{column} has no identity: nothing is done";
     NoLongerComputed(column): "between this step and the switch, rows are written without a value in {column}";
@@ -96,7 +97,6 @@ messages! {
          there: the two cannot be told apart";
     NullStopsChange(column, name): "a row with NULL in {column} stops the change, also one that the old release writes \
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
-    ObjectLost: "the last step cannot be taken back";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
          row type fail; Rails needs `self.primary_key` in the model";
@@ -109,7 +109,6 @@ messages! {
          (docs/guide/prepared.md)";
     PreparedSelectAll(table): "a prepared `SELECT * FROM {table}` fails until it is prepared again: name the columns, or \
          prepare nothing (for Rails, psycopg, JDBC and PgBouncer: docs/guide/prepared.md)";
-    Present(kind, name): "{kind} {name} is there already: nothing is done";
     PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
          a replica identity";
     RollbackDropsAttribute(attribute): "a rollback takes {attribute} away for good: where the change runs again, \
@@ -166,8 +165,6 @@ messages! {
     CopyReusesNumbers(name): "numbers of rows of {name} that were deleted last may be given again";
     CopyTakesRoom(name): "a second {name} takes as much room again until the old form is gone, and each write is done \
          in both until the copy takes the name";
-    DefinitionLost: "the last step cannot be taken back: nothing is known of what it was";
-    Exists(kind, name): "{kind} {name} already exists: nothing is done";
     ExplicitNullLost(old, new): "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
          default instead: set NULL by an UPDATE";
     FilledValueGoesStale(column): "an UPDATE by a running release that changes what {column} is made of does not \
@@ -184,11 +181,9 @@ messages! {
     HasIndex(table, name): "{table} has an index {name} already: nothing is done";
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
-    LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
     MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
-    NoClauses: "it says nothing of the table: nothing is done";
     OptionAlreadySet(name, table, value): "{name} of {table} is {value} already: nothing is done";
     ParentComesLater(name, target):
         "{name} points at {target}, which comes later: until then it takes no row that points there";

@@ -43,24 +43,37 @@ messages! {
     ChangeUsed(user, name): "{user} uses {name}",
         "if applications can do without it for a while, drop it in an earlier change and create it again in a later one";
     ComputedColumn(column): "{column} is computed", "drop it, and add it again in its new form";
+    CreateTableSelect: "CREATE TABLE ... SELECT: the columns of the new table are not written",
+        "write CREATE TABLE with its columns, then INSERT ... SELECT";
+    DefaultOnComputed(column): "{column} is computed, it has no default", "leave it out";
     DropReferenced(key, child, column): "foreign key {key} of {child} points at {column}",
         "drop it before, by its name";
     DropUsed(user, name): "{user} uses {name}", "drop it before, by its name";
+    InPrimaryKey(column): "{column} is part of the primary key", "give the table another primary key first";
     NeedsBackfill(column, quoted): "{column} is NOT NULL and has no default: rows that are there would have no value",
         "give them one with a line above the statement: `-- lockstep: backfill {quoted} = ...`";
+    NeedsReplace(kind, name): "{kind} {name} already exists", "write OR REPLACE, or drop it first";
     NewNameExists(shown, name): "{shown} already exists", "choose another name";
     NoColumn(table, column): "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint(table, name): "table {table} has no constraint {name}", "{CORRECT_NAME}";
     NoTable(table): "there is no table {table}", "{CORRECT_NAME}";
+    NoUniqueKey(table): "table {table} has no primary key by which its rows could be filled in batches",
+        "add a primary key first, or a unique key on columns that are NOT NULL";
+    RenameComputed(column): "{column} is computed",
+        "add a second one that is computed in the same way, and drop this one when no client reads it any more";
     SessionFunction(function):
         "`{function}()` tells of a statement before this one, and each statement has a session of its own",
         "say by its values which row is meant, e.g. (SELECT id FROM users WHERE name = 'admin')";
     TableExists(name): "table {name} already exists", "choose another name";
+    Temporary(kind): "a temporary {kind} is gone with the session that made it", "leave it out, or make it permanent";
     UnknownFilledRows: "nothing tells the filled rows from those that had a value", "{GIVE_REVERT}";
     UnknownPrevious(kind, name): "nothing is known of what {kind} {name} was before", "{GIVE_REVERT}";
     UnknownRevert: "nothing is known of what undoes this statement", "{GIVE_REVERT}";
+    UnknownStatement(beginning): "the planner does not understand this statement (`{beginning} ...`)",
+        "accept it as it is {AS_OPAQUE} above it";
     UnknownTable(table): "nothing is known of table {table}, and a safe plan depends on what it is like",
         "plan against a cluster, or put the CREATE TABLE into a file of the schema that is read before";
+    UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
 
     // PostgreSQL.
     AlterAttribute(name):
@@ -106,15 +119,12 @@ messages! {
         "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
         "say the time zone with a line above the statement: `-- lockstep: as {name} using ({quoted}::timestamp AT TIME \
          ZONE 'UTC') back ({quoted} AT TIME ZONE 'UTC')::date`";
-    DefaultOnComputed(column): "{column} is computed, it has no default", "leave the statement out";
     DeferrablePrimaryKey(column): "{column} is of a primary key that is checked late, and an index checks at once",
         "make the primary key one that is NOT DEFERRABLE before";
     DeleteFromJoin(table): "`{table}` is more than a table", "name the table after DELETE FROM, and others after USING";
     DomainColumnRewrites(column):
         "{column} is of a domain with constraints, and the server rewrites the whole table to prove them",
         "give the column the type below the domain, and add the constraints as a CHECK";
-    DropKeyColumn(column): "{column} is of the primary key, and clients that leave it out could not write",
-        "make another primary key before";
     DropReferencedTable(key, child, table, key_sql): "foreign key {key} of {child} points at {table}",
         "drop it before: `ALTER TABLE {child} DROP CONSTRAINT {key_sql}`";
     ExclusionBlocks(name, table): "the server has no way to build {name} of {table} online",
@@ -139,7 +149,6 @@ messages! {
     HiddenRejectsNull(column, domain, table, quoted):
         "{column} is hidden before it is dropped, and domain {domain} would reject every INSERT that leaves it out",
         "give it a default before: `ALTER TABLE {table} ALTER COLUMN {quoted} SET DEFAULT ...`";
-    KeyReferenced(key, child, name): "foreign key {key} of {child} relies on {name}", "drop it before, by its name";
     KeyWithoutColumns(name): "{name} names no column", "name its columns";
     LossyCast(to, from, column, name, fits, by):
         "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
@@ -148,7 +157,6 @@ messages! {
     NamedNotNull(name, quoted):
         "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it",
         "write `ALTER COLUMN {quoted} SET NOT NULL`: the server gives it a name";
-    NeedsReplace(kind, name): "{kind} {name} already exists", "write OR REPLACE";
     NestedPartitions(nested, whole): "partition {nested} of {whole} is partitioned itself",
         "make the same index or key on {nested} before, in a statement of its own";
     NoConversionBack(column, to, name, using): "nothing says how {column} goes back from {to}",
@@ -161,8 +169,6 @@ messages! {
         "create it before, or write ADD CONSTRAINT with the columns";
     NoRule: "there is no rule for this statement yet", "accept it as it is {AS_OPAQUE} above it";
     NoTrigger(trigger, table): "there is no trigger {trigger} of {table}", "correct the name";
-    NoUniqueConstraint(table): "table {table} has no primary key by which its rows could be filled in batches",
-        "add a primary key first, or a unique constraint on columns that are NOT NULL";
     NotAPartition(child): "{child} is no partition", "correct the name";
     NotNullOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "set NOT NULL on the column of each table instead";
@@ -186,8 +192,6 @@ messages! {
     ReindexMany: "REINDEX of more than one table", "name each index or table in a statement of its own";
     ReindexPartitioned(table): "{table} is partitioned, and PostgreSQL 13 cannot rebuild it while clients write",
         "write REINDEX INDEX or REINDEX TABLE for each partition";
-    RenameComputed(column): "{column} is computed",
-        "add a second one that is computed in the same way, and drop this one when no client reads it any more";
     RenameViewColumn(name):
         "clients could say neither the old nor the new name of a column of {name} until the change is through",
         "make a view of another name with the new column, and drop this one in a change of its own";
@@ -221,7 +225,6 @@ messages! {
         "adding {column} as a stored generated column rewrites the whole table while nobody can read it",
         "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own";
     TableOmitted(name, keyword): "the table of {name} is missing", "name it behind {keyword}";
-    Temporary(kind): "a temporary {kind} is gone with the session that made it", "leave the statement out";
     TriggerExists(trigger, table): "trigger {trigger} of {table} already exists",
         "drop it first, or choose another name";
     TriggerFiresLast(trigger, trigger_sql, table_sql):
@@ -271,7 +274,6 @@ messages! {
         "write a text between dollar quotes ($$...$$), and give a name that has no such marks";
     UnprovableBound(bound): "nothing is known of what proves that rows are within `{bound}`",
         "attach the partition while it is empty, or accept the statement {AS_OPAQUE}";
-    UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
     UnsafeInCode(what): "the code, or a function that it calls, has `{what}`, which may break or block clients",
         "write that as a statement of its own, so that it gets safe steps; or accept the code {AS_OPAQUE}";
     UpdateNotBatchable: "this UPDATE cannot be done in batches of rows",
@@ -325,14 +327,9 @@ messages! {
     CopyWithTrigger(name, trigger):
         "{name} would have to be copied, and trigger {trigger} would stay with the old table",
         "drop the trigger before, and make it again after";
-    CreateTableSelect: "CREATE TABLE ... SELECT: the columns of the new table are not written",
-        "write CREATE TABLE with its columns, then INSERT ... SELECT";
-    DefaultClauseOnComputed(column): "{column} is computed, it has no default", "leave the clause out";
     DefaultOfSeveralColumns(column, other): "{column} is made of {other} too, so a client that writes its default \
          would be taken for somebody who left it out",
         "leave the default out here, and set it in a change after this one";
-    DirectiveUsesCascade(key, column): "foreign key {key} writes {column} by itself, and triggers do not see that",
-        "use other columns in the directive, or drop the foreign key before and add it after";
     DropClusteredIndex(table, name):
         "rows of {table} may be in the order of {name}: dropping it copies the table while writes wait",
         "add a primary key first";
@@ -343,7 +340,6 @@ messages! {
         "give it another primary key in the same statement: `DROP PRIMARY KEY, ADD PRIMARY KEY (...)`";
     EngineCopies(table): "another engine for {table} copies the whole table while writes wait",
         "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
-    ExistsWithoutReplace(kind, name): "{kind} {name} already exists", "drop it before, or write OR REPLACE";
     ExpressionIndexBlocks(table): "an index of an expression is built while writes to {table} wait",
         "add a column that is generated VIRTUAL from the expression, and an index of that column; or make the index \
          together with its table";
@@ -359,7 +355,6 @@ messages! {
         "say before what is to become of it, e.g. `ALTER TABLE {table_sql} DROP INDEX {index_sql}`";
     InForeignKey(key, column, table_sql, key_sql): "foreign key {key} uses {column}",
         "drop it before, by its name: `ALTER TABLE {table_sql} DROP FOREIGN KEY {key_sql}`";
-    InPrimaryKey(column): "{column} is of the primary key", "make another primary key before";
     IndexNeeded(key, name, table): "foreign key {key} needs index {name} of {table}",
         "drop the foreign key before, or make another index on the same columns before";
     IndexOnVirtualColumn(index, table, index_sql, table_sql):
@@ -396,8 +391,6 @@ messages! {
         "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
     NoIndexOfTable(table, name): "{table} has no index {name}", "{CORRECT_NAME}";
     NoParentTable(target): "there is no table {target} for the foreign key to point at", "create it before";
-    NoUniqueKey(table): "table {table} has no primary key by which its rows could be filled in batches",
-        "add a primary key first, or a unique key on columns that are NOT NULL";
     NotInPrimaryKey(column): "{column} is not of the primary key", "write ADD PRIMARY KEY";
     NullableKey(column): "{column} may be NULL, and is to be of the primary key",
         "make it NOT NULL in a statement before";
@@ -420,8 +413,6 @@ messages! {
     SameNameForBothForms: "both forms of the column would have one name, and clients could not tell them apart",
         "give the new form a name of its own in the directive";
     ServerFiles(text): "`{text}` is about files of one server", "do it by hand on every node";
-    SessionTable: "a temporary table is gone with the session that made it",
-        "leave the statement out, or make a table of it";
     UnreadableLabels(column): "a label of {column} shows a `?`, which the server also prints for characters such as emoji",
         "add a new column and fill it with `-- lockstep: backfill`, then drop this one";
     ShadowOfAutoIncrement(column): "{column} counts, which a second column cannot do", "do it {IN_A_WINDOW}";
@@ -451,9 +442,6 @@ messages! {
     UnknownCharset(table): "nothing is known of the character set of {table}, so nothing would bring it back",
         "plan against a cluster, or accept it {AS_OPAQUE}";
     UnknownClause(text): "the planner does not understand `{text}`", "accept it as it is {AS_OPAQUE} above it";
-    UnknownStatement(beginning): "the planner does not understand this statement (`{beginning} ...`)",
-        "accept it as it is {AS_OPAQUE} above it";
-    UnreadableIndex(name): "the definition of index {name} cannot be read", "{RECREATE}";
 
     // SQLite.
     AddStoredColumn: "SQLite cannot add a STORED generated column to a table with rows",

@@ -7,6 +7,7 @@ type Entry = (&'static [&'static str], &'static str, &'static str);
 
 const BY_HAND: &str = "do it by hand on every node";
 const BY_HAND_WHEN_IDLE: &str = "do it by hand on every node, while no change is under way";
+const OF_SERVER: &str = "it is a matter of the server, not of a change";
 const REWRITES: &str = "it rewrites the whole table while nobody can read it";
 const MAINTENANCE: &str = "it is maintenance of one server, not a change of the schema";
 const LOCKS: &str = "a lock on a table makes everybody wait";
@@ -27,18 +28,9 @@ pub(crate) fn refusal(table: &[Entry], begins: impl Fn(&str) -> bool) -> Option<
 
 /// MariaDB and MySQL: CREATE, ALTER or DROP of what belongs to the server. `is_next` tells whether a word follows the verb.
 pub(crate) fn of_server(verb: &str, is_next: impl Fn(&str) -> bool) -> Option<Refused> {
-    const KINDS: [(&str, &str); 7] = [
-        ("DATABASE", "a database is"),
-        ("SCHEMA", "a database is"),
-        ("USER", "users are"),
-        ("ROLE", "roles are"),
-        ("TABLESPACE", "a tablespace is"),
-        ("SERVER", "it is"),
-        ("LOGFILE", "it is"),
-    ];
-    let (kind, subject) = KINDS.into_iter().find(|(kind, _)| is_next(kind))?;
-    let reason = format!("{subject} a matter of the server, not of a change");
-    Some(refusal!(Statement(format!("{verb} {kind}"), reason, BY_HAND)))
+    let kinds = ["DATABASE", "SCHEMA", "USER", "ROLE", "TABLESPACE", "SERVER", "LOGFILE"];
+    let kind = kinds.into_iter().find(|kind| is_next(kind))?;
+    Some(refusal!(Statement(format!("{verb} {kind}"), OF_SERVER, BY_HAND)))
 }
 
 pub(crate) const POSTGRES: &[Entry] = &[
@@ -63,20 +55,10 @@ pub(crate) const POSTGRES: &[Entry] = &[
         "write the statements themselves, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
     ),
     (&["COPY"], "it reads a file of the server", "load rows from a client"),
-    (
-        &["CREATE DATABASE", "DROP DATABASE", "ALTER DATABASE"],
-        "a database is a matter of the server, not of a change",
-        BY_HAND,
-    ),
-    (&["ALTER SYSTEM"], "settings are a matter of the server, not of a change", BY_HAND),
-    (
-        &["CREATE ROLE", "CREATE USER", "ALTER ROLE", "DROP ROLE"],
-        "roles are a matter of the server, not of a change",
-        BY_HAND,
-    ),
-    (&["CREATE TABLESPACE"], "a tablespace is a matter of the server, not of a change", BY_HAND),
+    (&["CREATE DATABASE", "DROP DATABASE", "ALTER DATABASE", "CREATE TABLESPACE"], OF_SERVER, BY_HAND),
+    (&["CREATE ROLE", "CREATE USER", "ALTER ROLE", "DROP ROLE", "REASSIGN OWNED"], OF_SERVER, BY_HAND),
+    (&["ALTER SYSTEM", "DROP EVENT TRIGGER"], OF_SERVER, BY_HAND),
     (&["CREATE EVENT TRIGGER"], "it would run within every later step, and could stop it", BY_HAND_WHEN_IDLE),
-    (&["DROP EVENT TRIGGER"], "what fires at schema changes is a matter of the server, not of a change", BY_HAND),
     (
         &["CREATE SUBSCRIPTION", "CREATE SERVER"],
         "it says where another server is, and each node would have its own",
@@ -113,7 +95,6 @@ pub(crate) const POSTGRES: &[Entry] = &[
         "drop it and create it again, or accept the statement with `-- lockstep: opaque` and `-- lockstep: revert ...`",
     ),
     (&["DROP OWNED"], "it drops objects without naming them", "drop each by its name"),
-    (&["REASSIGN OWNED"], "owners are a matter of the server, not of a change", BY_HAND),
     (
         &["BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT", "START TRANSACTION"],
         "a step is a transaction already",
@@ -141,14 +122,12 @@ pub(crate) const MYSQL: &[Entry] = &[
         "what is run is known only when it runs",
         "write the statement itself",
     ),
-    (&["GRANT", "REVOKE"], "rights are a matter of the server, not of a change", BY_HAND),
+    (&["GRANT", "REVOKE", "INSTALL", "KILL"], OF_SERVER, BY_HAND),
     (
         &["SET"],
         "it is a matter of the session or the server, and a session does not outlast a step",
         "leave it out",
     ),
-    (&["INSTALL"], "plugins are a matter of the server, not of a change", BY_HAND),
-    (&["KILL"], "it is a matter of the server, not of a change", BY_HAND),
     (&["BEGIN", "COMMIT", "ROLLBACK"], "a step commits what it does", "leave it out"),
 ];
 

@@ -8,7 +8,7 @@ use crate::rules::mysql::schema;
 use crate::rules::mysql::text::same;
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::tokens::{Reader, plain_words};
+use crate::tokens::Reader;
 
 /// The dialect.
 #[derive(Clone)]
@@ -35,10 +35,6 @@ impl Dialect for Mysql {
         let unique = schema::keys(table).filter(|key| key.is_unique() && key.is_of_whole_columns());
         let filled = || unique.map(|key| key.columns()).find(|key| schema::are_not_null(table, key));
         schema::primary_key(table).map(<[String]>::to_vec).or_else(filled)
-    }
-
-    fn no_batch_key(table: &String) -> Refused {
-        refusal!(NoUniqueKey(table))
     }
 }
 

@@ -48,7 +48,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 fn of_first_words(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
     let mut reader = whole;
     match text::keyword(&mut reader).unwrap_or_default().as_str() {
-        "create" if reader.word("temporary") => Err(Refused::SessionTable),
+        "create" if reader.word("temporary") => Err(refusal!(Temporary("table"))),
         "create" if reader.word("table") => create_table::plan(rule, reader),
         "create" if reader.word("or replace table") => Err(Refused::ReplaceTable),
         "create" => alter_table::create_index(rule, reader).unwrap_or_else(|| object::create(rule, reader)),

@@ -8,7 +8,7 @@ use crate::rules::postgres::syntax;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::tokens::{Reader, plain_words};
+use crate::tokens::Reader;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =
@@ -59,10 +59,6 @@ impl Dialect for Postgres {
         let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
         let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(nullable));
         of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
-    }
-
-    fn no_batch_key(table: &Name) -> Refused {
-        refusal!(NoUniqueConstraint(table))
     }
 }
 

@@ -203,7 +203,7 @@ fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
         // In one transaction: only rows that go are locked.
         let step = found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.sql()));
         let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
-        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksDeletedRows(because))));
+        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksAllRows(because))));
     }
     let others: Vec<String> = delete.using.iter().flatten().map(ToString::to_string).collect();
     let condition = delete.selection.as_ref().map(ToString::to_string);

@@ -161,7 +161,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let there = found.column(name)?;
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(refusal!(DefaultClauseOnComputed(shown)));
+        return Err(refusal!(DefaultOnComputed(shown)));
     }
     apply_clause::set_default(rule.target.engine, rule.table_mut(found), name, value);
     let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];

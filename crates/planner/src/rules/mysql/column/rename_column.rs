@@ -127,7 +127,7 @@ impl<'a> Both<'a> {
         let is_used = |column: &&String| mentions(&self.using, column) || mentions(&self.back, column);
         for key in schema::foreign_keys(&found.table).filter(ForeignKey::updates_rows) {
             if let Some(column) = key.columns.iter().find(is_used) {
-                return Err(refusal!(DirectiveUsesCascade(key.name, found.shown(column))));
+                return Err(refusal!(ShadowOfCascade(key.name, found.shown(column))));
             }
         }
         // What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.

@@ -62,12 +62,12 @@ impl Keys {
     pub(crate) fn of(found: &Found, column: &str, other: &str) -> Result<Self, Refused> {
         let mut indexes = Vec::new();
         for (name, index) in &found.table.indexes {
-            let key = Key::of(index).ok_or_else(|| refusal!(UnreadableIndex(name)))?;
+            let key = Key::of(index).ok_or_else(|| refusal!(UnreadableDefinition(format!("index {}", name))))?;
             match includes(&key.columns(), column) {
                 true if key.blocks() => return Err(refusal!(IndexRebuildBlocks(name, found))),
                 true => indexes.push(key.with_column(column, other)),
                 false if key.has_expression() && mentions(&index.definition, column) => {
-                    return Err(refusal!(UnreadableIndex(name)));
+                    return Err(refusal!(UnreadableDefinition(format!("index {}", name))));
                 }
                 false => {}
             }

@@ -57,7 +57,7 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let revert = match &old {
         Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
-        Some(_) if !made.or_replace => return Err(refusal!(ExistsWithoutReplace(kind, name))),
+        Some(_) if !made.or_replace => return Err(refusal!(NeedsReplace(kind, name))),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
         None if made.or_replace && !rule.catalog.is_complete => {
             rule.statement.revert_or(refusal!(UnknownPrevious(kind, name)))?
@@ -158,7 +158,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, old: Option<Str
     anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped.why("No client is left that needs it.")])
         .drop_object(kind, name, None)
         .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner(kind, name))))
-        .with_hazards(is_lost.then_some(Hazard::DefinitionLost))
+        .with_hazards(is_lost.then_some(Hazard::ObjectLost))
 }
 
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, table: Option<String>) -> Planned {

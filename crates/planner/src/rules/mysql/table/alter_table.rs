@@ -54,7 +54,7 @@ fn of_clauses(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned 
 fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planned {
     clauses.retain(|clause| *clause != Clause::Hint);
     if clauses.is_empty() {
-        return Ok(nothing(name, Hazard::NoClauses));
+        return Ok(nothing(name, Hazard::ChangesNothing));
     }
     if rule.catalog.table(name) == Known::Unknown && clauses.iter().all(needs_no_facts) {
         return on_unknown(rule, name, clauses);

@@ -66,7 +66,7 @@ fn add(found: &Found, column: &Column) -> String {
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refused> {
     let shown = found.shown(&known.name);
     if found.primary_key_over(&known.name).is_some() && known.default.is_none() && known.options.is_empty() {
-        return Err(refusal!(DropKeyColumn(shown)));
+        return Err(refusal!(InPrimaryKey(shown)));
     }
     if let Some(key) = foreign_key::pointing_at_column(rule.catalog, &found.name, &known.name).first() {
         return Err(refusal!(DropReferenced(key.name, key.of, shown)));

@@ -94,7 +94,7 @@ pub(crate) fn refuse_relying(
 ) -> Result<(), Refused> {
     let list = joined(columns, ", ", |column| as_printed(column));
     let keys = pointing_at(rule.catalog, &found.name, |of_key| of_key == list);
-    keys.first().map_or(Ok(()), |key| Err(refusal!(KeyReferenced(key.name, key.of, what))))
+    keys.first().map_or(Ok(()), |key| Err(refusal!(DropReferenced(key.name, key.of, what))))
 }
 
 /// Those that point at the column.

@@ -39,7 +39,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
         return Ok(match known.filter(|known| !known.valid) {
             Some(known) => rebuilt(rule, found, &index, known),
-            None => nothing(found, hazard!(Present("index", index))),
+            None => nothing(found, hazard!(Exists("index", index))),
         });
     }
     let written = build::named(create, &index, &found.name);

@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         // What was there before is not known.
         _ if replaces => return Err(Unreadable),
         _ if is_known && new.is_optional => {
-            return Ok(nothing_at_all(hazard!(Present(new.keywords.to_lowercase(), new.key()))));
+            return Ok(nothing_at_all(hazard!(Exists(new.keywords.to_lowercase(), new.key()))));
         }
         _ if is_known => return Err(refusal!(ObjectExists(new.keywords.to_lowercase(), new.key()))),
         "FOREIGN TABLE" => return Ok(foreign_table(rule, new, words)),

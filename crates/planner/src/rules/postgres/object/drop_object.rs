@@ -60,7 +60,7 @@ fn foreign_table(rule: &mut Rule<'_>, old: &Object) -> Drafts {
     if rule.catalog.is_created_here(&key) {
         return on(&key, vec![drop(Phase::Expand, None).why("The table is new: nobody uses it.").drops(&key)]);
     }
-    let lost = reverts.is_none().then_some(Hazard::ForeignTableLost);
+    let lost = reverts.is_none().then_some(Hazard::ObjectLost);
     let step =
         drop(Phase::Contract, reverts).why("No client is left that needs it. The rows stay on the other server.");
     on(&key, vec![removal::do_without(&key), step]).with_hazards(lost)

@@ -12,7 +12,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (if_not_exists, name) = (words.word("IF NOT EXISTS"), words.full_name()?);
     let mut drafts = on(&name, Vec::new());
     match rule.catalog.table(&name.key()) {
-        Known::Table(_) if if_not_exists => return Ok(nothing(&name, hazard!(Present("table", name)))),
+        Known::Table(_) if if_not_exists => return Ok(nothing(&name, hazard!(Exists("table", name)))),
         Known::Table(_) => return Err(refusal!(TableExists(name))),
         Known::Unknown if if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
         Known::Absent | Known::Unknown => {}
