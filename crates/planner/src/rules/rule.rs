@@ -104,7 +104,7 @@ impl<D: Dialect> Found<D> {
 
     pub(crate) fn column(&self, column: &str) -> Result<&Column, Refused> {
         let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
-        known.ok_or_else(|| D::no_column(&self.name, column))
+        known.ok_or_else(|| refusal!(NoColumn(self, column)))
     }
 
     /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.
@@ -166,7 +166,12 @@ impl<D: Dialect> Found<D> {
 
 /// Drafts that touch one table.
 pub(crate) fn on(table: impl Display, steps: Vec<Draft>) -> Drafts {
-    Drafts { steps, ..Drafts::default() }.touching([table])
+    on_all([table], steps)
+}
+
+/// Drafts that touch several.
+pub(crate) fn on_all(tables: impl IntoIterator<Item: Display>, steps: Vec<Draft>) -> Drafts {
+    Drafts { steps, ..Drafts::default() }.touching(tables)
 }
 
 /// Drafts that may touch any table: no statement overtakes them.

@@ -2,8 +2,8 @@
 
 use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
-use crate::rules::reader::{Lexeme, Reader, items};
 use crate::rules::rule::{Found, Rule};
+use crate::tokens::{Reader, Token};
 
 /// Rows that a literal INSERT may have without a hazard.
 const LITERAL_ROWS_MAX: usize = 1_000;
@@ -12,10 +12,10 @@ const LITERAL_ROWS_MAX: usize = 1_000;
 pub(crate) type Rows = Vec<Vec<Option<String>>>;
 
 /// Reads what follows VALUES; `None` if there is more than rows.
-pub(crate) fn rows<T: Lexeme>(mut reader: Reader<'_, T>, literal: fn(&[T]) -> Option<String>) -> Option<Rows> {
+pub(crate) fn values(mut reader: Reader<'_>, literal: fn(&[Token]) -> Option<String>) -> Option<Rows> {
     let mut rows = Vec::new();
     while rows.is_empty() || reader.symbol(",") {
-        rows.push(items(reader.bracketed()?).into_iter().map(literal).collect());
+        rows.push(reader.group()?.items().into_iter().map(|item| literal(item.rest)).collect());
     }
     reader.is_empty().then_some(rows)
 }
