@@ -3,6 +3,7 @@
 //! A batch that copies rows into another table never waits for a lock. It holds that table's AUTO-INC lock, which the triggers of clients
 //! need: if it waited for a client's row meanwhile, the server would roll the client back to end the deadlock.
 
+use super::analyze;
 use super::connect::meaning;
 use super::execute::ClaimRow;
 use super::key::{KeyColumn, beyond, up_to};
@@ -47,19 +48,26 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
         }
         error
     })?;
+    if reached.rows_written > 0 {
+        analyze::table(run, copy_of(backfill).unwrap_or(&backfill.table)).await;
+    }
     let duration_ms = milliseconds(started.elapsed());
     let own = Measurement { duration_ms, ..run.measurement(reached.rows_written, reached.batches) };
     Ok(batches::sum(own, &helped))
 }
 
+/// The table that it copies rows into, as SQL.
+fn copy_of(backfill: &Backfill) -> Option<&str> {
+    let RowWrite::Insert { select, .. } = &backfill.write else { return None };
+    tokens(select).windows(2).find(|pair| pair[0].is_word("into")).map(|pair| pair[1].text())
+}
+
 /// True when each batch takes the AUTO-INC lock of the table that it copies into, so that a second one at the same time would fail.
 async fn copies_alone(run: &mut Run<'_>, backfill: &Backfill) -> Result<bool, Error> {
-    let RowWrite::Insert { select, .. } = &backfill.write else { return Ok(false) };
-    let tokens = tokens(select);
-    let Some([_, table]) = tokens.windows(2).find(|pair| pair[0].is_word("into")) else { return Ok(false) };
+    let Some(table) = copy_of(backfill) else { return Ok(false) };
     let sql = format!(
         "SELECT 1 FROM information_schema.COLUMNS WHERE {} AND EXTRA LIKE '%auto_increment%' AND @@innodb_autoinc_lock_mode < 2",
-        is_table(table.text())
+        is_table(table)
     );
     Ok(run.first_row(&sql).await?.is_some())
 }
@@ -246,13 +254,13 @@ fn unusable(run: &Run<'_>, reason: String) -> Error {
 }
 
 /// A condition on `TABLE_SCHEMA` and `TABLE_NAME`.
-fn is_table(table: &str) -> String {
+pub(super) fn is_table(table: &str) -> String {
     let tokens = tokens(table);
     let names: Vec<String> = tokens
         .iter()
         .filter_map(|token| match token {
             Token::Word(name) => Some((*name).to_owned()),
-            Token::Name(name) => Some(name[1..].strip_suffix('`').unwrap_or(&name[1..]).replace("``", "`")),
+            Token::Name(name) => Some(lockstep_sql::unquoted(name)),
             _ => None,
         })
         .collect();

@@ -14,6 +14,7 @@
 //! Deliberately absent: proxies that share connections between sessions, or split reads from writes (they break named locks; see
 //! [`proxy`]), other databases of the same server.
 
+mod analyze;
 mod backfill;
 mod blueprint;
 mod claim;

@@ -1,5 +1,6 @@
 //! What PostgreSQL does for the batches of a backfill.
 
+use super::analyze;
 use super::connect::meaning;
 use super::execute::ClaimRow;
 use super::ledger;
@@ -55,23 +56,11 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
         if backfill.key == [pages::KEY] { pages::run(run, backfill).await } else { by_key(run, backfill).await };
     let Some((reached, helped)) = done? else { return Ok(run.measurement(0, 0)) };
     if reached.rows_written > 0 {
-        count_values(run, backfill).await;
+        analyze::table(run, &backfill.table).await;
     }
     let duration_ms = milliseconds(started.elapsed());
     let own = Measurement { duration_ms, ..run.measurement(reached.rows_written, reached.batches) };
     Ok(batches::sum(own, &helped))
-}
-
-/// Clients are about to use the new values, and the server plans their queries by what it knows of them. Autovacuum comes later. It is no
-/// part of the step: a role that may not do it, or a lock that is not to be had, holds nobody up.
-async fn count_values(run: &Run<'_>, backfill: &Backfill) {
-    let sql = format!("ANALYZE {}", backfill.table);
-    let done = run.alone(async {
-        run.client.batch_execute(&sql).await.map_err(|error| meaning(&run.server.place, &sql, &error))
-    });
-    if let Err(error) = done.await {
-        tracing::info!(database = run.server.place, %error, "statistics of the filled table wait for autovacuum");
-    }
 }
 
 /// `None` when it was done before.

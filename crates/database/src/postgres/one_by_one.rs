@@ -3,6 +3,7 @@
 //! Whatever can run in a transaction does, together with the note that it is done. What remains is recognised as done by what the
 //! server says ([`super::doubt`]), or harmless when it is done twice.
 
+use super::analyze;
 use super::commits;
 use super::connect::meaning;
 use super::doubt::{self, ConcurrentIndex};
@@ -37,6 +38,9 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         if refuses_transactions(statement) {
             run_one(run, statement, in_doubt).await?;
             run.write(&Confirm { state: State::Claimed, reached }).await?;
+            if let Some(index) = doubt::concurrent_index(statement) {
+                analyze::index(run, &index).await;
+            }
         } else {
             run.write(&OneStatement { sql: statement, reached, in_doubt }).await?;
         }

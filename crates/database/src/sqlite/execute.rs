@@ -1,5 +1,6 @@
 //! Executing and reverting.
 
+use super::analyze::Unanalysed;
 use super::ledger;
 use super::session::{Here, Session};
 use super::{Sqlite, backfill, preflight};
@@ -126,6 +127,8 @@ fn run_all(
     cancel: &CancellationToken,
     undoes_unfinished_work: bool,
 ) -> Result<u64, Error> {
+    let is_long = statements.iter().any(|statement| drops_a_table(statement) || builds_an_index(statement));
+    let unanalysed = is_long.then(|| Unanalysed::find(here)).flatten();
     let mut rows = 0;
     for statement in statements {
         if cancel.is_cancelled() {
@@ -141,6 +144,9 @@ fn run_all(
     }
     if statements.iter().any(|statement| drops_a_table(statement)) {
         check_foreign_keys(here)?;
+    }
+    if let Some(unanalysed) = unanalysed {
+        unanalysed.analyze_new(here)?;
     }
     Ok(rows)
 }
@@ -176,6 +182,11 @@ pub(super) fn run_one(here: &Here<'_>, statement: &str) -> Result<u64, Error> {
 
 fn drops_a_table(statement: &str) -> bool {
     statement::begins(&statement::tokens(Engine::Sqlite, statement), &["drop", "table"])
+}
+
+fn builds_an_index(statement: &str) -> bool {
+    let tokens = statement::tokens(Engine::Sqlite, statement);
+    statement::begins(&tokens, &["create", "index"]) || statement::begins(&tokens, &["create", "unique", "index"])
 }
 
 /// Foreign keys are off while a table is rebuilt, so what they promise is checked before the commit.

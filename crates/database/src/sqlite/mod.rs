@@ -5,6 +5,7 @@
 //! applications in other processes go on.
 
 pub(crate) mod abandoned;
+mod analyze;
 mod backfill;
 mod claim;
 pub(crate) mod connect;

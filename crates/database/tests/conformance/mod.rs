@@ -8,6 +8,7 @@ pub(crate) mod hold;
 pub(crate) mod locks;
 pub(crate) mod plain_connections;
 pub(crate) mod schema;
+pub(crate) mod statistics;
 
 use lockstep_core::progress::Progress;
 use lockstep_core::step::Action;
@@ -254,6 +255,7 @@ macro_rules! conformance {
             schema::every_kind_of_change_shows
             schema::lockstep_itself_does_not_show
             schema::sizes_are_told_without_counting
+            statistics::new_values_have_statistics_when_their_step_is_done
             plain_connections::values_go_in_and_come_out
             plain_connections::a_failed_transaction_takes_nothing_with_it
             plain_connections::statements_survive_changes_of_the_schema
