@@ -82,6 +82,11 @@ pub(crate) fn quote(identifier: &str) -> String {
     lockstep_sql::quote(Engine::Postgres, identifier)
 }
 
+/// A text as a literal of PostgreSQL and SQLite.
+pub(crate) fn literal(text: &str) -> String {
+    lockstep_sql::literal(Engine::Postgres, text)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

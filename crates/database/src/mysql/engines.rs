@@ -82,7 +82,7 @@ fn written_or_called(tokens: &[Token<'_>]) -> Vec<String> {
 fn name_of(token: Token<'_>) -> Option<String> {
     match token {
         Token::Word(word) => Some(word.to_lowercase()),
-        Token::Name(name) => Some(name.trim_matches('`').replace("``", "`").to_lowercase()),
+        Token::Name(name) => Some(lockstep_sql::unquoted(name).to_lowercase()),
         Token::Literal(_) | Token::Symbol(_) => None,
     }
 }

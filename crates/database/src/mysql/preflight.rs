@@ -175,7 +175,7 @@ const METADATA_LOCK_INFO: ListOfHolders = (
 fn names(targets: &[String]) -> String {
     let bare = |target: &String| {
         let name = match tokens(target).last() {
-            Some(Token::Name(name)) => name.trim_matches('`').replace("``", "`"),
+            Some(Token::Name(name)) => lockstep_sql::unquoted(name),
             Some(token) => token.text().to_owned(),
             None => String::new(),
         };

@@ -144,7 +144,7 @@ impl Granted {
                 granted.database.extend(rights());
                 continue;
             }
-            let pattern = scope.trim_matches('`').replace("``", "`");
+            let pattern = lockstep_sql::unquoted(scope);
             if fits(&pattern, database) {
                 granted.database.extend(rights());
             }

@@ -6,7 +6,7 @@ use super::{introspect, tls};
 use crate::blueprint::{Access, Blueprint, Object};
 use crate::error::Error;
 use crate::local_postgres;
-use crate::statement::quote;
+use crate::statement::{literal, quote};
 use crate::tls::Roots;
 use std::process::{Command, Stdio};
 use tokio_postgres::config::Host;
@@ -116,11 +116,6 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         },
         objects: objects(&dump(server, release).await?),
     })
-}
-
-/// A text as a literal, under `standard_conforming_strings`.
-fn literal(text: &str) -> String {
-    format!("'{}'", text.replace('\'', "''"))
 }
 
 /// What `pg_dump` says.

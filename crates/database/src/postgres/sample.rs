@@ -105,10 +105,10 @@ impl Pipe<'_> {
             );
             let row = self.to.query_one(&missing, &[]).await.map_err(failed)?;
             let Some(missing) = row.get::<_, Option<String>>(0) else { continue };
-            let missing = missing.replace('\'', "''");
+            let missing = crate::statement::literal(&missing);
             let keys = keys.replace("other.", "one.");
             let query = format!(
-                "FROM {other} AS one WHERE ({keys}) IN (SELECT {values} FROM json_array_elements('{missing}') AS key)"
+                "FROM {other} AS one WHERE ({keys}) IN (SELECT {values} FROM json_array_elements({missing}) AS key)"
             );
             let rows = self.send(&other, &query).await?;
             any |= rows > 0;

@@ -1,6 +1,6 @@
 //! One text for all ways to write the same SQL, and what only a table's text tells of it.
 
-use crate::statement::{Token, tokens};
+use crate::statement::{Token, literal, quote, tokens};
 use lockstep_core::Engine;
 use std::collections::BTreeMap;
 
@@ -36,10 +36,6 @@ fn texts(tokens: &mut [Token], columns: &[String]) {
     }
 }
 
-fn literal(text: &str) -> String {
-    format!("'{}'", text.replace('\'', "''"))
-}
-
 fn text(tokens: &[Token]) -> String {
     tokens.iter().map(word).collect::<Vec<_>>().join(" ")
 }
@@ -49,10 +45,10 @@ fn word(token: &Token) -> String {
         Token::Word(word) => word.to_ascii_lowercase(),
         Token::Quoted(name) if is_plain(name) => name.to_ascii_lowercase(),
         Token::Quoted(name) if name.chars().all(|c| c.is_alphanumeric() || c == '_') => {
-            format!("\"{}\"", name.to_ascii_lowercase())
+            quote(&name.to_ascii_lowercase())
         }
         // It may be a text.
-        Token::Quoted(name) => format!("\"{}\"", name.replace('"', "\"\"")),
+        Token::Quoted(name) => quote(name),
         Token::Literal(literal) => literal.clone(),
         Token::Symbol(symbol) => symbol.to_string(),
     }

@@ -4,6 +4,7 @@ use super::introspect;
 use super::session::Here;
 use crate::error::Error;
 use crate::sizes::Sizes;
+use crate::statement::quote;
 use crate::volume::Volume;
 use lockstep_core::schema::Size;
 use std::collections::BTreeMap;
@@ -48,13 +49,13 @@ fn analysed(here: &Here<'_>) -> Result<BTreeMap<String, u64>, Error> {
 }
 
 fn is_empty(here: &Here<'_>, table: &str) -> Result<bool, Error> {
-    let sql = format!("SELECT 1 FROM main.{} LIMIT 1", quoted(table));
+    let sql = format!("SELECT 1 FROM main.{} LIMIT 1", quote(table));
     Ok(introspect::list(here, &sql, (), |_| Ok(()))?.is_empty())
 }
 
 /// What the number of rows is at most, as long as nobody chose numbers by hand.
 fn highest_rowid(here: &Here<'_>, table: &str) -> Result<u64, Error> {
-    let sql = format!("SELECT max(_rowid_) FROM main.{}", quoted(table));
+    let sql = format!("SELECT max(_rowid_) FROM main.{}", quote(table));
     let found = introspect::list(here, &sql, (), |row| row.get::<_, Option<i64>>(0))?;
     Ok(at_least_one(found.into_iter().next().flatten()))
 }
@@ -66,8 +67,4 @@ fn at_least_one(number: Option<i64>) -> u64 {
 pub(super) fn volume(here: &Here<'_>) -> Result<Volume, Error> {
     let number = |sql| here.row(sql, |row| row.get::<_, u32>(0)).map(u64::from);
     Ok(Volume { log: 0, disk: number("PRAGMA page_count")? * number("PRAGMA page_size")? })
-}
-
-fn quoted(name: &str) -> String {
-    format!("\"{}\"", name.replace('"', "\"\""))
 }
