@@ -5,7 +5,7 @@ use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_database::local_mysql::chosen;
 use lockstep_database::local_server::{LocalServer, Settings};
-use lockstep_database::plain;
+use lockstep_database::{Owner, plain};
 use lockstep_planner::{Plan, Target};
 use lockstep_rehearsal::{Impossible, Options, rehearse};
 use lockstep_tests::golden::{Golden, Ground, REHEARSAL, Stand, rehearse_all};
@@ -204,7 +204,7 @@ async fn a_rehearsal_leaves_no_template_and_no_password_on_the_shadow_server() {
     assert!(log.contains("CREATE SERVER billing") && !log.contains("open sesame"), "{log}");
 }
 
-/// Copies are made on a configured server, and removed; a server with anybody else's tables is refused, and keeps them.
+/// Copies are made on a configured server, and removed; a server with anybody else's tables or databases is refused, and keeps them.
 async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
     let ground = tokio::task::spawn_blocking(move || Ground::start(Target { engine, version: 0 })).await.unwrap();
     let golden = Golden::of("change", "CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);");
@@ -235,6 +235,30 @@ async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
     let refused = rehearse().await.unwrap_err().to_string();
     assert!(refused.contains("theirs") && refused.contains("orders"), "{refused}");
     theirs.batch("DROP TABLE orders").await.unwrap();
+
+    // A node whose agent has not started yet.
+    let refused = rehearse().await.unwrap_err().to_string();
+    assert!(refused.contains("it holds the database theirs"), "{refused}");
+    // Named in the data source name, it is the one that the server came with.
+    let own = shadow.dsn("theirs");
+    let rehearse = || lockstep_rehearsal::rehearse(stand.database(), &changes, Options { shadow: Some(&own), ..options });
+    assert_eq!(rehearse().await.unwrap().findings, []);
+    wait::until("the copies are gone", || copies(false)).await;
+
+    // A node without tables, however much its database looks like something else.
+    let node = lockstep_database::connect(engine, &own).unwrap();
+    let owner = Owner { cluster_id: "shop".to_owned(), node_id: None, node_name: "shard-2".to_owned() };
+    node.claim(&owner).await.unwrap();
+    let disguise = match engine {
+        Engine::Postgres => "ALTER DATABASE theirs IS_TEMPLATE true",
+        _ => "CREATE TABLE lockstep_rehearsal (id int)",
+    };
+    for statement in ["SELECT 1", disguise] {
+        theirs.batch(statement).await.unwrap();
+        let refused = rehearse().await.unwrap_err().to_string();
+        assert!(refused.contains("it holds theirs.lockstep"), "{statement}: {refused}");
+    }
+    node.ledger().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

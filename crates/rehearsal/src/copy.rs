@@ -5,7 +5,7 @@ use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
-use lockstep_database::stage::{Sample, Stage};
+use lockstep_database::stage::{CLUSTER_ID, Sample, Stage};
 use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Volume};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -52,7 +52,7 @@ impl Copy {
         let made = stage.copy(sample).await?;
         let (engine, dsn) = (stage.engine(), made.dsn);
         let database = lockstep_database::connect(engine, &dsn)?;
-        let owner = Owner { cluster_id: "rehearsal".to_owned(), node_id: None, node_name: "rehearsal".to_owned() };
+        let owner = Owner { cluster_id: CLUSTER_ID.to_owned(), node_id: None, node_name: "rehearsal".to_owned() };
         database.claim(&owner).await?;
         let connection = plain::connect_confined(engine, &dsn).await?;
         Ok((Self { database, connection, version: 0, met_syntax_error: false }, made.rows))

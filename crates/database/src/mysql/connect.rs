@@ -112,7 +112,7 @@ impl Server {
     }
 
     /// The database's name.
-    pub(super) fn database(&self) -> &str {
+    pub(crate) fn database(&self) -> &str {
         &self.database
     }
 

@@ -93,7 +93,7 @@ impl Server {
     }
 
     /// The database's name.
-    pub(super) fn database(&self) -> &str {
+    pub(crate) fn database(&self) -> &str {
         self.config.get_dbname().unwrap_or_else(|| self.user())
     }
 

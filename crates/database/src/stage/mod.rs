@@ -20,6 +20,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
+/// The cluster under whose name a copy is claimed. A ledger of any other is a node's.
+pub const CLUSTER_ID: &str = "rehearsal";
+
 /// A directory that may be removed when nobody holds it any more: a server that is just being set up must find it.
 pub type Directory = Arc<dyn AsRef<Path> + Send + Sync>;
 

@@ -1,7 +1,7 @@
 //! A server that is configured for rehearsals. Only what is marked as made for one is removed there, and a server that holds anything else is
 //! refused: it may be somebody's database.
 
-use super::Refusal;
+use super::{CLUSTER_ID, Refusal};
 use crate::dsn::redirected;
 use crate::error::Error;
 use crate::mysql::quote as quote_mysql;
@@ -21,16 +21,22 @@ const WAIT: &str = "60";
 /// What providers of managed servers keep there for themselves.
 const OF_PROVIDERS: &str = "'rdsadmin', 'cloudsqladmin', 'azure_maintenance', 'azure_sys'";
 
-/// Tables of anybody else: in the database that one is connected with on PostgreSQL, on the whole server on MariaDB and MySQL.
+/// Tables of anybody else, in the database that one is connected with.
 const TABLES_OF_POSTGRES: &str = "SELECT current_database() || '.' || pg_class.oid::regclass::text FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
     WHERE relkind IN ('r', 'p', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema'
       AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = pg_class.oid AND deptype = 'e') LIMIT 1";
 
-const TABLES_OF_MYSQL: &str = "SELECT concat(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES
-    WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')
-      AND TABLE_SCHEMA NOT IN (SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'lockstep_rehearsal') LIMIT 1";
+/// The own databases of MariaDB and MySQL.
+const OF_MYSQL: &str = "'mysql', 'sys', 'information_schema', 'performance_schema'";
 
-/// Takes the server for one rehearsal, and removes what an earlier one left there. For as long as the connection lives, others wait.
+/// Empty databases that their installers and providers make.
+const EMPTY_OF_MYSQL: &str = "'test', 'innodb'";
+
+/// Their databases that have the mark of a copy.
+const MARKED: &str = "SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'lockstep_rehearsal'";
+
+/// Takes the server for one rehearsal, and removes what an earlier one left there. For as long as the connection lives, others wait. Nothing is
+/// removed from a server that is refused.
 pub(super) async fn enter(engine: Engine, dsn: &str) -> Result<Connection, Refusal> {
     let is_postgres = engine == Engine::Postgres;
     let lock =
@@ -48,38 +54,84 @@ pub(super) async fn enter(engine: Engine, dsn: &str) -> Result<Connection, Refus
     {
         return refused("another rehearsal has been using it for a minute".to_owned());
     }
-    sweep(engine, &lock).await?;
-    let others = if is_postgres {
-        let mut others = Vec::new();
-        let databases = format!(
-            "SELECT datname::text FROM pg_database WHERE datallowconn AND NOT datistemplate AND datname NOT IN ({OF_PROVIDERS})"
-        );
-        for database in names(&lock, &databases).await? {
-            let connection = plain::connect(engine, &redirected(dsn, &database, None)).await?;
-            others.extend(names(&connection, TABLES_OF_POSTGRES).await?);
-        }
-        others
-    } else {
-        names(&lock, TABLES_OF_MYSQL).await?
-    };
-    match others.first() {
-        None => Ok(lock),
-        Some(table) => refused(format!("it holds {table}; rehearsals need a server that nobody else uses")),
+    match foreign(engine, dsn, &lock).await? {
+        Some(what) => refused(format!("it holds {what}; rehearsals need a server that nobody else uses")),
+        None => sweep(engine, &lock).await.map(|()| lock).map_err(Refusal::from),
     }
+}
+
+/// Something on the server that no rehearsal has made. A node's database has a ledger once its agent has started, and may be empty before.
+async fn foreign(engine: Engine, dsn: &str, lock: &Connection) -> Result<Option<String>, Error> {
+    let (tables, databases) = if engine == Engine::Postgres {
+        let others = format!("FROM pg_database WHERE datname NOT IN ({OF_PROVIDERS}) AND ({}) IS NOT TRUE", is_copy());
+        let mut tables = Vec::new();
+        for database in names(lock, &format!("SELECT datname::text {others} AND datallowconn")).await? {
+            let connection = plain::connect(engine, &redirected(dsn, &database, None)).await?;
+            tables.extend(names(&connection, TABLES_OF_POSTGRES).await?);
+        }
+        let unusual = format!("SELECT datname::text {others} AND datname NOT IN ('postgres', 'template0', 'template1')");
+        (tables, names(lock, &unusual).await?)
+    } else {
+        let tables = format!(
+            "SELECT concat(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES
+             WHERE (TABLE_SCHEMA NOT IN ({OF_MYSQL}) OR TABLE_NAME = 'lockstep_meta') AND TABLE_SCHEMA NOT IN ({MARKED}) LIMIT 1"
+        );
+        let unusual = format!(
+            "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA
+             WHERE SCHEMA_NAME NOT IN ({OF_MYSQL}, {EMPTY_OF_MYSQL}) AND SCHEMA_NAME NOT IN ({MARKED})"
+        );
+        let mut tables = names(lock, &tables).await?;
+        tables.extend(ledger_behind_a_mark(lock).await?);
+        (tables, names(lock, &unusual).await?)
+    };
+    // Containers and providers start a server with one database, which the data source name then names.
+    let own = own_database(engine, dsn);
+    let database = databases.into_iter().find(|database| Some(database) != own.as_ref());
+    Ok(tables.into_iter().next().or(database.map(|database| format!("the database {database}"))))
+}
+
+/// The ledger of a node whose database has the mark of a copy: anybody can create a table of that name.
+async fn ledger_behind_a_mark(lock: &Connection) -> Result<Option<String>, Error> {
+    let with_ledger = format!(
+        "SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'lockstep_meta' AND TABLE_SCHEMA IN ({MARKED})"
+    );
+    for database in names(lock, &with_ledger).await? {
+        let of_node =
+            format!("SELECT 'yes' FROM {}.lockstep_meta WHERE cluster_id <> '{CLUSTER_ID}'", quote_mysql(&database));
+        if !names(lock, &of_node).await?.is_empty() {
+            return Ok(Some(format!("{database}.lockstep_meta")));
+        }
+    }
+    Ok(None)
+}
+
+/// The database that a data source name names.
+fn own_database(engine: Engine, dsn: &str) -> Option<String> {
+    match engine {
+        Engine::Postgres => crate::postgres::Server::new(dsn, "").ok().map(|server| server.database().to_owned()),
+        _ => crate::mysql::Server::new(engine, dsn).ok().map(|server| server.database().to_owned()),
+    }
+}
+
+/// A condition on a role of PostgreSQL.
+fn is_marked(role: &str) -> String {
+    format!("shobj_description({role}, 'pg_authid') = '{MARK}'")
+}
+
+/// A condition on `pg_database`.
+fn is_copy() -> String {
+    format!("datname ~ '^{COPIES}' AND {}", is_marked("datdba"))
 }
 
 /// Removes what was made for rehearsals.
 pub(super) async fn sweep(engine: Engine, lock: &Connection) -> Result<(), Error> {
     if engine != Engine::Postgres {
-        let marked = "SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'lockstep_rehearsal'";
-        for database in names(lock, marked).await? {
+        for database in names(lock, MARKED).await? {
             lock.batch(&format!("DROP DATABASE {}", quote_mysql(&database))).await?;
         }
         return Ok(());
     }
-    let is_marked = |role: &str| format!("shobj_description({role}, 'pg_authid') = '{MARK}'");
-    let copies =
-        format!("SELECT datname::text FROM pg_database WHERE datname ~ '^{COPIES}' AND {}", is_marked("datdba"));
+    let copies = format!("SELECT datname::text FROM pg_database WHERE {}", is_copy());
     for database in names(lock, &copies).await? {
         // A rehearsed step may have made it one, and a template cannot be dropped.
         lock.batch(&format!("ALTER DATABASE {} IS_TEMPLATE false", quote(&database))).await?;
