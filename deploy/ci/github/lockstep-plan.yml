@@ -33,9 +33,20 @@ jobs:
             [ "$code" = 8 ] || exit "$code"
             echo "::warning::The schema plan needs a decision: read its comment."
           }
+      # A rehearsal runs SQL, so it needs an operator's token: only ever that of a staging cluster. Skipped without one.
+      - name: Rehearse
+        env:
+          LOCKSTEP_ENDPOINTS: ${{ vars.LOCKSTEP_STAGING_ENDPOINTS }}
+          LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_STAGING_TOKEN }}
+        # Only a migration that fails there (1) fails the check. If staging is down or busy, the comment says so.
+        run: |
+          [ -n "$LOCKSTEP_ENDPOINTS" ] || exit 0
+          lockstep change plan migrations/ --rehearse --format markdown --timeout 3m > "$RUNNER_TEMP/staging.md" || [ "$?" != 1 ]
       - name: Comment
         if: ${{ !cancelled() }}
         env:
           COMMENT_TOKEN: ${{ github.token }}
           NUMBER: ${{ github.event.pull_request.number }}
-        run: sh ci/lockstep-comment.sh github "$NUMBER" "$RUNNER_TEMP/plan.md"
+        run: |
+          sh ci/lockstep-comment.sh github "$NUMBER" "$RUNNER_TEMP/plan.md"
+          [ ! -s "$RUNNER_TEMP/staging.md" ] || sh ci/lockstep-comment.sh github "$NUMBER" "$RUNNER_TEMP/staging.md" staging

@@ -17,6 +17,14 @@ lockstep-plan:
     - code=0
     - lockstep change plan migrations/ --until-usable --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
     - sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" plan.md
+    # A rehearsal runs SQL, so it needs an operator's token: only ever that of a staging cluster. Skipped without one.
+    # Only a migration that fails there (1) fails the job. If staging is down or busy, the comment says so.
+    - |
+      if [ -n "$LOCKSTEP_STAGING_ENDPOINTS" ]; then
+        LOCKSTEP_ENDPOINTS=$LOCKSTEP_STAGING_ENDPOINTS LOCKSTEP_TOKEN=$LOCKSTEP_STAGING_TOKEN \
+          lockstep change plan migrations/ --rehearse --format markdown --timeout 3m > staging.md || [ "$?" != 1 ] || code=1
+        [ ! -s staging.md ] || sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" staging.md staging
+      fi
     - exit "$code"
   # A plan that needs a decision is a warning. Remove this, and it fails the pipeline.
   allow_failure:

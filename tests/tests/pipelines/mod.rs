@@ -20,6 +20,38 @@ async fn gitlab_plans_deploys_and_stays_red_until_a_rename_has_settled() {
     story(Platform::GitLab).await;
 }
 
+/// One cluster plays both parts.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_is_rehearsed_where_there_is_a_staging_cluster() {
+    let mut cluster = Cluster::start(Engine::Sqlite, 1).await;
+    let (client, endpoint) = (cluster.client().await, cluster.agent(&node(1)).client_address.to_string());
+    let settings = [
+        ("LOCKSTEP_ENDPOINTS", endpoint.clone()),
+        ("LOCKSTEP_VIEWER_TOKEN", client.create_token("review", Role::Viewer, None).await.unwrap()),
+        ("LOCKSTEP_STAGING_ENDPOINTS", endpoint),
+        ("LOCKSTEP_STAGING_TOKEN", client.create_token("rehearse", Role::Operator, None).await.unwrap()),
+    ];
+    let works = "ALTER TABLE users ADD COLUMN email text;";
+    let fails = "-- lockstep: opaque\n-- lockstep: revert SELECT 1\nALTER TABLE nobody ADD COLUMN email text;";
+    for platform in [Platform::GitHub, Platform::GitLab] {
+        let mut runner = Runner::new(platform, settings.clone().into());
+        for (sql, has_token, outcome, text) in [
+            (works, true, Outcome::Passed, "every step works"),
+            (fails, true, Outcome::Failed(1), "no such table"),
+            (works, false, Outcome::Passed, "token"),
+        ] {
+            if !has_token {
+                runner.settings.remove("LOCKSTEP_STAGING_TOKEN");
+            }
+            runner.write(MIGRATION, sql);
+            assert_eq!(runner.run("plan").await, outcome, "{platform:?}: {sql}");
+            let comments = runner.forge.comments();
+            assert!(matches!(&comments[..], [_, staging] if staging.contains(text)), "{sql}: {comments:#?}");
+        }
+    }
+    cluster.finish().await;
+}
+
 #[tokio::test]
 async fn each_key_has_a_comment_of_its_own() {
     let runner = Runner::new(Platform::GitHub, [].into());

@@ -121,7 +121,11 @@ impl Runner {
                 _ if !value.starts_with('$') => value,
                 "github.token" => TOKEN,
                 "github.event.pull_request.number" => "7",
-                setting => &self.settings[setting.trim_start_matches("secrets.").trim_start_matches("vars.")],
+                // What a project has not set is empty.
+                setting => {
+                    let setting = setting.trim_start_matches("secrets.").trim_start_matches("vars.");
+                    self.settings.get(setting).map_or("", String::as_str)
+                }
             };
             (name.clone(), value.to_owned())
         };
