@@ -122,6 +122,7 @@ stories! {
 
 stories_of_agents! {
     two_pipelines_apply_one_folder in migrations,
+    a_sampled_change_shows_predicted_beside_observed in migrations,
     a_folder_is_planned_again_when_a_colleague_comes_between in migrations,
     client_paused_past_its_lease_stops in client,
     client_that_never_acknowledges_blocks_until_evicted in client,

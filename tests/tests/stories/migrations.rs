@@ -11,6 +11,7 @@ use lockstep_tests::agent::{ADMIN_TOKEN, program};
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases};
 use lockstep_tests::traffic::Release;
+use lockstep_tests::wait;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
@@ -288,5 +289,46 @@ pub(crate) async fn migrations_of_another_tool_are_marked_and_not_run(engine: En
     }
     let (exit, told) = cluster.program(&["change", "baseline", path]).await;
     assert_eq!((exit, told.contains("nothing is left to mark")), (Some(0), true), "{told}");
+    file("0003_index.sql", "CREATE INDEX by_id ON users (id);");
+    let (exit, told) = cluster.program(&["change", "baseline", path]).await;
+    assert!(exit == Some(7) && told.contains("has no index by_id"), "{exit:?}: {told}");
+    cluster.finish().await;
+}
+
+/// The figures of a rehearsal travel with the change, and a canary gives the other node its time.
+pub(crate) async fn a_sampled_change_shows_predicted_beside_observed(engine: Engine) {
+    let cluster = Cluster::start(engine, 2).await;
+    let folder = tempfile::tempdir().expect("there is room for temporary files");
+    let file = folder.path().join("0001_email.sql");
+    let sql = "ALTER TABLE users ADD COLUMN email text; UPDATE users SET email = lower(mail);";
+    std::fs::write(&file, sql).expect("the folder is ours");
+    let file = file.to_str().expect("a plain path");
+    let run = async |arguments: &[&str]| {
+        let (exit, told) = cluster.program(arguments).await;
+        assert_eq!(exit, Some(0), "{told}");
+        told
+    };
+    let rehearsed = run(&["change", "plan", file, "--rehearse"]).await;
+    assert!(rehearsed.contains("every step works") && !rehearsed.contains("will take"), "{rehearsed}");
+    let sampled = run(&["change", "plan", file, "--sample", "50"]).await;
+    assert!(sampled.contains("locks  ") && sampled.contains("will take"), "{sampled}");
+
+    run(&["change", "apply", file, "--sample", "50", "--yes"]).await;
+    let shown = run(&["change", "show", "0001_email"]).await;
+    let lines: Vec<&str> = shown.lines().collect();
+    let is_pair =
+        |pair: &[&str]| pair[0].contains("predicted: 2,000 rows") && pair[1].contains("observed: 2,000 rows");
+    assert!(lines.windows(2).any(is_pair), "{shown}");
+
+    let file = folder.path().join("0002_index.sql");
+    std::fs::write(&file, "CREATE INDEX by_email ON users (email);").expect("the folder is ours");
+    let (file, canary) = (file.to_str().expect("a plain path"), node(1));
+    run(&["change", "apply", file, "--canary", &canary, "--canary-soak", "1h", "--yes", "--detach"]).await;
+    wait::until("the other node has an expected time", async || {
+        let shown = run(&["change", "show", "0002_index"]).await;
+        if shown.contains(&format!("{}, expected: ", node(2))) { Ok(()) } else { Err(shown) }
+    })
+    .await;
+    run(&["change", "cancel", "0002_index", "--reason", "seen enough"]).await;
     cluster.finish().await;
 }

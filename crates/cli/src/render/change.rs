@@ -1,12 +1,12 @@
 //! `change show` and `change list`.
 
+use super::cost::cost;
 use super::look::{Look, Tone, cell, finish};
-use super::{at_work, facts, gate, impact, step, text, time};
+use super::{at_work, facts, gate, step, text, time};
 use lockstep_core::Timestamp;
 use lockstep_core::change::{Status, StepRecord, StepStatus};
-use lockstep_core::in_flight::{Measurement, Stage};
+use lockstep_core::in_flight::Stage;
 use lockstep_core::progress::Activity;
-use lockstep_core::step::Prediction;
 use lockstep_proto::view::{Change, ChangeSummary};
 
 /// Characters of a statement that a table has room for; all of it is in `-o json`.
@@ -141,8 +141,9 @@ fn steps(view: &Change, look: Look) -> String {
             (None, None) => record.step.name.clone(),
         };
         let runs = text::cut_lines(&step::forward(&record.step), STATEMENT_CHARS_MAX);
+        let cost = cost(view, index);
         if is_narrow {
-            below.push_str(&details(index + 1, &runs, record, look));
+            below.push_str(&details(index + 1, &runs, &cost, record, look));
         }
         let cells = [
             cell(Tone::Faint, index + 1),
@@ -151,7 +152,7 @@ fn steps(view: &Change, look: Look) -> String {
             cell(Tone::Plain, step::version(record)),
             cell(tone, state),
             cell(Tone::Plain, runs),
-            cell(Tone::Faint, cost(record)),
+            cell(Tone::Faint, if cost.is_empty() { "-" } else { &cost }),
         ];
         table.add_row(cells[..columns].to_vec());
     }
@@ -159,9 +160,8 @@ fn steps(view: &Change, look: Look) -> String {
 }
 
 /// What a step runs and what it cost, as a paragraph below the table.
-fn details(number: usize, runs: &str, record: &StepRecord, look: Look) -> String {
-    let has_cost = !record.measurements.is_empty() || record.step.prediction.is_some();
-    let cost = if has_cost { format!("cost: {}", cost(record)) } else { String::new() };
+fn details(number: usize, runs: &str, cost: &str, record: &StepRecord, look: Look) -> String {
+    let cost = if cost.is_empty() { String::new() } else { format!("cost: {cost}") };
     let lines = runs.lines().chain(cost.lines()).map(|line| text::hanging("   ", line, look.width));
     let title = format!("\n\n{number}. {}", look.paint(Tone::Strong, &record.step.name));
     std::iter::once(title).chain(lines).collect::<Vec<_>>().join("\n")
@@ -179,37 +179,6 @@ fn to_approve(view: &Change, look: Look) -> String {
     });
     let head = look.paint(Tone::Care, "Read before you approve:");
     std::iter::once(head).chain(shown).collect::<Vec<_>>().join("\n")
-}
-
-/// What it took, and below it what had been predicted of one node.
-fn cost(record: &StepRecord) -> String {
-    let Some(Prediction { node, rows, log_bytes, disk_bytes }) = &record.step.prediction else {
-        return measured(record);
-    };
-    let predicted = format!("{node}, predicted: {}", impact::amounts(*rows, *log_bytes, *disk_bytes));
-    let observed = record.measurements.get(node).map(|measured| {
-        let Measurement { rows, log_bytes, disk_bytes, .. } = measured;
-        format!("\n{node}, observed: {}", impact::amounts(*rows, *log_bytes, *disk_bytes))
-    });
-    format!("{}\n{predicted}{}", measured(record), observed.unwrap_or_default())
-}
-
-/// The slowest node, the longest wait for a lock, and all rows together.
-fn measured(record: &StepRecord) -> String {
-    let most = |part: fn(&Measurement) -> u64| record.measurements.values().map(part).max().unwrap_or_default();
-    let Some((slowest, _)) = record.measurements.iter().max_by_key(|(_, measured)| measured.duration_ms) else {
-        return "-".to_owned();
-    };
-    let rows: u64 = record.measurements.values().map(|measured| measured.rows).sum();
-    let mut parts = vec![format!("{} on {slowest}", time::duration(most(|measured| measured.duration_ms)))];
-    match most(|measured| measured.lock_wait_ms) {
-        0 => {}
-        wait => parts.push(format!("lock wait {}", time::duration(wait))),
-    }
-    if rows > 0 {
-        parts.push(format!("{rows} rows"));
-    }
-    parts.join(", ")
 }
 
 /// All changes, one a line.

@@ -3,6 +3,7 @@
 mod answered;
 mod audit;
 mod change;
+mod cost;
 mod gate;
 mod impact;
 mod look;
