@@ -241,7 +241,8 @@ async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
     assert!(refused.contains("it holds the database theirs"), "{refused}");
     // Named in the data source name, it is the one that the server came with.
     let own = shadow.dsn("theirs");
-    let rehearse = || lockstep_rehearsal::rehearse(stand.database(), &changes, Options { shadow: Some(&own), ..options });
+    let rehearse =
+        || lockstep_rehearsal::rehearse(stand.database(), &changes, Options { shadow: Some(&own), ..options });
     assert_eq!(rehearse().await.unwrap().findings, []);
     wait::until("the copies are gone", || copies(false)).await;
 

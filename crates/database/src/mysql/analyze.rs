@@ -14,7 +14,8 @@ pub(super) async fn table(run: &mut Run<'_>, table: &str) {
 
 async fn attempt(run: &mut Run<'_>, table: &str) -> Result<(), Error> {
     let engine = run.server.engine;
-    let sql = format!("SELECT VERSION() FROM information_schema.TABLES WHERE {} AND ENGINE = 'InnoDB'", is_table(table));
+    let sql =
+        format!("SELECT VERSION() FROM information_schema.TABLES WHERE {} AND ENGINE = 'InnoDB'", is_table(table));
     let version: Option<String> = run.first_row(&sql).await?.and_then(|row| row.get(0));
     if !version.is_some_and(|version| is_online(engine, &version)) {
         return Ok(());

@@ -63,13 +63,15 @@ pub(super) async fn enter(engine: Engine, dsn: &str) -> Result<Connection, Refus
 /// Something on the server that no rehearsal has made. A node's database has a ledger once its agent has started, and may be empty before.
 async fn foreign(engine: Engine, dsn: &str, lock: &Connection) -> Result<Option<String>, Error> {
     let (tables, databases) = if engine == Engine::Postgres {
-        let others = format!("FROM pg_database WHERE datname NOT IN ({OF_PROVIDERS}) AND ({}) IS NOT TRUE", is_copy());
+        let others =
+            format!("FROM pg_database WHERE datname NOT IN ({OF_PROVIDERS}) AND ({}) IS NOT TRUE", is_copy());
         let mut tables = Vec::new();
         for database in names(lock, &format!("SELECT datname::text {others} AND datallowconn")).await? {
             let connection = plain::connect(engine, &redirected(dsn, &database, None)).await?;
             tables.extend(names(&connection, TABLES_OF_POSTGRES).await?);
         }
-        let unusual = format!("SELECT datname::text {others} AND datname NOT IN ('postgres', 'template0', 'template1')");
+        let unusual =
+            format!("SELECT datname::text {others} AND datname NOT IN ('postgres', 'template0', 'template1')");
         (tables, names(lock, &unusual).await?)
     } else {
         let tables = format!(
@@ -96,8 +98,10 @@ async fn ledger_behind_a_mark(lock: &Connection) -> Result<Option<String>, Error
         "SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = 'lockstep_meta' AND TABLE_SCHEMA IN ({MARKED})"
     );
     for database in names(lock, &with_ledger).await? {
-        let of_node =
-            format!("SELECT 'yes' FROM {}.lockstep_meta WHERE cluster_id <> '{CLUSTER_ID}'", quote_mysql(&database));
+        let of_node = format!(
+            "SELECT 'yes' FROM {}.lockstep_meta WHERE cluster_id <> '{CLUSTER_ID}'",
+            quote_mysql(&database)
+        );
         if !names(lock, &of_node).await?.is_empty() {
             return Ok(Some(format!("{database}.lockstep_meta")));
         }

@@ -18,7 +18,9 @@ async fn of_an_expression(stand: &Stand) {
     // Too few rows for autovacuum.
     let (plain, database) = (stand.users(20).await, stand.claimed().await);
     let analysed = "SELECT count(DISTINCT tablename) FROM pg_stats WHERE tablename IN ('users', 'by_lower')";
-    for (version, index, expected) in [(1, "by_name ON users (name)", 0), (2, "by_lower ON users (lower(name))", 2)] {
+    for (version, index, expected) in
+        [(1, "by_name ON users (name)", 0), (2, "by_lower ON users (lower(name))", 2)]
+    {
         let statements = vec![format!("CREATE INDEX CONCURRENTLY {index}")];
         let build = forward(version, Action::Statements { statements, transactional: false });
         execute(&database, &build).await.unwrap();
@@ -50,7 +52,8 @@ async fn of_an_index_and_a_copy(stand: &Stand) {
 
     plain.batch("ANALYZE users; CREATE INDEX by_hand ON users (id, name)").await.unwrap();
     let analysed = async || {
-        let sql = "SELECT group_concat(idx || ': ' || stat, ', ' ORDER BY idx) FROM sqlite_stat1 WHERE tbl = 'users'";
+        let sql =
+            "SELECT group_concat(idx || ': ' || stat, ', ' ORDER BY idx) FROM sqlite_stat1 WHERE tbl = 'users'";
         plain.query(sql, &[]).await.unwrap()[0][0].as_text().map(str::to_owned)
     };
     execute(&database, &forward(2, statements(&["CREATE INDEX by_touched ON users (touched)"]))).await.unwrap();

@@ -1,21 +1,28 @@
 //! `lockstep change baseline`: marks what another tool has applied, so that a folder of migrations goes on from there.
 
+mod compare;
+
 use super::{confirm, files, known};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
+use compare::Mismatch;
 use lockstep_core::change::Spec;
+use lockstep_core::drift::Ignored;
+use lockstep_core::footprint::Object;
 use lockstep_core::step::{Action, Phase};
 use lockstep_core::{Engine, Schema};
-use lockstep_planner::Catalog;
+use lockstep_planner::catalog::Known;
 use lockstep_planner::draft::Draft;
-use lockstep_planner::source::{Change, Language};
+use lockstep_planner::source::{Change, File, Language};
+use lockstep_planner::{Catalog, replay_all};
 use lockstep_proto::view;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// What is missing is named up to here.
-const MISSING_SHOWN_MAX: usize = 5;
+/// Mismatches are named up to here.
+const MISMATCHES_SHOWN_MAX: usize = 5;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -25,7 +32,7 @@ pub(crate) struct Arguments {
     /// The last change that is already applied, e.g. 0042_orders [default: all are]
     #[arg(long, value_name = "CHANGE")]
     to: Option<String>,
-    /// Do not check whether the database has the tables and columns that the files create
+    /// Do not compare the database with what the files create and drop
     #[arg(long)]
     no_check: bool,
     /// Mark them without asking
@@ -74,38 +81,45 @@ fn check(changes: &[Change], found: &view::Catalog) -> Result<(), Failure> {
     let target = lockstep_planner::Target { engine: found.engine, version: found.engine_version };
     let files = changes.iter().filter(|change| change.language == Language::Sql).map(|change| &change.file);
     let mut made = Catalog::of(Schema::default(), Default::default());
-    lockstep_planner::replay_all(target, files, &mut made).map_err(|error| {
+    replay_all(target, files.clone(), &mut made).map_err(|error| {
         Failure::usage(format!("whether the changes are applied cannot be checked: {error}"))
             .hint("--no-check marks them anyway")
     })?;
-    let missing = missing(&made.schema, &found.schema);
-    if missing.is_empty() {
+    let expected = Ignored { patterns: found.ignored.clone() }.strip(made.schema.clone());
+    let mut mismatches = compare::mismatches(found.engine, &expected, &found.schema);
+    let there = compare::droppable(&found.schema);
+    mismatches.extend(dropped(target, files, &made).intersection(&there).cloned().map(Mismatch::Left));
+    if mismatches.is_empty() {
         return Ok(());
     }
-    let more = missing.len().saturating_sub(MISSING_SHOWN_MAX);
-    let shown = missing[..missing.len() - more].join(", ");
-    let more = if more == 0 { String::new() } else { format!(" and {more} more") };
-    Err(Failure::new(
-        Exit::Conflict,
-        format!("not all changes are applied: {} has no {shown}{more}", found.node_name),
-    )
-    .hint("--to CHANGE marks only those up to one; `lockstep change apply` then runs the others")
-    .hint("--no-check marks them anyway"))
+    let more = mismatches.len().saturating_sub(MISMATCHES_SHOWN_MAX);
+    let shown: Vec<String> = mismatches.iter().take(MISMATCHES_SHOWN_MAX).map(ToString::to_string).collect();
+    let shown = shown.join(", ");
+    let more = if more == 0 { String::new() } else { format!(", and {more} more") };
+    Err(Failure::new(Exit::Conflict, format!("not all changes are applied: {} {shown}{more}", found.node_name))
+        .hint("--to CHANGE marks only those up to one; `lockstep change apply` then runs the others")
+        .hint("--no-check marks them anyway"))
 }
 
-/// Tables and columns of `made` that are not in `found`.
-fn missing(made: &Schema, found: &Schema) -> Vec<String> {
-    let mut missing = Vec::new();
-    for (name, table) in &made.tables {
-        let Some(there) = found.tables.get(name) else {
-            missing.push(format!("table {name}"));
-            continue;
-        };
-        let is_there = |name: &str| there.columns.iter().any(|column| column.name.eq_ignore_ascii_case(name));
-        let columns = table.columns.iter().filter(|column| !is_there(&column.name));
-        missing.extend(columns.map(|column| format!("column {name}.{}", column.name)));
+/// What one of the files leaves behind, and `made`, their end result, no longer has. Of a table, only the table itself.
+fn dropped<'a>(
+    target: lockstep_planner::Target,
+    files: impl Iterator<Item = &'a File>,
+    made: &Catalog,
+) -> BTreeSet<Object> {
+    let mut catalog = Catalog::of(Schema::default(), Default::default());
+    let mut seen = BTreeSet::new();
+    for file in files {
+        // By itself, a file may be refused for the sake of clients. What it would have created is then not looked for.
+        let _ = replay_all(target, [file], &mut catalog);
+        seen.extend(compare::droppable(&catalog.schema));
     }
-    missing
+    let kept = made.schema.definitions();
+    seen.retain(|object| match (&object.table, made.table(object.owner())) {
+        (_, Known::Unknown) | (Some(_), Known::Absent) => false,
+        _ => !kept.contains_key(object),
+    });
+    seen
 }
 
 /// A change that does nothing, and says from which file it is.
@@ -141,13 +155,16 @@ mod tests {
     }
 
     fn found(schema: &str) -> view::Catalog {
+        found_on(Target { engine: Engine::Postgres, version: 15 }, schema)
+    }
+
+    fn found_on(target: Target, schema: &str) -> view::Catalog {
         let mut catalog = Catalog::of(Default::default(), Default::default());
-        lockstep_planner::replay(Target { engine: Engine::Postgres, version: 15 }, "schema", schema, &mut catalog)
-            .unwrap();
+        lockstep_planner::replay(target, "schema", schema, &mut catalog).unwrap();
         view::Catalog {
             node_name: "shard-1".to_owned(),
-            engine: Engine::Postgres,
-            engine_version: 15,
+            engine: target.engine,
+            engine_version: target.version,
             version: Version(0),
             schema: catalog.schema,
             sizes: Default::default(),
@@ -173,6 +190,46 @@ mod tests {
         assert!(failure.message.ends_with("has no table public.a"), "{failure}");
         let failure = check(&[change("0001_c", "CREATE TABLE a (id int); CLUSTER a")], &found("")).unwrap_err();
         assert_eq!((failure.exit, failure.hints.len()), (Exit::Usage, 1), "{failure}");
+    }
+
+    #[test]
+    fn a_migration_that_is_not_applied_is_noticed() {
+        let first = "CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE a (id int PRIMARY KEY, b int); CREATE INDEX old ON a (b);
+            CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'; CREATE TABLE z (id int);";
+        for (second, expected) in [
+            ("CREATE INDEX by_b ON a (b, id)", "has no index by_b of public.a"),
+            ("ALTER TABLE a ADD CONSTRAINT big CHECK (b > 9)", "has no constraint big of public.a"),
+            ("ALTER TABLE a ADD UNIQUE (b)", "has no constraint a_b_key of public.a"),
+            (
+                "CREATE TRIGGER t BEFORE INSERT ON a FOR EACH ROW EXECUTE FUNCTION f()",
+                "has no trigger t of public.a",
+            ),
+            ("CREATE POLICY p ON a USING (b > 0)", "has no policy p of public.a"),
+            ("CREATE VIEW v AS SELECT id FROM a", "has no view public.v"),
+            ("CREATE TYPE size AS ENUM ('s')", "has no type public.size"),
+            ("ALTER TYPE mood ADD VALUE 'ok'", "has type public.mood as enum 'sad' instead of enum 'sad', 'ok'"),
+            ("ALTER TABLE a ALTER b TYPE bigint", "has column public.a.b as integer instead of bigint"),
+            ("ALTER TABLE a ALTER b SET NOT NULL", "has column public.a.b as integer instead of integer not null"),
+            ("DROP INDEX old", "still has index old of public.a"),
+            ("DROP TABLE z", "still has table public.z"),
+        ] {
+            let history = [change("0001_a", first), change("0002_b", second)];
+            check(&history, &found(&format!("{first} {second}"))).unwrap();
+            let failure = check(&history, &found(first)).expect_err(second);
+            assert_eq!(failure.message, format!("not all changes are applied: shard-1 {expected}"));
+        }
+    }
+
+    #[test]
+    fn what_a_server_or_a_setting_explains_is_no_mismatch() {
+        let history = [change("0001_a", "CREATE TABLE a (id int PRIMARY KEY); CREATE INDEX try_1 ON a (id)")];
+        let renamed = found("CREATE TABLE a (id int CONSTRAINT other PRIMARY KEY)");
+        check(&history, &view::Catalog { ignored: vec!["public.a.try_*".to_owned()], ..renamed }).unwrap();
+
+        let history = [change("0001_a", "CREATE TABLE a (id int PRIMARY KEY, b text)")];
+        let mariadb = Target { engine: Engine::Mariadb, version: 1011 };
+        check(&history, &found_on(mariadb, "CREATE TABLE a (id int(4) PRIMARY KEY, b mediumtext)")).unwrap();
+        check(&history, &found_on(mariadb, "CREATE TABLE a (id bigint PRIMARY KEY, b text)")).unwrap_err();
     }
 
     #[test]
