@@ -46,7 +46,8 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         let query = &assertion.violations_query;
         check_query(&server.place, query)?;
         run_read_only(server, &mut connection, assertion).await?;
-        let rows: Result<Vec<mysql_async::Row>, _> = match query.to_uppercase().contains("INNODB_TRX") {
+        // A query of the server's catalog may read its list of transactions.
+        let rows: Result<Vec<mysql_async::Row>, _> = match assertion.names_remedies {
             true => open_transactions::read_within(began.elapsed(), connection.query(query)).await,
             false => connection.query(query).await,
         };
