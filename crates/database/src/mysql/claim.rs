@@ -4,7 +4,7 @@ use super::Mysql;
 use super::connect::{Server, code, meaning};
 use super::ledger;
 use super::lookout::GONE_ALREADY;
-use super::proxy;
+use super::{proxy, under_lock};
 use crate::error::Error;
 use crate::job::Job;
 use crate::ledger::{Ledger, Owner};
@@ -158,7 +158,7 @@ async fn end_leftover(server: &Server, connection: &mut Conn, name: &str) -> Res
     let holder: Option<Option<u64>> =
         connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
     let Some(holder) = holder.flatten() else { return Ok(()) };
-    let kill = format!("KILL {holder}");
+    let kill = under_lock::kill_unless_inside(holder);
     match connection.query_drop(&kill).await {
         Err(error) if code(&error) != Some(GONE_ALREADY) => Err(meaning(&server.place, &kill, &error)),
         _ => {

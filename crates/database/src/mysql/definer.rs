@@ -2,7 +2,8 @@
 //! names them: they are put in here.
 //!
 //! A `CREATE TRIGGER` without a definer gets that of the trigger with the same name and body, also if a step has dropped it: the table
-//! `lockstep_definers` has a note of it. With `/* definer of trigger 0xNAME */` in its head, it gets that of another trigger.
+//! `lockstep_definers` has a note of it. With `/* definer of trigger 0xNAME */` in its head, it gets that of another trigger; of several, the first
+//! that exists.
 
 use super::connect::{Server, code, meaning};
 use super::ledger::MISSING;
@@ -12,6 +13,8 @@ use crate::error::Error;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 
+const MODEL: &str = "/* definer of trigger 0x";
+
 const MAKE: &str = "CREATE TABLE IF NOT EXISTS lockstep_definers (
         trigger_hash char(64) NOT NULL PRIMARY KEY,
         account varchar(400) NOT NULL
@@ -19,35 +22,48 @@ const MAKE: &str = "CREATE TABLE IF NOT EXISTS lockstep_definers (
 
 /// A `CREATE TRIGGER` that names no definer, or a `DROP TRIGGER`.
 #[derive(Debug, PartialEq, Eq)]
-struct Statement<'a> {
+pub(super) struct Statement<'a> {
     /// What stands before the word `TRIGGER`.
     head: &'a str,
-    name: String,
+    pub(super) name: String,
+    /// The trigger in `FOLLOWS`.
+    pub(super) follows: Option<String>,
     /// `None` for a drop.
-    body: Option<&'a str>,
+    pub(super) body: Option<&'a str>,
 }
 
 impl<'a> Statement<'a> {
-    fn of(sql: &'a str) -> Option<Self> {
+    pub(super) fn of(sql: &'a str) -> Option<Self> {
         let all = tokens(sql);
         let tokens = super::statement::behind_set_statement(&all);
         let offset = |token: &Token<'_>| token.text().as_ptr() as usize - sql.as_ptr() as usize;
         let is_one_of = |token: &Token<'_>, words: &[&str]| words.iter().any(|word| token.is_word(word));
         let at = tokens.iter().position(|token| !is_one_of(token, &["create", "or", "replace", "drop"]))?;
         let word = tokens.get(at).filter(|token| token.is_word("trigger"))?;
-        let name = match tokens[at + 1..].iter().find(|token| !is_one_of(token, &["if", "not", "exists"]))? {
+        let name_of = |token: &Token<'_>| match token {
             Token::Name(name) => lockstep_sql::unquoted(name),
             other => other.text().to_owned(),
         };
-        Some(Self { head: &sql[..offset(word)], name, body: printed::body_of_trigger(sql) })
+        let name = name_of(tokens[at + 1..].iter().find(|token| !is_one_of(token, &["if", "not", "exists"]))?);
+        let order = tokens.windows(4).find(|four| four[0].is_word("each") && four[1].is_word("row"));
+        let follows = order.filter(|four| four[2].is_word("follows")).map(|four| name_of(&four[3]));
+        Some(Self { head: &sql[..offset(word)], name, follows, body: printed::body_of_trigger(sql) })
     }
 
-    /// The name of the trigger whose definer it asks for, as SQL.
-    fn model(&self) -> Option<String> {
-        let (_, rest) = self.head.split_once("/* definer of trigger 0x")?;
-        let digits: String = rest.chars().take_while(char::is_ascii_hexdigit).collect();
-        Some(format!("CONVERT(X'{digits}' USING utf8mb4)"))
+    /// The names of the triggers whose definer it asks for, as SQL.
+    fn models(&self) -> Vec<String> {
+        let name = |rest: &str| {
+            let digits: String = rest.chars().take_while(char::is_ascii_hexdigit).collect();
+            format!("CONVERT(X'{digits}' USING utf8mb4)")
+        };
+        self.head.split(MODEL).skip(1).map(name).collect()
     }
+}
+
+/// True for a `CREATE TRIGGER` that stands in for a trigger of the application, also once its definer is put in.
+pub(super) fn creates_stand_in(sql: &str) -> bool {
+    let word = tokens(sql).into_iter().find(|token| token.is_word("trigger"));
+    word.is_some_and(|word| sql[..word.text().as_ptr() as usize - sql.as_ptr() as usize].contains(MODEL))
 }
 
 /// Notes the definer of the trigger that the statement drops or replaces.
@@ -92,8 +108,10 @@ async fn wanted(
     statement: &Statement<'_>,
 ) -> Result<Option<String>, Error> {
     let Statement { name, body: Some(body), .. } = statement else { return Ok(None) };
-    if let Some(model) = statement.model() {
-        return Ok(existing(server, connection, &model).await?.map(|(account, _)| account));
+    for model in statement.models() {
+        if let Some((account, _)) = existing(server, connection, &model).await? {
+            return Ok(Some(account));
+        }
     }
     let own = hash(server, name, body);
     let there = existing(server, connection, &literal(name)).await?;

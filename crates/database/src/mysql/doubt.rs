@@ -1,5 +1,6 @@
 //! Reverts of work that did not get to its end: what they should undo may not be there.
 
+use super::definer;
 use super::sql::tokens;
 use super::transaction::Here;
 use crate::error::Error;
@@ -16,6 +17,8 @@ pub(super) fn is_undone(sql: &str, error: &Error) -> bool {
         // Is not there: table, column, key or column to drop, table, key column, constraint, trigger, routine, event,
         // sequence, view, check.
         Some(1051 | 1054 | 1091 | 1146 | 1176 | 1305 | 1360 | 1539 | 3821 | 3940 | 4091 | 4092) => true,
+        // MariaDB misses the trigger in `FOLLOWS`: the exchange never began.
+        Some(4031) => definer::creates_stand_in(sql),
         _ => false,
     }
 }

@@ -41,6 +41,7 @@ mod sql;
 mod statement;
 mod tls;
 mod transaction;
+mod under_lock;
 mod watchdog;
 mod zero_dates;
 

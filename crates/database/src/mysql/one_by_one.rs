@@ -4,7 +4,8 @@
 //! schema before it. After a crash the schema tells: it is still that one, so the statement had no effect (a server undoes or
 //! finishes what it was at when it died), or it is another, so the statement is done. What the agent left running is over before
 //! anybody looks ([`super::claim::run_alone`]). Statements of which the schema does not tell are harmless when done twice (`ANALYZE`,
-//! a comment, a column's place) or refused ([`super::statement::check`]).
+//! a comment, a column's place) or refused ([`super::statement::check`]). A [`Section`] counts as one statement, and finds out by itself what is
+//! left of it.
 
 use super::definer;
 use super::doubt;
@@ -13,6 +14,7 @@ use super::introspect;
 use super::ledger;
 use super::statement;
 use super::transaction::{Here, Run, Work};
+use super::under_lock::Section;
 use super::zero_dates;
 use crate::decision::Begin;
 use crate::error::Error;
@@ -62,7 +64,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         database: run.server.place.clone(),
         reason: format!("the cursor of version {} is not readable", run.job.version),
     })?;
+    let section_at = |position: usize| Section::at(statements.get(position..)?);
+    let interrupted_at = cursor.before.is_some().then_some(cursor.done);
     if let Some(before) = cursor.before.take()
+        && section_at(cursor.done).is_none()
         && fingerprint(run).await? != before
     {
         if let Some(left) = statements.get(cursor.done).and_then(|sql| statement::drop_what_is_left(sql)) {
@@ -75,7 +80,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     for sql in statements.iter().take(cursor.done).filter(|sql| statement::is_session_setting(sql)) {
         run.alone(sql).await?;
     }
-    for (position, sql) in statements.iter().enumerate().skip(cursor.done) {
+    let mut next = cursor.done;
+    while let Some(sql) = statements.get(next) {
+        let (position, section) = (next, section_at(next));
+        next += section.as_ref().map_or(1, Section::len);
         run.attempts.next_transaction();
         if statement::is_transactional(sql) {
             run.write(&OneStatement { sql, position, undoes_unfinished_work }).await?;
@@ -84,8 +92,12 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         let before = Some(fingerprint(run).await?);
         let claimed = Cursor { done: position, before };
         run.write(&Confirm { state: State::Claimed, reached: claimed.reached() }).await?;
-        let result = run_one(run, sql, undoes_unfinished_work).await;
+        let result = match &section {
+            Some(section) => section.run(run, undoes_unfinished_work || interrupted_at == Some(position)).await,
+            None => run_one(run, sql, undoes_unfinished_work).await,
+        };
         if let Err(error) = &result
+            && section.is_none()
             && had_no_effect(sql, error)
         {
             // Whoever fixes what it failed on changes the schema: that must not look as if the statement had been done. The
@@ -94,7 +106,7 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
             let _ = run.write_once(&Confirm { state: State::Claimed, reached }).await;
         }
         result?;
-        let done = Cursor { done: position + 1, before: None };
+        let done = Cursor { done: next, before: None };
         run.write(&Confirm { state: State::Claimed, reached: done.reached() }).await?;
     }
     run.write(&Confirm { state: run.job.kind.done(), reached: Reached::default() }).await?;

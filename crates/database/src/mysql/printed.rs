@@ -17,14 +17,16 @@ pub(super) async fn trigger(
     name: &str,
     listed: String,
 ) -> Result<String, Error> {
+    // MySQL keeps the semicolon of a trigger that was sent together with further statements.
+    let bare = |body: &str| body.trim_end_matches(';').trim_end().to_owned();
     if !listed.contains(['\'', '"']) {
-        return Ok(listed);
+        return Ok(bare(&listed));
     }
     let sql = format!("SHOW CREATE TRIGGER {}", quote(name));
     let row: Option<Row> =
         connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
     let create = row.and_then(|row| row.get_opt::<String, _>(2)?.ok());
-    Ok(create.as_deref().and_then(body_of_trigger).map_or(listed, str::to_owned))
+    Ok(bare(create.as_deref().and_then(body_of_trigger).unwrap_or(&listed)))
 }
 
 /// What follows `FOR EACH ROW` and the order clause in a `CREATE TRIGGER`.

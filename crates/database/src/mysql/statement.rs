@@ -1,6 +1,7 @@
 //! What a statement is: whether it can be part of a transaction, and whether it may be part of a step at all.
 
 use super::sql::{Token, tokens};
+use super::under_lock::Section;
 use crate::error::{Error, beginning};
 
 /// First words of what can be rolled back.
@@ -69,8 +70,13 @@ pub(super) fn behind_set_statement<'a, 'b>(tokens: &'b [Token<'a>]) -> &'b [Toke
 ///
 /// [`Error::InvalidAction`] with the first such statement.
 pub(super) fn check(step: &str, statements: &[String]) -> Result<(), Error> {
-    for statement in statements {
-        if let Some(reason) = problem(&tokens(statement)) {
+    let mut unlock_at = None;
+    for (at, statement) in statements.iter().enumerate() {
+        if let Some(section) = Section::at(&statements[at..]) {
+            unlock_at = Some(at + section.len() - 1);
+        } else if unlock_at != Some(at)
+            && let Some(reason) = problem(&tokens(statement))
+        {
             let reason = format!("`{}` {reason}", beginning(statement));
             return Err(Error::InvalidAction { step: step.to_owned(), reason });
         }

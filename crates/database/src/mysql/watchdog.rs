@@ -6,6 +6,7 @@
 
 use super::connect::{Server, is_lost};
 use super::open_transactions::{self, UNREAD};
+use super::under_lock;
 use crate::error::Error;
 use crate::job::Patience;
 use crate::queue::Queue;
@@ -269,7 +270,7 @@ impl Drop for KillOnDrop {
             runtime.spawn(async move {
                 let killed: Result<(), Error> = async {
                     let mut connection = server.connect_plain().await?;
-                    let _ = connection.query_drop(format!("KILL {id}")).await;
+                    let _ = connection.query_drop(under_lock::kill_unless_inside(id.into())).await;
                     Ok(())
                 }
                 .await;

@@ -1,19 +1,20 @@
 //! Dates such as `0000-00-00`. MySQL's default `sql_mode`, which the agent's sessions have, rejects them, but many applications use them.
 
+use super::definer;
 use super::sql::{Token, tokens};
 
 const FLAGS: [&str; 2] = ["NO_ZERO_DATE", "NO_ZERO_IN_DATE"];
 
 /// An expression for the mode in which a statement must run; `None` when the session's mode will do.
 ///
-/// A trigger keeps the mode in which it was created, and Lockstep's must pass on whatever a client could write. A table may have such a
-/// default where the server's own mode allows it.
+/// A trigger keeps the mode in which it was created, and Lockstep's must pass on whatever a client could write; a stand-in has the
+/// mode of the application's trigger. A table may have such a default where the server's own mode allows it.
 pub(super) fn mode_for(sql: &str) -> Option<String> {
     let tokens = tokens(sql);
     let kinds = ["trigger", "table", "index", "view", "function", "procedure", "event"];
     let at = tokens.iter().position(|token| kinds.iter().any(|kind| token.is_word(kind)))?;
     let is_own = matches!(tokens.get(at + 1), Some(Token::Name(name)) if name.starts_with("`lockstep_"));
-    let is_own_trigger = tokens[at].is_word("trigger") && is_own;
+    let is_own_trigger = tokens[at].is_word("trigger") && is_own && !definer::creates_stand_in(sql);
     let without = |mode: String, flag: &&str| match is_own_trigger {
         true => format!("REPLACE({mode}, '{flag}', '')"),
         false => format!("REPLACE({mode}, IF(FIND_IN_SET('{flag}', @@global.sql_mode), '', '{flag}'), '')"),

@@ -80,6 +80,64 @@ async fn a_step_goes_on_with_the_settings_of_its_session() {
     assert!(database.schema().await.unwrap().tables.contains_key("child"));
 }
 
+fn trigger(name: &str, table: &str, place: &str) -> String {
+    format!(
+        "CREATE TRIGGER {name} BEFORE UPDATE ON {table} FOR EACH ROW {place} SET NEW.touched = NEW.touched + 1"
+    )
+}
+
+fn exchange(from: &str, to: &str) -> Action {
+    statements(&[
+        "LOCK TABLES `users` WRITE",
+        &trigger("bridge", "users", &format!("FOLLOWS {from}")),
+        &format!("DROP TRIGGER {from}"),
+        &trigger(to, "users", "FOLLOWS bridge"),
+        "DROP TRIGGER bridge",
+        "UNLOCK TABLES",
+    ])
+}
+
+#[tokio::test]
+async fn the_server_finishes_an_exchange_before_any_client_writes() {
+    const BRIDGES: &str = "SELECT count(*) FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME = 'bridge'";
+    let stand = stand().await;
+    let plain = stand.users(1).await;
+    plain.batch(&trigger("t0", "users", "")).await.unwrap();
+    let database = stand.claimed().await;
+    // Until an execution is abandoned in the middle.
+    for version in 1.. {
+        let job = forward(version, exchange(&format!("t{}", version - 1), &format!("t{version}")));
+        let looking = stand.plain().await;
+        tokio::select! {
+            biased;
+            () = async { while one_integer(&looking, BRIDGES).await == 0 {} } => break,
+            executed = execute(&database, &job) => executed.unwrap(),
+        }
+    }
+    plain.batch("UPDATE users SET touched = 0").await.unwrap();
+    assert_eq!(one_integer(&plain, "SELECT touched FROM users").await, 1);
+}
+
+#[tokio::test]
+async fn an_exchange_that_failed_under_its_lock_frees_the_table_and_goes_on() {
+    let stand = stand().await;
+    let plain = stand.users(1).await;
+    plain.batch("CREATE TABLE other LIKE users").await.unwrap();
+    for sql in [trigger("one", "users", ""), trigger("two", "other", "")] {
+        plain.batch(&sql).await.unwrap();
+    }
+    let (database, step) = (stand.claimed().await, exchange("one", "two"));
+    let error = execute(&database, &forward(1, step.clone())).await.unwrap_err().to_string();
+    assert!(error.contains("1359"), "{error}");
+    plain.batch("UPDATE users SET touched = 0; DROP TRIGGER two").await.unwrap();
+    execute(&database, &forward(1, step)).await.unwrap();
+    assert_eq!(Vec::from_iter(database.schema().await.unwrap().tables["users"].triggers.keys()), ["two"]);
+    // A dump of such a trigger could not be restored.
+    let semicolons = "SELECT count(*) FROM information_schema.TRIGGERS
+        WHERE TRIGGER_SCHEMA = DATABASE() AND ACTION_STATEMENT LIKE '%;'";
+    assert_eq!(one_integer(&plain, semicolons).await, 0);
+}
+
 #[tokio::test]
 async fn batches_reach_each_row_once_in_the_hour_that_repeats() {
     // A server of its own, whose clocks go back by an hour at 1761440400.
