@@ -96,7 +96,9 @@ fn shape(step: &Step) -> Option<Vec<Vec<String>>> {
 async fn interrupt(stand: &mut Stand, forward: &Action, revert: &Action) -> Result<()> {
     let (before, statements) = (stand.database.schema().await?, auto_committing(forward));
     for done in 0..statements.len() {
-        let statements = [&statements[..done], &[failing(&statements[done]).to_owned()]].concat();
+        let mut statements = [&statements[..done], &[failing(&statements[done]).to_owned()]].concat();
+        // A server that crashes can stop between these two as well.
+        statements.retain(|sql| !sql.starts_with("LOCK TABLES") && sql != "UNLOCK TABLES");
         let failed = stand.execute("half", &Action::Statements { statements, transactional: false }).await;
         let is_begun = stand.database.ledger().await?.claimed.is_some();
         ensure!(is_begun && format!("{failed:?}").contains("no_such_table"), "{failed:?}");

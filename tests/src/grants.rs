@@ -41,13 +41,15 @@ pub(crate) async fn show_routines(engine: Engine, connection: &Connection) -> Re
     Ok(connection.batch(&format!("GRANT {right} TO lockstep@'127.0.0.1'")).await?)
 }
 
-/// The right that docs/mariadb.md adds for databases with triggers of other users.
+/// The rights that docs/mariadb.md adds for databases with triggers of other users.
 pub(crate) async fn set_definers(engine: Engine, connection: &Connection) -> Result<()> {
     let grant =
         async |right: &str| connection.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await;
     match engine {
         Engine::Mariadb => grant("SET USER").await?,
-        Engine::Mysql if grant("SET_ANY_DEFINER").await.is_err() => grant("SET_USER_ID").await?,
+        Engine::Mysql if grant("SYSTEM_USER, SET_ANY_DEFINER").await.is_err() => {
+            grant("SYSTEM_USER, SET_USER_ID").await?
+        }
         _ => {}
     }
     Ok(())

@@ -222,6 +222,86 @@ async fn a_batch_does_not_deadlock_a_client() {
     tokio::join!(change, writes).0.expect("the copy is whole");
 }
 
+/// Writes in transactions whose snapshots are older than several writes of others.
+struct LateWriters {
+    connections: Vec<Connection>,
+    written: i64,
+}
+
+impl LateWriters {
+    const BEGIN: &str = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
+
+    /// Writes until `is_done`; then each connection writes once more.
+    async fn write_until(&mut self, is_done: &AtomicBool) -> Result<()> {
+        let mut is_last = false;
+        while !is_last {
+            is_last = is_done.load(Ordering::SeqCst);
+            for connection in &self.connections {
+                let id = self.written + 1;
+                let write = format!(
+                    "INSERT INTO t VALUES ({id}, ''); UPDATE t SET trail = concat(trail, '-') WHERE id = {id}; COMMIT"
+                );
+                match connection.batch(&write).await {
+                    Ok(()) => self.written = id,
+                    // As docs/mariadb.md demands of applications.
+                    Err(error) if error.to_string().contains("1213") => connection.batch("ROLLBACK").await?,
+                    Err(error) => return Err(error.into()),
+                }
+                if !is_last {
+                    connection.batch(Self::BEGIN).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Up to the step that gives the triggers their names, that step back, and through.
+#[tokio::test(flavor = "multi_thread")]
+async fn triggers_fire_once_and_in_order_for_older_transactions() -> Result<()> {
+    const BEFORE: &str = "CREATE TABLE audit (id int, trail varchar(20));
+        CREATE TABLE t (id int PRIMARY KEY, trail varchar(20));
+        CREATE TRIGGER z BEFORE INSERT ON t FOR EACH ROW SET NEW.trail = concat(NEW.trail, '1');
+        CREATE TRIGGER a BEFORE INSERT ON t FOR EACH ROW SET NEW.trail = concat(NEW.trail, '2');
+        CREATE TRIGGER note AFTER UPDATE ON t FOR EACH ROW INSERT INTO audit VALUES (NEW.id, NEW.trail);";
+    const COUNTS: &str =
+        "SELECT (SELECT count(*) FROM t WHERE trail = '12-'), count(*), count(DISTINCT id) FROM audit";
+    let target = Target { engine: chosen(), version: 0 };
+    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await?.of_own_version().await?;
+    let golden = Golden::of("firing", BEFORE, "ALTER TABLE t MODIFY id bigint NOT NULL;");
+    let (mut stand, plan) = golden.stand(&ground, "firing").await?;
+    let mut writers = LateWriters { connections: Vec::new(), written: 0 };
+    for _ in 0..4 {
+        writers.connections.push(stand.client(&ground, "firing").await?);
+    }
+    let mut actions = Vec::new();
+    for step in &plan.change.steps {
+        actions.push((step.name.clone(), &step.forward));
+        if step.name == "triggers of t" {
+            actions.push((format!("revert {}", step.name), step.revert.as_ref().context("a revert")?));
+            actions.push((format!("{} again", step.name), &step.forward));
+        }
+    }
+    ensure!(actions.len() > plan.change.steps.len(), "no step exchanges the triggers");
+    for (name, action) in actions {
+        for connection in &writers.connections {
+            connection.batch(LateWriters::BEGIN).await?;
+        }
+        // The batches of a stand have one row each, and would never catch up with the writers.
+        let is_done = AtomicBool::new(matches!(action, Action::Backfill(_)));
+        let execute = async {
+            let executed = stand.execute(&name, action).await;
+            is_done.store(true, Ordering::SeqCst);
+            executed
+        };
+        let (executed, written) = tokio::join!(execute, writers.write_until(&is_done));
+        executed.and(written).with_context(|| name.clone())?;
+        let counts = writers.connections[0].query(COUNTS, &[]).await?.remove(0);
+        assert_eq!(counts, vec![Value::Integer(writers.written); 3], "after `{name}`");
+    }
+    Ok(())
+}
+
 /// A new column follows what it is made of, as long as releases that do not know it write that.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_update_of_the_old_column_reaches_the_new_one() {

@@ -345,9 +345,6 @@ messages! {
     CopyComputesInUtc(name, column):
         "{name} would have to be copied in UTC, which could change {column}: it is computed from a timestamp",
         "compute it from a `datetime` column, or run the statement with `-- lockstep: opaque` while writes wait";
-    CopyWithTrigger(name, trigger):
-        "{name} would have to be copied, and trigger {trigger} would stay with the old table",
-        "drop the trigger before, and make it again after";
     CreateTableSelect: "CREATE TABLE ... SELECT: the columns of the new table are not written",
         "write CREATE TABLE with its columns, then INSERT ... SELECT";
     DefaultClauseOnComputed(column): "{column} is computed, it has no default", "leave the clause out";

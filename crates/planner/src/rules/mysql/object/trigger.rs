@@ -1,7 +1,7 @@
 //! Triggers of the application on a table that is copied: for every write they fire once, on the table before the copy has its name, on the copy after.
 //!
-//! A trigger belongs to its table and moves with it. So the copy gets another one with the same body, which does nothing for rows that are brought
-//! over, nor once the table that has the name also has the trigger by its own name.
+//! A trigger belongs to its table and moves with it. So the copy gets a stand-in with the same body, which does nothing for rows that are brought
+//! over. No statement renames a trigger: while the stand-in and the trigger are exchanged, a bridge fires whenever neither exists.
 //!
 //! A trigger that is created again keeps its `sql_mode`, its place in the order, and its definer. Definers differ from node to node and are no
 //! part of a schema: the adapter puts them in.
@@ -71,28 +71,56 @@ impl<'a> Trigger<'a> {
         own("trigger", &[self.name])
     }
 
-    /// The adapter replaces this comment with the trigger's `DEFINER`. In hexadecimal, no name ends the comment.
-    fn same_definer(&self) -> String {
-        let name: String = self.name.bytes().map(|byte| format!("{byte:02X}")).collect();
-        format!("/* definer of trigger 0x{name} */")
+    fn name_of_bridge(&self) -> String {
+        own("bridge", &[self.name])
     }
 
-    /// The one that stands in for it on the copy of `table`, which has the name `on` at the moment.
-    fn create_on_copy(&self, table: &str, on: &str, place: &str) -> Vec<String> {
-        let create = format!(
-            "CREATE {} TRIGGER {} {} ON {} FOR EACH ROW {place}IF {COPIES} IS NULL AND NOT EXISTS (SELECT 1 FROM \
-             information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND EVENT_OBJECT_TABLE = {} AND TRIGGER_NAME = {}) \
-             THEN {}; END IF",
-            self.same_definer(),
-            q(&self.name_on_copy()),
-            self.when,
-            q(on),
-            literal(table),
-            literal(self.name),
-            self.body()
-        );
-        in_mode(Engine::Mariadb, self.action, create)
+    /// Another trigger, which runs this one's body if `condition` holds. `head` is its definer, the word `TRIGGER` and its name.
+    fn create_like(&self, engine: Engine, head: &str, on: &str, place: &str, condition: &str) -> Vec<String> {
+        let (when, on, body) = (self.when, q(on), self.body());
+        let create =
+            format!("CREATE {head} {when} ON {on} FOR EACH ROW {place}IF {condition} THEN {body}; END IF");
+        in_mode(engine, self.action, create)
     }
+
+    /// The one that stands in for it on the copy, which has the name `on` at the moment.
+    fn create_on_copy(&self, engine: Engine, on: &str, place: &str) -> Vec<String> {
+        let definers = [self.name, &self.name_of_bridge()].map(same_definer).join(" ");
+        let head = format!("{definers} TRIGGER {}", q(&self.name_on_copy()));
+        self.create_like(engine, &head, on, place, &format!("{COPIES} IS NULL"))
+    }
+
+    /// Replaces `from`, which is this trigger or its stand-in, with the other of the two. After every statement one fires, in the same place.
+    fn exchange(&self, engine: Engine, on: &str, from: &str) -> Vec<String> {
+        let bridge = self.name_of_bridge();
+        let [at_from, at_bridge] = [from, &bridge].map(|other| format!("FOLLOWS {} ", q(other)));
+        let [table, own, stand_in] = [on, self.name, &self.name_on_copy()].map(literal);
+        let is_alone = format!(
+            "NOT EXISTS (SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND \
+             EVENT_OBJECT_TABLE = {table} AND TRIGGER_NAME IN ({own}, {stand_in}))"
+        );
+        let head = format!("{} TRIGGER {}", same_definer(from), q(&bridge));
+        let create = if from == self.name { Self::create_on_copy } else { Self::create };
+        let first = self.create_like(engine, &head, on, &at_from, &is_alone);
+        let all = [first, drop(from), create(self, engine, on, &at_bridge), drop(&bridge)].concat();
+        match engine {
+            // MySQL would answer the bridge from the client's snapshot, so no client may meet it.
+            Engine::Mysql => {
+                [vec![format!("LOCK TABLES {} WRITE", q(on))], all, vec!["UNLOCK TABLES".to_owned()]].concat()
+            }
+            _ => all,
+        }
+    }
+}
+
+/// The adapter replaces this comment with the `DEFINER` of that trigger. In hexadecimal, no name ends the comment.
+fn same_definer(trigger: &str) -> String {
+    let name: String = trigger.bytes().map(|byte| format!("{byte:02X}")).collect();
+    format!("/* definer of trigger 0x{name} */")
+}
+
+fn drop(trigger: &str) -> Vec<String> {
+    vec![format!("DROP TRIGGER {}", q(trigger))]
 }
 
 /// Puts a trigger into the catalog. `action` is what follows `FOR EACH ROW`.
@@ -126,21 +154,21 @@ fn numbered(all: &[Trigger<'_>]) -> BTreeMap<String, String> {
 }
 
 /// Those that stand in for a table's triggers on its copy.
-pub(crate) fn on_copy(table: &Table, name: &str, copy: &str) -> Vec<String> {
+pub(crate) fn on_copy(engine: Engine, table: &Table, name: &str, copy: &str) -> Vec<String> {
     let (all, probe) = (Trigger::all(table), q(&probe(name)));
     if all.is_empty() {
         return Vec::new();
     }
     // A definer with rights on the table alone may fire no trigger of the copy. That must fail here, and not in a client's write.
     let fire = |trigger: &Trigger<'_>| {
-        let (definer, name) = (trigger.same_definer(), q(&own("probe", &[trigger.name])));
-        format!("CREATE OR REPLACE {definer} TRIGGER {name} BEFORE INSERT ON {probe} FOR EACH ROW DO 0")
+        let (definer, name) = (same_definer(trigger.name), q(&own("probe", &[trigger.name])));
+        format!("CREATE {definer} TRIGGER IF NOT EXISTS {name} BEFORE INSERT ON {probe} FOR EACH ROW DO 0")
     };
     let mut statements = vec![format!("CREATE TABLE IF NOT EXISTS {probe} (id int PRIMARY KEY) ENGINE = InnoDB")];
     statements.extend(all.iter().map(fire));
     statements.push(format!("INSERT INTO {probe} VALUES (1)"));
     statements.extend(drop_probe(table, name));
-    statements.extend(all.iter().flat_map(|trigger| trigger.create_on_copy(name, copy, "")));
+    statements.extend(all.iter().flat_map(|trigger| trigger.create_on_copy(engine, copy, "")));
     statements
 }
 
@@ -162,17 +190,12 @@ pub(crate) fn quietly(body: &str) -> String {
 }
 
 /// Once the copy has the name `name`, and what was the table is `old`: the triggers get their own names.
-pub(crate) fn named(table: &Table, name: &str, old: &str) -> Option<Draft> {
+pub(crate) fn named(engine: Engine, table: &Table, name: &str, old: &str) -> Option<Draft> {
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     for trigger in Trigger::all(table) {
-        let drop = |name: &str| vec![format!("DROP TRIGGER {}", q(name))];
-        let on_copy = trigger.name_on_copy();
-        // Each takes the other's place, so that the order holds after every statement.
-        let [at_own, at_stand_in] = [trigger.name, &on_copy].map(|other| format!("FOLLOWS {} ", q(other)));
-        let create = |on: &str, place: &str| trigger.create(Engine::Mariadb, on, place);
-        forward.extend([drop(trigger.name), create(name, &at_stand_in), drop(&on_copy)].concat());
+        forward.extend([drop(trigger.name), trigger.exchange(engine, name, &trigger.name_on_copy())].concat());
         let back =
-            [trigger.create_on_copy(name, name, &at_own), drop(trigger.name), create(old, &trigger.place(table))];
+            [trigger.exchange(engine, name, trigger.name), trigger.create(engine, old, &trigger.place(table))];
         revert.splice(0..0, back.concat());
     }
     Some(

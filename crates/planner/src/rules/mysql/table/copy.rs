@@ -233,7 +233,7 @@ impl Copy<'_> {
         let mut forward = vec![format!("CREATE TABLE {to} LIKE {}", q(from))];
         forward.extend(self.form.iter().cloned());
         forward.extend(self.same_count());
-        forward.extend(trigger::on_copy(&self.from.table, from, &self.to));
+        forward.extend(trigger::on_copy(self.target.engine, &self.from.table, from, &self.to));
         forward.extend(self.triggers());
         let mut revert = self.drop_triggers();
         revert.extend(trigger::drop_probe(&self.from.table, from));

@@ -113,7 +113,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     last.push(names.swap(&come));
     let is_needed = is_needed(found, &form.becomes, clauses);
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
-    last.extend(trigger::named(&found.table, name, &names.old));
+    last.extend(trigger::named(rule.target.engine, &found.table, name, &names.old));
     last.extend(children.iter().map(|child| child.has_its_name(rule, &names)));
     last.push(names.gone());
     let carried = |foreign_keys| shadow::Carried { indexes: Vec::new(), foreign_keys };
@@ -193,10 +193,6 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     }
     if options.is_versioned {
         return Err(refusal!(CopyOfVersioned(name)));
-    }
-    let trigger = found.table.triggers.keys().next().filter(|_| rule.target.engine == Engine::Mysql);
-    if let Some(trigger) = trigger {
-        return Err(refusal!(CopyWithTrigger(name, trigger)));
     }
     let writes = |key: &ForeignKey| key.on_delete.or(key.on_update).is_some();
     if let Some((key, _)) = schema::foreign_keys(&found.table).into_iter().find(|(_, key)| writes(key)) {
