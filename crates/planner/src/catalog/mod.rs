@@ -49,7 +49,7 @@ pub struct Catalog {
 
 /// What is known of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Known<'a> {
+pub enum Known<'a> {
     /// The present table.
     Table(&'a Table),
     /// It is not there.
@@ -72,7 +72,8 @@ impl Catalog {
     }
 
     /// What is known of a table.
-    pub(crate) fn table(&self, name: &str) -> Known<'_> {
+    #[must_use]
+    pub fn table(&self, name: &str) -> Known<'_> {
         match self.schema.tables.get(name) {
             Some(table) => Known::Table(table),
             None if self.is_complete && !self.formless.contains(name) => Known::Absent,

@@ -324,9 +324,6 @@ messages! {
     CopyComputesInUtc(name, column):
         "{name} would have to be copied in UTC, which could change {column}: it is computed from a timestamp",
         "compute it from a `datetime` column, or run the statement with `-- lockstep: opaque` while writes wait";
-    CopyWithTrigger(name, trigger):
-        "{name} would have to be copied, and trigger {trigger} would stay with the old table",
-        "drop the trigger before, and make it again after";
     DefaultOfSeveralColumns(column, other): "{column} is made of {other} too, so a client that writes its default \
          would be taken for somebody who left it out",
         "leave the default out here, and set it in a change after this one";

@@ -76,7 +76,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     last.push(names.swap(&come));
     let is_needed = is_needed(found, &becomes, clauses);
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
-    last.extend(trigger::named(&found.table, name, &names.old));
+    last.extend(trigger::named(rule.target.engine, &found.table, name, &names.old));
     last.extend(named.into_iter().chain([names.gone()]).chain(keys.named(rule, found)));
     if changed.is_empty() {
         // Nobody can tell.
@@ -135,10 +135,6 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     }
     if options.is_versioned {
         return Err(refusal!(CopyOfVersioned(name)));
-    }
-    let trigger = found.table.triggers.keys().next().filter(|_| rule.target.engine == Engine::Mysql);
-    if let Some(trigger) = trigger {
-        return Err(refusal!(CopyWithTrigger(name, trigger)));
     }
     if let Some(key) = schema::foreign_keys(&found.table).find(|key| key.on_delete.or(key.on_update).is_some()) {
         return Err(refusal!(CopyWithCascade(name, key.name)));
