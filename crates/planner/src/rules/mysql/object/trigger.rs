@@ -89,6 +89,16 @@ impl<'a> Trigger<'a> {
     }
 }
 
+/// The clause that puts a new trigger before all others of `table` that fire `when`.
+///
+/// MariaDB prepares a client's statement again only if the first of them is new. Otherwise the statement does not open the tables that
+/// the new trigger uses, and fails: "Table doesn't exist".
+pub(crate) fn first_place(table: &Table, when: &str) -> String {
+    let mut others = Trigger::all(table).into_iter();
+    let first = others.find(|other| other.when == when && !crate::name::is_helper(other.name));
+    first.map(|first| format!("PRECEDES {} ", q(first.name))).unwrap_or_default()
+}
+
 /// Puts a trigger into the catalog. `action` is what follows `FOR EACH ROW`.
 pub(crate) fn add(table: &mut Table, name: &str, when: &str, mut action: Reader<'_>) {
     let follows = action.word("follows");

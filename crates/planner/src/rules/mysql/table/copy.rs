@@ -171,8 +171,9 @@ impl Copy<'_> {
             _ => put_new,
         };
         let body = if self.from.table.triggers.is_empty() { body } else { trigger::quietly(&body) };
+        let place = trigger::first_place(&self.from.table, &format!("AFTER {event}"));
         let create = format!(
-            "CREATE TRIGGER {} AFTER {event} ON {} FOR EACH ROW BEGIN {body}; END",
+            "CREATE TRIGGER {} AFTER {event} ON {} FOR EACH ROW {place}BEGIN {body}; END",
             q(&self.trigger_name(event)),
             q(&self.from.name)
         );
