@@ -100,8 +100,16 @@ fn row_security(rule: &mut Rule<'_>, found: &Found, operation: &AlterTableOperat
         ForceRowLevelSecurity => ("FORCE", "NO FORCE", Some("forced")),
         _ => ("NO FORCE", "FORCE", Some("enabled")),
     };
+    let is_known = rule.catalog.is_complete;
     let options = &mut rule.table_mut(found).options;
+    let is_so_already = match options.get(ROW_SECURITY) {
+        Some(before) => word == "ENABLE" || option == Some(before),
+        None => word == "DISABLE" && is_known,
+    };
+    // A rollback must not lift a protection that the change did not bring.
+    let opposite = if is_so_already { word } else { opposite };
     match option {
+        _ if is_so_already => None,
         Some(option) => options.insert(ROW_SECURITY.to_owned(), option.to_owned()),
         None => options.remove(ROW_SECURITY),
     };
