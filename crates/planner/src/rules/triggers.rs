@@ -27,7 +27,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
         else {
             continue;
         };
-        let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &set);
+        let triggers = fired_by(catalog, &written_by(&draft.step), Event::Update, &set);
         let can_silence = is_copy && !fires_for_replicas(catalog, &draft.step.targets);
         if can_silence && catalog.silences_triggers {
             are_silenced |= !triggers.is_empty();
@@ -91,12 +91,21 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
         first => first == Some(verb),
     };
     let written = drafts.steps.iter().filter(|draft| draft.step.forward != Action::Nothing);
-    let mut tables: Vec<String> = written.flat_map(|draft| draft.step.targets.clone()).collect();
+    let mut tables: Vec<String> = written.flat_map(|draft| written_by(&draft.step)).collect();
     tables.dedup();
     for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
         let fired = fired_by(catalog, &tables, event, sql);
         fired.iter().for_each(|trigger| drafts.warn(hazard!(WriteFiresTrigger(trigger, done))));
     }
+}
+
+/// The tables that a step may write. A backfill of SQLite names no lock, and so has no targets.
+fn written_by(step: &lockstep_core::Step) -> Vec<String> {
+    let filled = [&step.forward].into_iter().chain(&step.revert).find_map(|action| match action {
+        Action::Backfill(backfill) if step.targets.is_empty() => Some(lockstep_sql::unquoted(&backfill.table)),
+        _ => None,
+    });
+    step.targets.iter().cloned().chain(filled).collect()
 }
 
 /// `trigger a of b`, for each that fires; PostgreSQL's rules too.
