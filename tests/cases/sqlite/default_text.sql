@@ -10,3 +10,6 @@ ALTER TABLE tasks DROP COLUMN fax;
 
 -- afterwards
 INSERT INTO tasks (id) VALUES (2);
+
+-- nowhere
+SELECT 1 WHERE (SELECT group_concat(kind) FROM tasks) IS NOT 'Big One,Big One';

@@ -1,4 +1,5 @@
 -- The trigger goes with the column, as with the plain statement, and the plan says so.
+-- hazard: trigger foos_log goes with the old table
 
 CREATE TABLE foos (id INTEGER PRIMARY KEY, a TEXT);
 CREATE TABLE log (foo INTEGER);
@@ -10,3 +11,7 @@ CREATE TABLE foos_new (id INTEGER PRIMARY KEY, a VARCHAR(20));
 INSERT INTO foos_new (id, a) SELECT id, a FROM foos;
 DROP TABLE foos;
 ALTER TABLE foos_new RENAME TO foos;
+
+-- nowhere
+SELECT name FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = 'foos';
+SELECT foo FROM log WHERE rowid > 1;
