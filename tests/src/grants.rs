@@ -1,69 +1,74 @@
-//! Agents connect with the rights that the docs recommend: the statements are taken from there.
+//! The roles of the tests. The agent has the rights that the docs recommend: its statements are taken from there. The owner makes the
+//! tables, and the application only reads and writes rows. An administrator is needed only to set a server up, or to inject a fault.
 
-use anyhow::{Context as _, Result};
 use lockstep_core::Engine;
+use lockstep_database::Error;
 use lockstep_database::plain::Connection;
+use tokio::sync::Mutex;
 
-const POSTGRES_OWNER: &str =
-    "CREATE ROLE shop_owner;\nCREATE ROLE shop_app;\nGRANT CREATE ON SCHEMA public TO shop_owner;\n";
+pub(crate) const AGENT: &str = "lockstep";
+pub(crate) const OWNER: &str = "shop_owner";
+pub(crate) const APPLICATION: &str = "shop_app";
 
-/// Creates the agent's user, and grants it its rights in the database of an administrator's connection.
-pub(crate) async fn give(engine: Engine, connection: &Connection, database: &str) -> Result<()> {
-    let (before, page) = match engine {
-        Engine::Postgres => (POSTGRES_OWNER, include_str!("../../docs/grants.md")),
-        Engine::Mariadb | Engine::Mysql => ("", include_str!("../../docs/mariadb.md")),
+/// What docs/grants.md takes for granted.
+const POSTGRES_SHOP: &str = "CREATE ROLE shop_owner LOGIN;
+CREATE ROLE shop_app LOGIN;
+GRANT CREATE ON SCHEMA public TO shop_owner;
+ALTER DEFAULT PRIVILEGES FOR ROLE shop_owner GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO shop_app;
+ALTER DEFAULT PRIVILEGES FOR ROLE shop_owner GRANT USAGE ON SEQUENCES TO shop_app;
+";
+
+const MYSQL_SHOP: &str = "CREATE USER IF NOT EXISTS shop_owner@'127.0.0.1', shop_app@'127.0.0.1';
+GRANT ALL ON shop.* TO shop_owner@'127.0.0.1';
+GRANT SELECT, INSERT, UPDATE, DELETE, EXECUTE ON shop.* TO shop_app@'127.0.0.1';
+";
+
+/// Creates the three roles, and grants them their rights in the database of an administrator's connection.
+pub(crate) async fn give(engine: Engine, administrator: &Connection, database: &str) -> Result<(), Error> {
+    /// PostgreSQL fails one of two sessions that change a role at once.
+    static ALONE: Mutex<()> = Mutex::const_new(());
+    let (shop, page) = match engine {
+        Engine::Postgres => (POSTGRES_SHOP, include_str!("../../docs/grants.md")),
+        Engine::Mariadb | Engine::Mysql => (MYSQL_SHOP, include_str!("../../docs/mariadb.md")),
         Engine::Sqlite => return Ok(()),
     };
-    let grants = page.split("```").find_map(|block| block.strip_prefix("sql\n")).context("the page has no SQL")?;
-    let grants = grants.replace("shop.*", &format!("`{database}`.*")).replace(" IDENTIFIED BY '...'", "");
-    for line in before
-        .lines()
-        .chain(grants.lines())
-        .filter(|line| engine == Engine::Mysql || !line.ends_with("MySQL only"))
-    {
-        let Some((statement, _)) = line.split_once(';') else { continue };
-        let done = connection.batch(statement).await;
-        // The databases of one server share its users.
-        if !statement.starts_with("CREATE ROLE") && !statement.starts_with("CREATE USER") {
-            done.with_context(|| statement.to_owned())?;
-        }
+    let agent = page.split("```").find_map(|block| block.strip_prefix("sql\n")).expect("the page has SQL");
+    let grants =
+        [shop, agent].concat().replace("shop.*", &format!("`{database}`.*")).replace(" IDENTIFIED BY '...'", "");
+    let lines = grants.lines().filter(|line| engine == Engine::Mysql || !line.ends_with("MySQL only"));
+    let statements = lines.filter_map(|line| Some(line.split_once(';')?.0));
+    let (roles, rights): (Vec<_>, Vec<_>) =
+        statements.partition(|sql| sql.starts_with("CREATE ROLE") || sql.starts_with("CREATE USER"));
+    let _alone = ALONE.lock().await;
+    for role in roles {
+        // The databases of one server share its roles.
+        let _ = administrator.batch(role).await;
     }
-    Ok(())
+    administrator.batch(&rights.join(";\n")).await
 }
 
 /// The right that docs/mariadb.md adds for databases with routines of other users.
-pub(crate) async fn show_routines(engine: Engine, connection: &Connection) -> Result<()> {
+pub(crate) async fn show_routines(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let right = match engine {
         Engine::Mariadb => "SELECT ON mysql.proc",
         Engine::Mysql => "SHOW_ROUTINE ON *.*",
         Engine::Postgres | Engine::Sqlite => return Ok(()),
     };
-    Ok(connection.batch(&format!("GRANT {right} TO lockstep@'127.0.0.1'")).await?)
+    administrator.batch(&format!("GRANT {right} TO lockstep@'127.0.0.1'")).await
 }
 
 /// The right that docs/mariadb.md adds for databases with triggers of other users.
-pub(crate) async fn set_definers(engine: Engine, connection: &Connection) -> Result<()> {
+pub(crate) async fn set_definers(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let grant =
-        async |right: &str| connection.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await;
+        async |right: &str| administrator.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await;
     match engine {
-        Engine::Mariadb => grant("SET USER").await?,
-        Engine::Mysql if grant("SET_ANY_DEFINER").await.is_err() => grant("SET_USER_ID").await?,
-        _ => {}
+        Engine::Mariadb => grant("SET USER").await,
+        Engine::Mysql if grant("SET_ANY_DEFINER").await.is_err() => grant("SET_USER_ID").await,
+        _ => Ok(()),
     }
-    Ok(())
-}
-
-/// The agent's data source name, from an administrator's.
-pub(crate) fn as_agent(dsn: &str) -> String {
-    as_user(dsn, "lockstep")
 }
 
 /// Somebody's data source name, from an administrator's.
 pub(crate) fn as_user(dsn: &str, user: &str) -> String {
     dsn.replace("user=postgres", &format!("user={user}")).replace("//root@", &format!("//{user}@"))
-}
-
-/// The reverse of [`as_agent`].
-pub(crate) fn as_administrator(dsn: &str) -> String {
-    dsn.replace("user=lockstep", "user=postgres").replace("//lockstep@", "//root@")
 }

@@ -16,6 +16,7 @@ mod replica;
 #[path = "mysql/tls.rs"]
 mod tls;
 
+use conformance::grants::{self, AGENT, as_user};
 use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::ObstacleKind;
@@ -43,25 +44,32 @@ async fn stand() -> Stand {
     static NUMBER: AtomicU32 = AtomicU32::new(0);
     let server = tokio::task::spawn_blocking(server).await.unwrap();
     let name = format!("shard_{}", NUMBER.fetch_add(1, Ordering::Relaxed));
-    server.create_database(&name).await.unwrap();
-    let stand = stand_on(server, &name);
+    let stand = stand_on(server, &name).await;
     if stand.engine == Engine::Mariadb {
         let plugin = "INSTALL PLUGIN IF NOT EXISTS metadata_lock_info SONAME 'metadata_lock_info'";
-        stand.plain().await.batch(plugin).await.unwrap();
+        stand.administrator().await.batch(plugin).await.unwrap();
     }
     stand
 }
 
-fn stand_on(server: &LocalMysql, name: &str) -> Stand {
-    Stand {
+async fn stand_on(server: &LocalMysql, name: &str) -> Stand {
+    server.create_database(name).await.unwrap();
+    let stand = Stand {
         engine: server.engine(),
-        dsn: server.dsn(name),
+        dsn: as_user(&server.dsn(name), AGENT),
+        administrator_dsn: server.dsn(name),
         meta: "lockstep_meta",
         ledger: "lockstep_ledger",
         endless: endless(server.engine()),
         hold_users: "BEGIN; SELECT count(*) FROM users",
         _kept: Box::new(()),
-    }
+    };
+    let administrator = stand.administrator().await;
+    grants::give(stand.engine, &administrator, name).await.unwrap();
+    grants::show_routines(stand.engine, &administrator).await.unwrap();
+    // The tests watch the agent's sessions as the owner.
+    administrator.batch("GRANT PROCESS ON *.* TO shop_owner@'127.0.0.1'").await.unwrap();
+    stand
 }
 
 /// None of those of which the server notices by itself that nobody waits for its end any more (it does of a sleep).
@@ -135,18 +143,17 @@ async fn mysql_shows_generated_keys_and_takes_the_zero_dates_that_its_mode_allow
         return;
     }
     let server = tokio::task::spawn_blocking(start_server).await.unwrap();
-    server.create_database("lax").await.unwrap();
-    let stand = stand_on(&server, "lax");
+    let stand = stand_on(&server, "lax").await;
     let setup = "SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF;
         SET sql_mode = '', sql_generate_invisible_primary_key = ON; CREATE TABLE posts (at datetime NOT NULL DEFAULT 0)";
-    let plain = stand.plain().await;
-    plain.batch(setup).await.unwrap();
+    let administrator = stand.administrator().await;
+    administrator.batch(setup).await.unwrap();
     let database = stand.claimed().await;
     assert_eq!(database.schema().await.unwrap().tables["posts"].columns[0].name, "my_row_id");
     let job = forward(1, statements(&["ALTER TABLE posts ADD title text", "CREATE INDEX by_time ON posts (at)"]));
     let refused = execute(&database, &job).await.unwrap_err().to_string();
     assert!(refused.contains("Invalid default value"), "{refused}");
-    plain.batch("SET GLOBAL sql_mode = ''").await.unwrap();
+    administrator.batch("SET GLOBAL sql_mode = ''").await.unwrap();
     execute(&database, &job).await.unwrap();
 }
 
@@ -281,14 +288,15 @@ async fn a_dropped_execution_is_stopped_at_the_server() {
 }
 
 /// Ends the server's connections that match, and waits until there was one.
-async fn terminate(plain: &plain::Connection, condition: &str) {
+async fn terminate(stand: &Stand, condition: &str) {
+    let administrator = stand.administrator().await;
     let sql = format!(
         "SELECT ID FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND ID <> CONNECTION_ID() AND {condition}"
     );
     loop {
-        let rows = plain.query(&sql, &[]).await.unwrap();
+        let rows = administrator.query(&sql, &[]).await.unwrap();
         for row in &rows {
-            let _ = plain.batch(&format!("KILL {}", row[0].as_integer().unwrap())).await;
+            let _ = administrator.batch(&format!("KILL {}", row[0].as_integer().unwrap())).await;
         }
         if !rows.is_empty() {
             return;
@@ -303,7 +311,7 @@ async fn a_lost_connection_leaves_no_trace_and_can_be_tried_again() {
     let database = stand.claimed().await;
     let job = forward(1, statements(&["UPDATE users SET touched = 7", "DO SLEEP(600)"]));
     let running = Running::start(&database, &job);
-    terminate(&plain, "INFO = 'DO SLEEP(600)'").await;
+    terminate(&stand, "INFO = 'DO SLEEP(600)'").await;
     let error = running.result.await.unwrap().unwrap_err();
     assert!(matches!(error, Error::ConnectionLost { .. }) && error.retryable(), "{error}");
     assert_eq!(one_integer(&plain, "SELECT touched FROM users").await, 0);
@@ -317,7 +325,7 @@ async fn a_lost_claim_is_taken_again() {
     let plain = stand.users(1).await;
     let database = stand.claimed().await;
     let claim = "IS_USED_LOCK(CONCAT('lockstep.', LEFT(SHA2(DATABASE(), 256), 40)))";
-    terminate(&plain, &format!("ID = {claim}")).await;
+    terminate(&stand, &format!("ID = {claim}")).await;
     execute(&database, &forward(1, Action::Nothing)).await.unwrap();
     assert!(one_integer(&plain, &format!("SELECT {claim}")).await > 0);
     let error = stand.database().claim(&owner("beta")).await.unwrap_err();
@@ -372,14 +380,14 @@ async fn a_server_that_takes_writes_is_not_followed() {
 #[tokio::test]
 async fn missing_rights_are_named_with_what_to_grant() {
     let stand = stand().await;
-    let plain = stand.users(1).await;
+    let (plain, administrator) = (stand.users(1).await, stand.administrator().await);
     let name = stand.dsn.rsplit('/').next().unwrap();
     let user = format!("limited_{name}");
-    plain
+    administrator
         .batch(&format!("CREATE USER {user}@'127.0.0.1'; GRANT SELECT ON {name}.* TO {user}@'127.0.0.1'"))
         .await
         .unwrap();
-    let dsn = stand.dsn.replace("root@", &format!("{user}@"));
+    let dsn = as_user(&stand.administrator_dsn, &user);
     let limited = lockstep_database::connect(chosen(), &dsn).unwrap();
     let error = limited.claim(&owner("alpha")).await.unwrap_err();
     assert!(matches!(error, Error::NoPermission { .. }), "{error}");
@@ -401,7 +409,7 @@ async fn missing_rights_are_named_with_what_to_grant() {
     assert_eq!(remedies(&limited).await, [std::slice::from_ref(&all), &of_server].concat());
     // Rights come through roles, too; and the statements that are named help.
     let to = if is_mysql { "TO" } else { "FOR" };
-    plain
+    administrator
         .batch(&format!(
             "CREATE ROLE owner_{name}; GRANT ALL ON {name}.* TO owner_{name}; GRANT owner_{name} TO {user}@'127.0.0.1';
              SET DEFAULT ROLE owner_{name} {to} {user}@'127.0.0.1'"
@@ -411,15 +419,15 @@ async fn missing_rights_are_named_with_what_to_grant() {
     let limited = lockstep_database::connect(chosen(), &dsn).unwrap();
     assert_eq!(remedies(&limited).await, of_server);
     assert_eq!(limited.health().await.sessions_lately, None, "whose sessions are not seen may be at work");
-    plain.batch(&format!("DROP ROLE owner_{name}")).await.unwrap();
+    administrator.batch(&format!("DROP ROLE owner_{name}")).await.unwrap();
     let limited = lockstep_database::connect(chosen(), &dsn).unwrap();
     for remedy in of_server.iter().chain([&all]) {
-        plain.batch(remedy.trim_start_matches("let an administrator run ")).await.unwrap();
+        administrator.batch(remedy.trim_start_matches("let an administrator run ")).await.unwrap();
     }
     assert_eq!(remedies(&limited).await, [""; 0]);
     // The rights that the handbook lists, and no more.
     let of_routines = if is_mysql { "SHOW_ROUTINE ON *.*" } else { "SELECT ON mysql.proc" };
-    plain
+    administrator
         .batch(&format!(
             "GRANT ALL ON {name}.* TO {user}@'127.0.0.1'; GRANT PROCESS ON *.* TO {user}@'127.0.0.1';
              GRANT {of_routines} TO {user}@'127.0.0.1'"
@@ -433,8 +441,9 @@ async fn missing_rights_are_named_with_what_to_grant() {
     let limited = lockstep_database::connect(chosen(), &dsn).unwrap();
     limited.claim(&owner("alpha")).await.unwrap();
     execute(&limited, &forward(1, statements(&["ALTER TABLE users ADD email text"]))).await.unwrap();
-    let seen = limited.schema().await.unwrap();
-    assert_eq!(seen, stand.database().schema().await.unwrap());
+    // The reference: nothing is hidden from an administrator.
+    let everything = lockstep_database::connect(chosen(), &stand.administrator_dsn).unwrap();
+    assert_eq!(limited.schema().await.unwrap(), everything.schema().await.unwrap());
     assert!(limited.health().await.reachable);
 }
 

@@ -21,6 +21,7 @@ mod standby;
 #[path = "postgres/tls.rs"]
 mod tls;
 
+use conformance::grants::{AGENT, as_user, give};
 use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Version};
@@ -39,13 +40,36 @@ fn server() -> &'static LocalPostgres {
 }
 
 async fn stand() -> Stand {
+    let stand = stand_without_roles().await;
+    give_rights(&stand).await;
+    stand
+}
+
+/// The owner also watches the agent's sessions, and makes and drops schemas.
+async fn give_rights(stand: &Stand) {
+    static ALONE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+    let (administrator, name) = (stand.administrator().await, stand.dsn.rsplit('=').next().unwrap());
+    give(Engine::Postgres, &administrator, name).await.unwrap();
+    let _alone = ALONE.lock().await;
+    let more = format!(
+        "GRANT pg_read_all_stats TO shop_owner; ALTER DATABASE {name} OWNER TO shop_owner; ALTER SCHEMA public OWNER TO shop_owner"
+    );
+    administrator.batch(&more).await.unwrap();
+}
+
+async fn stand_without_roles() -> Stand {
     static NUMBER: AtomicU32 = AtomicU32::new(0);
     let server = tokio::task::spawn_blocking(server).await.unwrap();
     let name = format!("shard_{}", NUMBER.fetch_add(1, Ordering::Relaxed));
-    server.create_database(&name).await.unwrap();
+    stand_on(server, &name).await
+}
+
+async fn stand_on(server: &LocalPostgres, name: &str) -> Stand {
+    server.create_database(name).await.unwrap();
     Stand {
         engine: Engine::Postgres,
-        dsn: server.dsn(&name),
+        dsn: as_user(&server.dsn(name), AGENT),
+        administrator_dsn: server.dsn(name),
         meta: "lockstep.meta",
         ledger: "lockstep.ledger",
         endless: "SELECT pg_sleep(600)",
@@ -112,10 +136,10 @@ async fn statement_statistics_are_read_without_the_right_to_write() {
     let stand = stand().await;
     let plain = stand.plain().await;
     // No rollback undoes `nextval`.
-    plain
+    stand.administrator().await
         .batch(
             "CREATE EXTENSION pg_stat_statements; ALTER FUNCTION pg_stat_statements(boolean) RENAME TO genuine;
-             CREATE SEQUENCE written;
+             CREATE SEQUENCE written; GRANT ALL ON written TO shop_owner;
              CREATE FUNCTION pg_stat_statements(boolean) RETURNS TABLE (userid oid, dbid oid, queryid bigint, calls bigint, query text)
              LANGUAGE plpgsql AS $$ BEGIN
                  BEGIN PERFORM nextval('public.written'); EXCEPTION WHEN read_only_sql_transaction THEN NULL; END;
@@ -207,23 +231,24 @@ async fn an_index_that_never_came_to_be_is_reverted_in_one_transaction() {
 }
 
 /// Ends the server's processes that match, and waits until there was one.
-async fn terminate(plain: &plain::Connection, condition: &str) {
+async fn terminate(stand: &Stand, condition: &str) {
+    let administrator = stand.administrator().await;
     let sql = format!(
         "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
          WHERE datname = current_database() AND pid <> pg_backend_pid() AND {condition}"
     );
-    while one_integer(plain, &sql).await == 0 {}
+    while one_integer(&administrator, &sql).await == 0 {}
 }
 
 #[tokio::test]
 async fn a_lost_connection_leaves_no_trace_and_can_be_tried_again() {
     let stand = stand().await;
-    let plain = stand.users(1).await;
+    stand.users(1).await;
     let database = stand.claimed().await;
     let before = database.schema().await.unwrap();
     let job = forward(1, statements(&["ALTER TABLE users ADD email text", "SELECT pg_sleep(600)"]));
     let running = Running::start(&database, &job);
-    terminate(&plain, "query LIKE '%pg_sleep%' AND wait_event = 'PgSleep'").await;
+    terminate(&stand, "query LIKE '%pg_sleep%' AND wait_event = 'PgSleep'").await;
     let error = running.result.await.unwrap().unwrap_err();
     assert!(matches!(error, Error::ConnectionLost { .. }), "{error}");
     assert!(error.retryable() && error.outcome() == Outcome::Failed);
@@ -248,7 +273,7 @@ async fn a_commit_without_an_answer_is_unknown_and_the_ledger_knows() {
     let database = stand.claimed().await;
     let job = forward(1, statements(&["UPDATE users SET touched = touched + 1"]));
     let running = Running::start(&database, &job);
-    terminate(&plain, "query = 'COMMIT' AND wait_event = 'PgSleep'").await;
+    terminate(&stand, "query = 'COMMIT' AND wait_event = 'PgSleep'").await;
     let error = running.result.await.unwrap().unwrap_err();
     assert_eq!(error.outcome(), Outcome::Unknown, "{error}");
     assert!(error.retryable());
@@ -263,7 +288,7 @@ async fn a_lost_claim_is_taken_again() {
     let stand = stand().await;
     let plain = stand.users(1).await;
     let database = stand.claimed().await;
-    terminate(&plain, "pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')").await;
+    terminate(&stand, "pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory')").await;
     // The client may not have heard of it yet: a job that meets the lost connection is tried again.
     while let Err(error) = execute(&database, &forward(1, Action::Nothing)).await {
         assert!(error.retryable(), "{error}");
@@ -280,19 +305,20 @@ async fn a_lost_claim_is_taken_again() {
 
 #[tokio::test]
 async fn missing_rights_are_named_with_what_to_grant() {
-    let stand = stand().await;
-    let plain = stand.users(1).await;
+    let stand = stand_without_roles().await;
+    let administrator = stand.administrator().await;
+    administrator.batch("CREATE TABLE users (id integer)").await.unwrap();
     let database_name = stand.dsn.rsplit('=').next().unwrap();
     let role = format!("limited_{database_name}");
-    plain.batch(&format!("CREATE ROLE {role} LOGIN")).await.unwrap();
-    let dsn = stand.dsn.replace("user=postgres", &format!("user={role}"));
+    administrator.batch(&format!("CREATE ROLE {role} LOGIN")).await.unwrap();
+    let dsn = as_user(&stand.administrator_dsn, &role);
     let limited = lockstep_database::connect(Engine::Postgres, &dsn).unwrap();
     let error = limited.claim(&owner("alpha")).await.unwrap_err();
     assert!(matches!(error, Error::NoPermission { .. }), "{error}");
     let grant = format!("GRANT CREATE ON DATABASE \"{database_name}\" TO \"{role}\"");
     assert!(error.to_string().contains(&grant), "{error}");
     // With a schema of its own it needs no right on the database; the table is still somebody else's.
-    plain.batch(&format!("CREATE SCHEMA lockstep AUTHORIZATION {role}")).await.unwrap();
+    administrator.batch(&format!("CREATE SCHEMA lockstep AUTHORIZATION {role}")).await.unwrap();
     limited.claim(&owner("alpha")).await.unwrap();
     let job = forward(1, statements(&["ALTER TABLE users ADD email text"]));
     let error = execute(&limited, &job).await.unwrap_err();
@@ -343,9 +369,13 @@ async fn an_unreachable_database_is_named() {
 #[tokio::test]
 async fn a_read_only_database_is_named() {
     let stand = stand().await;
-    let plain = stand.users(1).await;
     let name = stand.dsn.rsplit('=').next().unwrap();
-    plain.batch(&format!("ALTER DATABASE {name} SET default_transaction_read_only = on")).await.unwrap();
+    stand
+        .plain()
+        .await
+        .batch(&format!("ALTER DATABASE {name} SET default_transaction_read_only = on"))
+        .await
+        .unwrap();
     let error = stand.database().claim(&owner("alpha")).await.unwrap_err();
     assert!(matches!(error, Error::ReadOnly { .. }), "{error}");
 }

@@ -15,6 +15,7 @@ async fn stand() -> Stand {
     drop(lockstep_database::plain::connect(Engine::Sqlite, &dsn).await.unwrap());
     Stand {
         engine: Engine::Sqlite,
+        administrator_dsn: dsn.clone(),
         dsn,
         meta: "lockstep_meta",
         ledger: "lockstep_ledger",

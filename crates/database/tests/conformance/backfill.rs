@@ -161,9 +161,9 @@ pub(crate) async fn goes_on_in_smaller_batches_up_to_a_row_that_is_held(stand: S
 #[allow(dead_code, reason = "an engine without a server has no ledger that can be slowed")]
 pub(crate) async fn a_slow_ledger_makes_no_small_batches(stand: Stand, slow_ledger: &str) {
     const ROWS: u32 = 5_000;
-    let plain = stand.users(ROWS).await;
+    stand.users(ROWS).await;
     let database = stand.claimed().await;
-    plain.batch(slow_ledger).await.unwrap();
+    stand.agent().await.batch(slow_ledger).await.unwrap();
     // Nor does the short target count where it is shorter than that.
     let batch_target_crowded = Duration::from_nanos(1);
     let patience = Patience { batch_target: Duration::from_millis(400), batch_target_crowded, ..patience() };
@@ -242,7 +242,7 @@ pub(crate) async fn a_batch_that_cannot_have_the_ledger_leaves_no_rows(stand: St
     let database = stand.claimed().await;
     let mut running = Running::start(&database, &forward(1, Action::Backfill(touch(10))));
     running.hold_once(|progress| progress.batches >= 2).await;
-    let holder = stand.plain().await;
+    let holder = stand.agent().await;
     holder.batch(&format!("BEGIN; SELECT fence FROM {} FOR UPDATE", stand.ledger)).await.unwrap();
     let before = running.progress.borrow().lock_timeouts;
     running.hold.send_replace(false);
@@ -325,7 +325,7 @@ pub(crate) async fn stops_when_a_newer_fence_has_written(stand: Stand) {
     let job = forward(1, Action::Backfill(touch(10)));
     let database = interrupt(&stand, &job).await;
     let before = one_integer(&plain, "SELECT sum(touched) FROM users").await;
-    plain.execute(&format!("UPDATE {} SET fence = 11", stand.ledger), &[]).await.unwrap();
+    stand.agent().await.execute(&format!("UPDATE {} SET fence = 11", stand.ledger), &[]).await.unwrap();
     let error = execute(&database, &job).await.unwrap_err();
     assert!(matches!(error, Error::Fenced { stored: Fence(11), .. }), "{error}");
     assert_eq!(one_integer(&plain, "SELECT sum(touched) FROM users").await, before);

@@ -30,9 +30,8 @@ pub(crate) async fn the_ledger_of_another_cluster_is_refused(stand: Stand) {
 }
 
 pub(crate) async fn a_newer_ledger_is_refused(stand: Stand) {
-    let plain = stand.users(1).await;
     drop(stand.claimed().await);
-    plain.execute(&format!("UPDATE {} SET format = 99", stand.meta), &[]).await.unwrap();
+    stand.agent().await.execute(&format!("UPDATE {} SET format = 99", stand.meta), &[]).await.unwrap();
     let error = stand.database().claim(&owner("alpha")).await.unwrap_err();
     assert!(matches!(error, Error::NewerLedger { stored: 99, .. }), "{error}");
 }

@@ -22,7 +22,7 @@ pub(crate) async fn a_version_takes_effect_once_however_often_it_is_asked_for(st
 }
 
 pub(crate) async fn a_stale_fence_is_refused_and_the_fence_never_goes_down(stand: Stand) {
-    let plain = stand.users(1).await;
+    stand.users(1).await;
     let database = stand.claimed().await;
     execute(&database, &forward(1, Action::Nothing)).await.unwrap();
     let stale = Job { fence: Fence(9), ..revert(1, statements(&[ADD_EMAIL])) };
@@ -32,7 +32,8 @@ pub(crate) async fn a_stale_fence_is_refused_and_the_fence_never_goes_down(stand
     assert!(!error.retryable());
     assert_eq!(database.schema().await.unwrap(), before);
     // Not even by hand.
-    let lowered = plain.execute(&format!("UPDATE {} SET fence = 9", stand.ledger), &[]).await.unwrap_err();
+    let lowered =
+        stand.agent().await.execute(&format!("UPDATE {} SET fence = 9", stand.ledger), &[]).await.unwrap_err();
     assert!(lowered.to_string().contains("a fence never goes down"), "{lowered}");
     assert_eq!(database.ledger().await.unwrap().fence, Fence(10));
 }

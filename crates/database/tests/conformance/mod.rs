@@ -3,6 +3,9 @@
 pub(crate) mod backfill;
 pub(crate) mod claim;
 pub(crate) mod execute;
+#[allow(dead_code, reason = "shared with the tests of whole clusters")]
+#[path = "../../../../tests/src/grants.rs"]
+pub(crate) mod grants;
 pub(crate) mod health;
 pub(crate) mod hold;
 pub(crate) mod locks;
@@ -23,7 +26,9 @@ use tokio_util::sync::CancellationToken;
 /// A fresh, empty database, gone when this is dropped.
 pub(crate) struct Stand {
     pub(crate) engine: Engine,
+    /// The agent's, which has the documented rights and no more.
     pub(crate) dsn: String,
+    pub(crate) administrator_dsn: String,
     /// The ledger's two tables, as SQL.
     pub(crate) meta: &'static str,
     pub(crate) ledger: &'static str,
@@ -57,8 +62,20 @@ impl Stand {
         database
     }
 
+    /// A connection of the role that owns the tables.
     pub(crate) async fn plain(&self) -> plain::Connection {
+        plain::connect(self.engine, &grants::as_user(&self.administrator_dsn, grants::OWNER)).await.unwrap()
+    }
+
+    /// A connection of the agent's role, to get at the ledger.
+    pub(crate) async fn agent(&self) -> plain::Connection {
         plain::connect(self.engine, &self.dsn).await.unwrap()
+    }
+
+    /// To set a server up, or to inject a fault.
+    #[allow(dead_code, reason = "an engine without a server has no administrator")]
+    pub(crate) async fn administrator(&self) -> plain::Connection {
+        plain::connect(self.engine, &self.administrator_dsn).await.unwrap()
     }
 
     /// A type of text that can be a key.

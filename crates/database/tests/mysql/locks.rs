@@ -79,8 +79,7 @@ async fn an_old_transaction_is_suspected_where_nothing_tells_what_it_holds() {
         LocalMysql::start(chosen(), &path, &settings).unwrap_or_else(|error| panic!("{error}"))
     });
     let server = server.await.unwrap();
-    server.create_database("alone").await.unwrap();
-    let stand = stand_on(&server, "alone");
+    let stand = stand_on(&server, "alone").await;
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;
     let holder = stand.plain().await;
@@ -106,6 +105,8 @@ async fn blockers_are_ended_when_they_are_to_be() {
     holder.batch(stand.hold_users).await.unwrap();
     let bystander = stand.plain().await;
     bystander.batch("BEGIN; SELECT count(*) FROM others").await.unwrap();
+    let right = if stand.engine == Engine::Mysql { "CONNECTION_ADMIN" } else { "CONNECTION ADMIN" };
+    stand.administrator().await.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await.unwrap();
     let patience = Patience { end_blockers_after: Some(Duration::from_millis(300)), ..Patience::default() };
     let job = Job { patience, ..forward(1, statements(&["ALTER TABLE users ADD email text"])) };
     execute(&database, &job).await.unwrap();

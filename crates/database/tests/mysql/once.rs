@@ -92,10 +92,9 @@ async fn batches_reach_each_row_once_in_the_hour_that_repeats() {
         INSERT INTO users (id) WITH RECURSIVE n (i) AS (SELECT -100 UNION ALL SELECT i + 1 FROM n WHERE i < 99)
         SELECT FROM_UNIXTIME(1761440400 + i * 300) FROM n";
     let server = tokio::task::spawn_blocking(super::start_server).await.unwrap();
-    server.create_database("shop").await.unwrap();
-    let stand = super::stand_on(&server, "shop");
+    let stand = super::stand_on(&server, "shop").await;
     let plain = stand.plain().await;
-    plain.batch(ZONE).await.unwrap();
+    stand.administrator().await.batch(ZONE).await.unwrap();
     execute(&stand.claimed().await, &forward(1, Action::Backfill(touch(7)))).await.unwrap();
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched = 1").await, 200);
 }

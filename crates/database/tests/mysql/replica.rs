@@ -1,6 +1,7 @@
 //! What a server itself writes into definitions is no difference between nodes, and a replica says why it is behind.
 
-use lockstep_core::Schema;
+use crate::conformance::grants::{AGENT, as_user};
+use lockstep_core::{Engine, Schema};
 use lockstep_database::local_mysql::{LocalMysql, Settings, chosen, replicated};
 use lockstep_database::plain;
 
@@ -15,12 +16,12 @@ fn schema_of(tables: &str) -> String {
 }
 
 async fn schema(server: &LocalMysql, database: &str) -> Schema {
-    lockstep_database::connect(chosen(), &server.dsn(database)).unwrap().schema().await.unwrap()
+    lockstep_database::connect(chosen(), &as_user(&server.dsn(database), AGENT)).unwrap().schema().await.unwrap()
 }
 
 fn start() -> (LocalMysql, LocalMysql) {
     let directory = || tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
-    let more = replicated(chosen());
+    let more = [replicated(chosen()), vec!["log-bin-trust-function-creators=1".to_owned()]].concat();
     let settings = Settings { fsync: false, temporary: true, more, ..Settings::default() };
     let primary = LocalMysql::start(chosen(), &directory(), &settings).unwrap();
     let replica = primary.start_replica(&directory(), &settings).unwrap();
@@ -32,9 +33,15 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
     let (primary, replica) = tokio::task::spawn_blocking(start).await.unwrap();
     let make = schema_of("CREATE TABLE users (id integer PRIMARY KEY, name text);");
     for (database, second) in [("one", 1_900_000_000), ("two", 1_900_000_007)] {
-        primary.create_database(database).await.unwrap();
-        let plain = plain::connect(chosen(), &primary.dsn(database)).await.unwrap();
-        plain.batch(&format!("SET timestamp = {second}; {make}; CREATE TABLE last (id integer)")).await.unwrap();
+        let stand = crate::stand_on(&primary, database).await;
+        let right = if chosen() == Engine::Mysql { "REPLICATION CLIENT" } else { "REPLICA MONITOR" };
+        stand.administrator().await.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await.unwrap();
+        stand
+            .plain()
+            .await
+            .batch(&format!("SET timestamp = {second}; {make}; CREATE TABLE last (id integer)"))
+            .await
+            .unwrap();
     }
     let one = schema(&primary, "one").await;
     assert_eq!(one.diff(&schema(&primary, "two").await), Vec::<String>::new(), "made seven seconds later");
@@ -54,9 +61,9 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
     let there = followed.await;
     assert_eq!(one.diff(&schema(&replica, "one").await), Vec::<String>::new(), "on the replica");
 
-    let database = lockstep_database::connect(chosen(), &replica.dsn("one")).unwrap();
+    let database = lockstep_database::connect(chosen(), &as_user(&replica.dsn("one"), AGENT)).unwrap();
     assert_eq!(database.health().await.replication_problem, None);
-    let stop = if chosen() == lockstep_core::Engine::Mysql { "STOP REPLICA" } else { "STOP SLAVE" };
+    let stop = if chosen() == Engine::Mysql { "STOP REPLICA" } else { "STOP SLAVE" };
     there.batch(stop).await.unwrap();
     let health = database.health().await;
     let problem = health.replication_problem.unwrap();

@@ -31,8 +31,8 @@ async fn each_mode_demands_what_it_does_with_the_servers_own_client() {
         LocalMysql::start(chosen(), &directory, &settings).unwrap()
     });
     let server = server.await.unwrap();
-    server.create_database("shop").await.unwrap();
-    let by_address = server.dsn("shop");
+    let stand = crate::stand_on(&server, "shop").await;
+    let by_address = stand.dsn.clone();
     let by_name = by_address.replace("127.0.0.1", "localhost");
 
     assert!(!is_encrypted(&format!("{by_name}?ssl-mode=DISABLED")).await.unwrap());
@@ -47,9 +47,13 @@ async fn each_mode_demands_what_it_does_with_the_servers_own_client() {
         is_refused(&format!("{by_name}?ssl-mode={mode}&ssl-ca={}", text(&root)), "invalid peer certificate").await;
     }
 
-    let plain = plain::connect(chosen(), &by_address).await.unwrap();
-    plain.batch("CREATE USER certified@'%' REQUIRE X509; GRANT ALL ON *.* TO certified@'%'").await.unwrap();
-    let certified = format!("{}?{identity}", by_name.replace("root@", "certified@"));
+    stand
+        .administrator()
+        .await
+        .batch("CREATE USER certified@'%' REQUIRE X509; GRANT ALL ON shop.* TO certified@'%'")
+        .await
+        .unwrap();
+    let certified = format!("{}?{identity}", by_name.replace("lockstep@", "certified@"));
     assert!(is_encrypted(&certified).await.is_err());
     let client = authority.sign("client", &[]);
     let shown = format!("ssl-cert={}&ssl-key={}", text(&client.certificate), text(&client.key));

@@ -1,8 +1,9 @@
 //! An agent's role with exactly the grants that docs/grants.md lists, and with each of them left out.
 
+use crate::conformance::grants::as_user;
 use crate::conformance::locks::step;
 use crate::conformance::{Stand, execute, forward, owner, revert, statements};
-use crate::{alone, stand};
+use crate::{alone, stand_without_roles};
 use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Fence};
@@ -20,21 +21,23 @@ struct Granted {
 
 impl Granted {
     async fn new() -> Self {
-        let stand = stand().await;
-        let administrator = stand.users(3).await;
+        let stand = stand_without_roles().await;
+        let administrator = stand.administrator().await;
         let name = stand.dsn.rsplit('=').next().unwrap().to_owned();
         let (agent, owner) = (format!("agent_{name}"), format!("owner_{name}"));
         administrator
             .batch(&format!(
                 // What only servers before 15 give to everybody would make up for a grant that is left out.
                 "REVOKE CREATE ON SCHEMA public FROM PUBLIC;
-                 CREATE ROLE {owner}; ALTER TABLE users OWNER TO {owner}; GRANT USAGE, CREATE ON SCHEMA public TO {owner};
+                 CREATE ROLE {owner} LOGIN; GRANT USAGE, CREATE ON SCHEMA public TO {owner};
                  CREATE ROLE {agent} LOGIN"
             ))
             .await
             .unwrap();
         let granted = Self { stand, administrator, agent, owner };
         granted.run(&granted.grants().join(";")).await;
+        let users = "CREATE TABLE users (id integer PRIMARY KEY, name text); INSERT INTO users VALUES (1, 'a'), (2, 'b'), (3, 'c')";
+        granted.as_owner().await.batch(users).await.unwrap();
         granted
     }
 
@@ -52,8 +55,12 @@ impl Granted {
         self.administrator.batch(sql).await.unwrap_or_else(|error| panic!("{sql}: {error}"));
     }
 
+    async fn as_owner(&self) -> plain::Connection {
+        plain::connect(Engine::Postgres, &as_user(&self.stand.administrator_dsn, &self.owner)).await.unwrap()
+    }
+
     fn database(&self) -> Arc<dyn Database> {
-        let dsn = self.stand.dsn.replace("user=postgres", &format!("user={}", self.agent));
+        let dsn = as_user(&self.stand.administrator_dsn, &self.agent);
         lockstep_database::connect(Engine::Postgres, &dsn).unwrap()
     }
 
@@ -72,7 +79,7 @@ async fn the_listed_grants_are_enough() {
     assert_eq!(granted.missing().await, [""; 0]);
     assert_eq!(database.missing_rights().await.unwrap(), []);
 
-    let holder = granted.stand.plain().await;
+    let holder = granted.as_owner().await;
     holder.batch(granted.stand.hold_users).await.unwrap();
     let limits = Limits { transaction_age_max: Duration::ZERO };
     let obstacles = database.preflight(&step(Vec::new()), &limits).await;
@@ -81,7 +88,9 @@ async fn the_listed_grants_are_enough() {
     holder.batch("ROLLBACK").await.unwrap();
 
     let before = database.schema().await.unwrap();
-    assert_eq!(before, granted.stand.database().schema().await.unwrap());
+    // The reference: nothing is hidden from a superuser.
+    let everything = lockstep_database::connect(Engine::Postgres, &granted.stand.administrator_dsn).unwrap();
+    assert_eq!(before, everything.schema().await.unwrap());
     let trigger = "CREATE FUNCTION keep_email() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.email := NEW.name; RETURN NEW; END'";
     let on = "CREATE TRIGGER keep BEFORE INSERT ON users FOR EACH ROW EXECUTE FUNCTION keep_email()";
     let fill = Backfill {

@@ -88,6 +88,7 @@ async fn blockers_are_ended_when_they_are_to_be() {
     holder.batch(stand.hold_users).await.unwrap();
     let bystander = stand.plain().await;
     bystander.batch("BEGIN; SELECT count(*) FROM others").await.unwrap();
+    stand.administrator().await.batch("GRANT pg_signal_backend TO lockstep").await.unwrap();
     let patience = Patience { end_blockers_after: Some(Duration::from_millis(300)), ..Patience::default() };
     execute(&database, &Job { patience, ..forward(1, statements(&[ADD_EMAIL])) }).await.unwrap();
     holder.batch("SELECT 1").await.unwrap_err();
@@ -98,11 +99,14 @@ async fn blockers_are_ended_when_they_are_to_be() {
 #[tokio::test]
 async fn a_holder_is_waited_out_by_whoever_sees_no_more_than_its_locks() {
     let stand = stand().await;
-    let plain = stand.users(1).await;
+    stand.users(1).await;
     let role = format!("limited_{}", stand.dsn.rsplit('=').next().unwrap());
-    plain
+    stand
+        .administrator()
+        .await
         .batch(&format!(
-            "CREATE ROLE {role} LOGIN; CREATE SCHEMA lockstep AUTHORIZATION {role}; ALTER TABLE users OWNER TO {role}"
+            "CREATE ROLE {role} LOGIN; ALTER SCHEMA lockstep OWNER TO {role}; ALTER TABLE users OWNER TO {role};
+             GRANT SELECT ON users TO shop_owner"
         ))
         .await
         .unwrap();
@@ -123,8 +127,9 @@ async fn a_holder_is_waited_out_by_whoever_sees_no_more_than_its_locks() {
 async fn an_automatic_vacuum_gives_way() {
     let stand = stand().await;
     let plain = stand.users(200_000).await;
-    plain.batch("ALTER SYSTEM SET autovacuum_naptime = 1").await.unwrap();
-    plain.batch("SELECT pg_reload_conf()").await.unwrap();
+    let administrator = stand.administrator().await;
+    administrator.batch("ALTER SYSTEM SET autovacuum_naptime = 1").await.unwrap();
+    administrator.batch("SELECT pg_reload_conf()").await.unwrap();
     // It pauses at each page, for minutes in all.
     let slow =
         "autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1, autovacuum_vacuum_threshold = 1,
@@ -182,7 +187,8 @@ async fn an_index_whose_build_was_killed_is_built_again() {
             "SELECT count(*) FROM (SELECT pid FROM pg_stat_activity WHERE query LIKE '%INDEX CONCURRENTLY%'
                 AND wait_event_type = 'Lock' AND datname = current_database() OFFSET 0) build WHERE {end}(pid)"
         );
-        while one_integer(&plain, &stop).await == 0 {}
+        let administrator = stand.administrator().await;
+        while one_integer(&administrator, &stop).await == 0 {}
         let error = running.result.await.unwrap().unwrap_err();
         assert_eq!(error.retryable(), retryable, "{error}");
         holder.batch("COMMIT").await.unwrap();

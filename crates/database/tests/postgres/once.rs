@@ -11,7 +11,8 @@ async fn a_statement_beside_a_concurrent_build_is_noted_in_its_own_transaction()
     let plain = stand.users(1).await;
     let database = stand.claimed().await;
     // As if the agent had died after the statement and before its note.
-    plain
+    let agent = stand.agent().await;
+    agent
         .batch(
             "CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''not now''; END';
              CREATE TRIGGER refuses BEFORE INSERT OR UPDATE ON lockstep.ledger FOR EACH ROW
@@ -22,7 +23,7 @@ async fn a_statement_beside_a_concurrent_build_is_noted_in_its_own_transaction()
     let build = "CREATE INDEX CONCURRENTLY users_by_name ON users (name)";
     let job = forward(1, alone(&["UPDATE users SET touched = touched + 1", build]));
     execute(&database, &job).await.unwrap_err();
-    plain.batch("DROP TRIGGER refuses ON lockstep.ledger").await.unwrap();
+    agent.batch("DROP TRIGGER refuses ON lockstep.ledger").await.unwrap();
     execute(&database, &job).await.unwrap();
     assert_eq!(one_integer(&plain, "SELECT touched::bigint FROM users").await, 1);
 }

@@ -1,5 +1,6 @@
 //! A PostgreSQL standby as the agent of a replica sees it: a real one, which streams from a server of its own.
 
+use crate::conformance::grants::{AGENT, as_user};
 use crate::conformance::locks::step;
 use crate::conformance::{execute, forward, one_integer, owner, statements};
 use lockstep_core::in_flight::ObstacleKind;
@@ -15,6 +16,7 @@ struct Pair {
     primary: Arc<dyn Database>,
     replica: Arc<dyn Database>,
     on_primary: plain::Connection,
+    /// An administrator's, to pause and to promote it.
     on_standby: plain::Connection,
     standby: LocalPostgres,
     server: LocalPostgres,
@@ -36,10 +38,11 @@ async fn pair() -> Pair {
     std::fs::set_permissions(directory.path(), std::fs::Permissions::from_mode(0o755)).unwrap();
     let path = directory.path().to_owned();
     let (server, standby) = tokio::task::spawn_blocking(move || start(&path)).await.unwrap();
-    server.create_database("shop").await.unwrap();
-    let on_primary = plain::connect(Engine::Postgres, &server.dsn("shop")).await.unwrap();
+    let stand = crate::stand_on(&server, "shop").await;
+    crate::give_rights(&stand).await;
+    let on_primary = stand.plain().await;
     on_primary.batch("CREATE TABLE users (id integer PRIMARY KEY, name text)").await.unwrap();
-    let primary = lockstep_database::connect(Engine::Postgres, &server.dsn("shop")).unwrap();
+    let primary = stand.database();
     primary.claim(&owner("alpha")).await.unwrap();
     let on_standby = loop {
         // The database itself comes by replication.
@@ -47,7 +50,7 @@ async fn pair() -> Pair {
             break connection;
         }
     };
-    let replica = lockstep_database::connect(Engine::Postgres, &standby.dsn("shop")).unwrap();
+    let replica = lockstep_database::connect(Engine::Postgres, &as_user(&standby.dsn("shop"), AGENT)).unwrap();
     let pair = Pair { primary, replica, on_primary, on_standby, standby, server, _directory: directory };
     pair.wait_until_replayed().await;
     pair
@@ -80,7 +83,7 @@ async fn a_standby_shows_what_has_been_replayed_and_takes_nothing() {
     assert_eq!(before, pair.primary.ledger().await.unwrap());
 
     assert_eq!(pair.replica.follow(&owner("replica")).await.unwrap(), before);
-    let second = lockstep_database::connect(Engine::Postgres, &pair.standby.dsn("shop")).unwrap();
+    let second = lockstep_database::connect(Engine::Postgres, &as_user(&pair.standby.dsn("shop"), AGENT)).unwrap();
     let error = second.follow(&owner("second")).await.unwrap_err();
     assert!(matches!(error, Error::Claimed { .. }), "{error}");
     let stranger = Owner { cluster_id: "cluster-two".to_owned(), ..owner("replica") };

@@ -52,7 +52,9 @@ impl Secure {
         give(&data, "pg_hba.conf", RULES.as_bytes());
         let plain = plain::connect(Engine::Postgres, &server.dsn("postgres")).await.unwrap();
         for sql in [
-            "CREATE ROLE certified LOGIN SUPERUSER",
+            "CREATE ROLE visitor LOGIN",
+            "CREATE ROLE certified LOGIN IN ROLE pg_read_all_stats",
+            "CREATE SCHEMA lockstep AUTHORIZATION certified",
             "CREATE ROLE open LOGIN",
             "CREATE ROLE shared LOGIN PASSWORD 'secret'",
             "ALTER SYSTEM SET ssl_ca_file = 'root.crt'",
@@ -68,7 +70,10 @@ impl Secure {
     }
 
     fn dsn(&self, settings: &str) -> String {
-        format!("{} {settings}", self.server.dsn("postgres").replace("host=127.0.0.1", "host=localhost"))
+        format!(
+            "{} user=visitor {settings}",
+            self.server.dsn("postgres").replace("host=127.0.0.1", "host=localhost")
+        )
     }
 
     /// Whether the connection is encrypted, or why there is none.
@@ -99,7 +104,7 @@ async fn each_mode_demands_what_it_does_with_libpq() {
     secure.is_refused("sslmode=verify-full", "set sslrootcert").await;
 
     // Not a name of the certificate.
-    let by_address = secure.server.dsn("postgres");
+    let by_address = format!("{} user=visitor", secure.server.dsn("postgres"));
     let error = plain::connect(Engine::Postgres, &format!("{by_address} {full}")).await.unwrap_err();
     assert!(matches!(error, Error::Insecure { .. }), "{error}");
     let ca = format!("{by_address} sslmode=verify-ca sslrootcert={root}");
@@ -112,7 +117,7 @@ async fn each_mode_demands_what_it_does_with_libpq() {
 
     // As a URL.
     let url = format!(
-        "postgres://postgres@localhost:{}/postgres?sslmode=verify-full&sslrootcert={}",
+        "postgres://visitor@localhost:{}/postgres?sslmode=verify-full&sslrootcert={}",
         secure.server.dsn("postgres").split("port=").nth(1).unwrap().split(' ').next().unwrap(),
         root.replace('/', "%2F")
     );
