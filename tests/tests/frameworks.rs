@@ -34,6 +34,8 @@ const APPLICATIONS: [(&str, bool); 7] = [
     ("ruby with_rails.rb unprepared pooled", false),
 ];
 
+const STALE_PLAN: &str = "cached plan must not change result type";
+
 struct Application {
     process: Child,
     answers: Lines<BufReader<ChildStdout>>,
@@ -73,11 +75,7 @@ async fn check(ground: &Ground, database: &str, change: &str, last: Phase) -> Re
     let hazards = &plan.statements[0].hazards;
     ensure!(hazards.iter().any(|hazard| hazard.contains("prepared `SELECT *")), "no warning: {hazards:?}");
 
-    let role = format!(
-        "CREATE ROLE {database} LOGIN; GRANT SELECT, INSERT ON people TO {database}; GRANT USAGE ON people_id_seq TO {database}"
-    );
-    stand.client(ground, database).await?.batch(&role).await?;
-    let direct = ground.dsn(database).replace("user=postgres", &format!("user={database}"));
+    let direct = stand.application_dsn();
     let pooler = Pooler::start(&direct, "pool_mode = transaction").await;
     let start = |(line, _): (&str, _)| {
         Application::start(line, if line.ends_with("pooled") { &pooler.dsn } else { &direct })
@@ -90,18 +88,65 @@ async fn check(ground: &Ground, database: &str, change: &str, last: Phase) -> Re
         send_requests(&mut applications).await?;
     }
     for ((line, fails), Application { errors, .. }) in APPLICATIONS.into_iter().zip(&applications) {
-        let is_known = errors.iter().all(|error| error.contains("cached plan must not change result type"));
+        let is_known = errors.iter().all(|error| error.contains(STALE_PLAN));
         ensure!(is_known && errors.is_empty() != fails, "{line}: {errors:?}");
     }
     Ok(())
 }
 
+async fn start_server() -> Result<Ground> {
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    tokio::task::spawn_blocking(move || Ground::start(target)).await?.of_own_version().await
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_plan_warns_of_prepared_statements_and_its_remedies_work() -> Result<()> {
-    let target = Target { engine: Engine::Postgres, version: 15 };
-    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await?.of_own_version().await?;
+    let ground = start_server().await?;
     for (number, (change, last)) in CHANGES.into_iter().enumerate() {
         check(&ground, &format!("shop_{number}"), change, last).await.context(change)?;
     }
+    Ok(())
+}
+
+/// Starts an application for one request; its errors.
+async fn serve_once(command_line: &str, pooler: &Pooler) -> Result<Vec<String>> {
+    let mut application = [Application::start(command_line, &pooler.dsn)?];
+    send_requests(&mut application).await?;
+    let [Application { mut process, errors, .. }] = application;
+    drop(process.stdin.take());
+    ensure!(process.wait().await?.success(), "{command_line} failed");
+    Ok(errors)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_statement_in_pgbouncer_outlives_a_restart_and_the_remedies_work() -> Result<()> {
+    const UNPREPARED: &str = "python3 with_psycopg.py unprepared";
+    let ground = start_server().await?;
+    let (mut stand, plan) = Golden::of("pooled", PEOPLE, CHANGES[0].0).stand(&ground, "pooled").await?;
+    let (prepared, setting) = if Pooler::prepares_statements() {
+        ("python3 with_psycopg.py", "max_prepared_statements = 10")
+    } else {
+        ("python3 with_psycopg.py unprepared kept", "")
+    };
+    let (dsn, settings) =
+        (stand.application_dsn(), format!("pool_mode = transaction\ndefault_pool_size = 1\n{setting}"));
+    // A pool each: a failed request may discard the statement.
+    let (untouched, reconnected) = (Pooler::start(&dsn, &settings).await, Pooler::start(&dsn, &settings).await);
+    for pooler in [&untouched, &reconnected] {
+        assert_eq!(serve_once(prepared, pooler).await?, [""; 0]);
+    }
+    for step in &plan.change.steps {
+        stand.execute(&step.name, &step.forward).await?;
+    }
+
+    assert_eq!(serve_once(UNPREPARED, &untouched).await?, [""; 0]);
+    let errors = serve_once(prepared, &untouched).await?;
+    assert!(matches!(&errors[..], [error] if error.contains(STALE_PLAN)), "{errors:?}");
+
+    let console = reconnected.dsn.replace("dbname=shop", "dbname=pgbouncer");
+    let reconnect =
+        Command::new("psql").args(["--no-psqlrc", "--quiet", "--command=RECONNECT", &console]).status();
+    assert!(reconnect.await?.success());
+    assert_eq!(serve_once(prepared, &reconnected).await?, [""; 0]);
     Ok(())
 }
