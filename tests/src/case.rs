@@ -12,16 +12,22 @@
 //! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
+//!
+//! The owner of the tables runs the first part. Clients have the application's role, which only reads and writes rows. In any of these parts,
+//! a line `-- owner: STATEMENTS` or `-- administrator: STATEMENTS` is run by that role instead.
 
-use crate::golden::{Golden, Ground, Stand, all_hold};
+use crate::golden::{ADMINISTRATOR, Golden, Ground, Stand, all_hold};
 use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::drift::Ignored;
 use lockstep_database::Limits;
+use lockstep_database::plain::Connection;
 use lockstep_planner::{Catalog, Target};
 use std::path::Path;
 use std::sync::Arc;
+
+const OWNER: &str = "-- owner: ";
 
 const PARTS: [&str; 7] = ["change", "meanwhile", "kept", "afterwards", "always", "nowhere", "back"];
 
@@ -69,7 +75,9 @@ impl Case {
     async fn run(&self, ground: &Ground) -> Result<()> {
         let golden = &self.golden;
         let stand = ground.stand(&format!("{}_case", golden.name())).await?;
-        run(&stand, &golden.before).await.context("the part before the change")?;
+        run(&stand, &stand.owner().await?, &golden.before).await.context("the part before the change")?;
+        let application = stand.application().await?;
+        let write = async |text| run(&stand, &application, text).await;
         let before = stand.look().await?;
         let ignored = Ignored { patterns: self.expected("ignored").map(str::to_owned).collect() };
         let mut catalog = Catalog::of(ignored.strip(before.0.clone()), golden.sizes.clone());
@@ -102,7 +110,7 @@ impl Case {
         let name = plan.change.name.clone();
         if let Some(meanwhile) = part(&self.text, "meanwhile") {
             desk.apply_up_to_contract(plan.change.clone()).await?;
-            run(&stand, meanwhile).await.context("meanwhile")?;
+            write(meanwhile).await.context("meanwhile")?;
             if let Some(blocked) = self.expected("blocked later").next() {
                 let mut steps = plan.change.steps.iter();
                 let step = steps.rfind(|step| step.preconditions.iter().any(|one| one.name.contains(blocked)));
@@ -111,16 +119,16 @@ impl Case {
             desk.settle(&name).await?;
         } else if let Some(kept) = part(&self.text, "kept") {
             desk.apply_up_to_last_approval(plan.change.clone()).await?;
-            run(&stand, kept).await.context("while the old column is kept")?;
+            write(kept).await.context("while the old column is kept")?;
             if let Some(reason) = self.expected("no way back").next() {
                 let error = desk.roll_back(&name).await.err().context("it is rolled back")?;
                 ensure!(format!("{error:#}").contains(reason), "not rolled back for another reason: {error:#}");
-                return run(&stand, kept).await.context("after a rollback that did not begin");
+                return write(kept).await.context("after a rollback that did not begin");
             }
             desk.settle(&name).await?;
         } else if let Some(always) = part(&self.text, "always") {
-            desk.apply_step_by_step(plan.change.clone(), async || run(&stand, always).await).await?;
-            run(&stand, always).await.context("in the end")?;
+            desk.apply_step_by_step(plan.change.clone(), async || write(always).await).await?;
+            write(always).await.context("in the end")?;
         } else {
             desk.apply(plan.change.clone()).await?;
         }
@@ -128,7 +136,7 @@ impl Case {
         for expected in self.expected("keeps") {
             ensure!(format!("{after:?}").contains(expected), "it does not keep `{expected}`: {after:#?}");
         }
-        run(&stand, part(&self.text, "afterwards").unwrap_or_default()).await.context("afterwards")?;
+        write(part(&self.text, "afterwards").unwrap_or_default()).await.context("afterwards")?;
         self.find_nothing(&stand, "nowhere").await?;
         if self.text.contains("\n-- one way\n") {
             return Ok(());
@@ -137,7 +145,7 @@ impl Case {
             let error = desk.roll_back(&name).await.err().context("it is rolled back")?;
             ensure!(format!("{error:#}").contains(reason), "not rolled back for another reason: {error:#}");
             let afterwards = part(&self.text, "afterwards").unwrap_or_default();
-            return run(&stand, afterwards).await.context("after a rollback that did not begin");
+            return write(afterwards).await.context("after a rollback that did not begin");
         }
         let lasting = plan.change.steps.iter().filter(|step| step.revert.is_none());
         let lasting: Vec<&str> = lasting.map(|step| step.name.as_str()).collect();
@@ -183,15 +191,19 @@ async fn is_blocked(stand: &Stand, step: &lockstep_core::Step, by: &str) -> Resu
     Ok(())
 }
 
-/// Runs statements as whoever owns the tables, for the application.
-async fn run(stand: &Stand, text: &str) -> Result<()> {
-    if text.trim().is_empty() {
-        return Ok(());
-    }
-    let owner = if stand.engine == Engine::Postgres { "SET ROLE shop_owner;\n" } else { "" };
-    stand.connection.batch(&format!("{owner}{text}")).await?;
-    if stand.engine == Engine::Postgres {
-        stand.connection.batch("RESET ROLE").await?;
+/// Runs a part on a connection, except for the lines that name another role.
+async fn run(stand: &Stand, connection: &Connection, text: &str) -> Result<()> {
+    let is_for_another = |line: &str| line.starts_with(ADMINISTRATOR) || line.starts_with(OWNER);
+    let lines: Vec<&str> = text.split_inclusive('\n').collect();
+    for lines in lines.chunk_by(|one, next| !is_for_another(one) && !is_for_another(next)) {
+        let sql = lines.concat();
+        if let Some(sql) = sql.strip_prefix(ADMINISTRATOR) {
+            stand.administer(sql).await?;
+        } else if let Some(sql) = sql.strip_prefix(OWNER) {
+            stand.owner().await?.batch(sql).await?;
+        } else if lines.iter().any(|line| !line.trim().is_empty() && !line.starts_with("--")) {
+            connection.batch(&sql).await?;
+        }
     }
     Ok(())
 }

@@ -401,7 +401,8 @@ impl Cluster {
         let endpoints: Vec<_> = running.map(|agent| agent.client_address.to_string()).collect();
         let mut arguments = vec!["--engine".to_owned(), self.shards.engine.to_string()];
         arguments.extend(["--endpoints".to_owned(), endpoints.join(",")]);
-        arguments.extend(self.agents.keys().flat_map(|name| ["--shard".to_owned(), self.shards.dsn(name)]));
+        arguments
+            .extend(self.agents.keys().flat_map(|name| ["--shard".to_owned(), self.shards.application_dsn(name)]));
         let row = self.next_row;
         self.next_row += 1;
         (row, arguments)

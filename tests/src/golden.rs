@@ -4,11 +4,12 @@
 //! another meaning than its plain statements have, a line `-- plain` and the statements that mean the same follow. A line
 //! `-- differs: TEXT` says that a difference between the two schemas that contains TEXT is known; the comment lines after it say
 //! why. A line `-- blocked: TEXT` says what preflight says of the first step: nothing is executed then. All run as the roles of
-//! docs/grants.md; on PostgreSQL, lines `-- administrator: STATEMENT` prepare the database first.
+//! docs/grants.md; lines `-- administrator: STATEMENT` prepare the database first.
 //! Lines `-- rows: TABLE NUMBER` say how many rows a table is believed to have. A line `-- since: VERSION` says that older servers
 //! cannot do what it is about: there it is not run. So does `-- only: mariadb` of MySQL, which runs MariaDB's goldens beside its own.
 
 use crate::golden_locks;
+use crate::grants::{self, APPLICATION, OWNER};
 pub use crate::ground::Ground;
 use anyhow::{Context as _, Result, bail, ensure};
 use futures_util::StreamExt as _;
@@ -36,7 +37,7 @@ pub(crate) const FORGETS: &str = "rows after going back";
 pub const REHEARSAL: Options<'static> =
     Options { node: "golden", shadow: None, sample_rows: 0, duration_max: REHEARSAL_TIMEOUT };
 
-const ADMINISTRATOR: &str = "-- administrator: ";
+pub(crate) const ADMINISTRATOR: &str = "-- administrator: ";
 
 const ONLY_MARIADB: &str = "-- only: mariadb";
 
@@ -202,7 +203,7 @@ impl Golden {
     /// When the part before the change does not run, or there is no plan.
     pub async fn stand(&self, ground: &Ground, database: &str) -> Result<(Stand, Plan)> {
         let stand = ground.stand(database).await?;
-        run_script(&stand.connection, stand.engine, &self.before).await.context("the part before the change")?;
+        stand.prepare(&self.before).await.context("the part before the change")?;
         stand.claim().await?;
         let mut catalog = Catalog::of(stand.look().await?.0, self.sizes.clone());
         let plan = self.plan(ground.target, &mut catalog)?;
@@ -241,7 +242,7 @@ impl Golden {
         let by_text = self.plan(target, &mut catalog);
 
         let mut stand = ground.stand(&format!("{}_stepwise", self.name)).await?;
-        run_script(&stand.connection, target.engine, &self.before).await.context("the part before the change")?;
+        stand.prepare(&self.before).await.context("the part before the change")?;
         stand.claim().await?;
         let before = stand.look().await?;
 
@@ -262,7 +263,7 @@ impl Golden {
         }
 
         let twin = ground.stand(&format!("{}_plain", self.name)).await?;
-        run_script(&twin.connection, target.engine, &self.before).await?;
+        twin.prepare(&self.before).await?;
         twin.as_agent().await?;
         run_script(&twin.connection, target.engine, self.plain.as_deref().unwrap_or(&self.change))
             .await
@@ -270,10 +271,9 @@ impl Golden {
         let wanted = twin.look().await?;
 
         if target.engine == Engine::Postgres {
-            let (_, connection) = ground.database(&format!("{}_locks", self.name)).await?;
-            run_script(&connection, target.engine, &self.before).await?;
-            connection.execute("CREATE SCHEMA lockstep", &[]).await?;
-            golden_locks::check(&connection, &plan).await.context("locks")?;
+            let watched = ground.stand(&format!("{}_locks", self.name)).await?;
+            watched.prepare(&self.before).await?;
+            golden_locks::check(&watched.agent().await?, &plan).await.context("locks")?;
         }
 
         let seen = stand.forward(&plan).await?;
@@ -323,7 +323,7 @@ impl Golden {
     async fn turn(&self, ground: &Ground, mut plan: Plan, turn: usize) -> Result<()> {
         plan.change.steps.truncate(turn);
         let mut stand = ground.stand(&format!("{}_turn", self.name)).await?;
-        run_script(&stand.connection, stand.engine, &self.before).await?;
+        stand.prepare(&self.before).await?;
         stand.claim().await?;
         let before = stand.look().await?;
         let seen = stand.forward(&plan).await?;
@@ -385,9 +385,6 @@ fn same_steps(one: &Plan, other: &Plan) -> Result<()> {
 /// Runs statements as whoever owns the tables.
 pub(crate) async fn run_script(connection: &Connection, engine: Engine, text: &str) -> Result<()> {
     if engine == Engine::Postgres {
-        for statement in text.lines().filter_map(|line| line.strip_prefix(ADMINISTRATOR)) {
-            connection.batch(statement).await.with_context(|| statement.to_owned())?;
-        }
         let owner = "SELECT set_config('role', coalesce(nullif(current_setting('goldens.owner', true), ''), 'none'), false)";
         connection.query(owner, &[]).await?;
     }
@@ -403,16 +400,57 @@ pub(crate) async fn run_script(connection: &Connection, engine: Engine, text: &s
 /// A database on which steps are run.
 pub struct Stand {
     pub(crate) database: Arc<dyn Database>,
+    /// For scripts of the owner, and to check rows.
     pub(crate) connection: Connection,
+    /// The agent's.
     pub(crate) dsn: String,
+    pub(crate) administrator_dsn: String,
     pub(crate) engine: Engine,
     pub(crate) version: u64,
 }
 
 impl Stand {
-    /// How an application reaches the database: it may use what it works with, whoever made it.
-    pub(crate) fn application_dsn(&self) -> String {
-        crate::grants::as_administrator(&self.dsn)
+    /// How the application reaches the database: it owns nothing, and only reads and writes rows.
+    #[must_use]
+    pub fn application_dsn(&self) -> String {
+        grants::as_user(&self.administrator_dsn, APPLICATION)
+    }
+
+    /// A connection of the application.
+    ///
+    /// # Errors
+    ///
+    /// When the database cannot be reached.
+    pub async fn application(&self) -> Result<Connection> {
+        Ok(plain::connect(self.engine, &self.application_dsn()).await?)
+    }
+
+    /// A connection of the role that owns the tables.
+    pub(crate) async fn owner(&self) -> Result<Connection> {
+        Ok(plain::connect(self.engine, &grants::as_user(&self.administrator_dsn, OWNER)).await?)
+    }
+
+    /// A connection of the agent's role, for statements of a step that are run without the adapter.
+    ///
+    /// # Errors
+    ///
+    /// When the database cannot be reached.
+    pub async fn agent(&self) -> Result<Connection> {
+        Ok(plain::connect_confined(self.engine, &self.dsn).await?)
+    }
+
+    /// Runs statements as an administrator: to set the database up, or to inject a fault.
+    pub(crate) async fn administer(&self, sql: &str) -> Result<()> {
+        let administrator = plain::connect(self.engine, &self.administrator_dsn).await?;
+        administrator.batch(sql).await.with_context(|| sql.to_owned())
+    }
+
+    /// Runs the part of a golden before its change.
+    pub(crate) async fn prepare(&self, before: &str) -> Result<()> {
+        for statement in before.lines().filter_map(|line| line.strip_prefix(ADMINISTRATOR)) {
+            self.administer(statement).await?;
+        }
+        run_script(&self.connection, self.engine, before).await
     }
 
     /// As its agent sees it.
@@ -516,15 +554,6 @@ impl Stand {
             ensure!(differences.is_empty(), "after the revert of `{}`: {differences:#?}", step.name);
         }
         Ok(())
-    }
-
-    /// A connection of a client.
-    ///
-    /// # Errors
-    ///
-    /// When there is none to be had.
-    pub async fn client(&self, ground: &Ground, database: &str) -> Result<Connection> {
-        Ok(plain::connect(self.engine, &ground.dsn(database)).await?)
     }
 
     /// Does what a step says, as the next version.

@@ -19,7 +19,7 @@ pub async fn run_all(target: Target) {
 async fn run(golden: &Golden, ground: &Ground) -> Result<()> {
     let target = ground.target;
     let stand = ground.stand(&format!("{}_executor", golden.name)).await?;
-    run_script(&stand.connection, target.engine, &golden.before).await.context("the part before the change")?;
+    stand.prepare(&golden.before).await.context("the part before the change")?;
     let before = stand.look().await?;
     let mut catalog = Catalog::of(before.0.clone(), golden.sizes.clone());
     let Ok(plan) = golden.plan(target, &mut catalog) else { return Ok(()) };
@@ -28,7 +28,7 @@ async fn run(golden: &Golden, ground: &Ground) -> Result<()> {
     }
 
     let twin = ground.stand(&format!("{}_executor_plain", golden.name)).await?;
-    run_script(&twin.connection, target.engine, &golden.before).await?;
+    twin.prepare(&golden.before).await?;
     run_script(&twin.connection, target.engine, golden.plain.as_deref().unwrap_or(&golden.change)).await?;
     let wanted = twin.look().await?;
 

@@ -1,6 +1,7 @@
 //! Where goldens are run: a server of an engine, or a folder for SQLite's files.
 
 use crate::golden::Stand;
+use crate::grants::{self, AGENT, OWNER};
 use anyhow::Result;
 use lockstep_core::Engine;
 use lockstep_database::local_server::{LocalServer, Settings};
@@ -9,8 +10,11 @@ use lockstep_planner::{Target, name};
 use std::sync::Arc;
 use tokio::sync::{Mutex, OnceCell};
 
-/// Who owns the tables, and whom the agent is: as docs/grants.md has them.
-const ROLES: &str = "CREATE ROLE shop_owner; CREATE ROLE lockstep LOGIN; GRANT shop_owner TO lockstep; GRANT pg_read_all_stats TO lockstep;
+/// On PostgreSQL, a test acts as the owner or as the agent, and checks all rows whatever the policies say.
+const INSPECTOR: &str = "inspector";
+
+/// Beside those of [`grants`]: the inspector, and a second owner to hand things over to.
+const POSTGRES_ROLES: &str = "CREATE ROLE inspector LOGIN BYPASSRLS IN ROLE lockstep;
     CREATE ROLE shop_second; GRANT shop_second TO shop_owner";
 
 /// Where databases are made.
@@ -95,37 +99,43 @@ impl Ground {
         Ok(Self { target: self.newest().await?, ..self })
     }
 
-    /// An empty database, and an adapter for it. The agent has no other rights than it needs.
-    pub(crate) async fn stand(&self, name: &str) -> Result<Stand> {
-        let (dsn, connection) = self.database(name).await?;
-        let (engine, version) = (self.target.engine, 0);
-        if engine == Engine::Postgres {
-            connection
-                .batch("CREATE SCHEMA lockstep AUTHORIZATION lockstep; SET goldens.owner = 'shop_owner'")
-                .await?;
-        } else {
-            crate::grants::give(engine, &connection, name).await?;
-            crate::grants::show_routines(engine, &connection).await?;
-            crate::grants::set_definers(engine, &connection).await?;
-        }
-        let dsn = crate::grants::as_agent(&dsn);
-        let database = lockstep_database::connect(engine, &dsn)?;
-        Ok(Stand { database, connection, dsn, engine, version })
+    /// An administrator's connection: to set a server up, or to inject a fault.
+    ///
+    /// # Errors
+    ///
+    /// When the database cannot be reached.
+    pub async fn administrator(&self, database: &str) -> Result<Connection> {
+        Ok(plain::connect(self.target.engine, &self.dsn(database)).await?)
     }
 
-    /// An empty database.
-    pub(crate) async fn database(&self, database: &str) -> Result<(String, Connection)> {
+    /// An empty database, and an adapter for it. The agent has no other rights than it needs.
+    pub(crate) async fn stand(&self, name: &str) -> Result<Stand> {
         if let Some(server) = &self.server {
-            server.create_database(database).await?;
-            self.created.lock().await.push(database.to_owned());
+            server.create_database(name).await?;
+            self.created.lock().await.push(name.to_owned());
         }
-        let connection = plain::connect(self.target.engine, &self.dsn(database)).await?;
-        if self.target.engine == Engine::Postgres {
-            self.has_roles.get_or_try_init(|| connection.batch(ROLES)).await?;
-            connection
-                .batch(&format!("GRANT CREATE ON DATABASE {} TO shop_owner; GRANT ALL ON SCHEMA public TO shop_owner, shop_second", name::quote(database)))
-                .await?;
+        let (engine, administrator_dsn) = (self.target.engine, self.dsn(name));
+        let administrator = self.administrator(name).await?;
+        grants::give(engine, &administrator, name).await?;
+        grants::show_routines(engine, &administrator).await?;
+        grants::set_definers(engine, &administrator).await?;
+        let user = if engine == Engine::Postgres {
+            self.has_roles.get_or_try_init(|| administrator.batch(POSTGRES_ROLES)).await?;
+            let rights = format!(
+                "GRANT CREATE ON DATABASE {} TO shop_owner; GRANT ALL ON SCHEMA public TO shop_owner, shop_second",
+                name::quote(name)
+            );
+            administrator.batch(&rights).await?;
+            INSPECTOR
+        } else {
+            OWNER
+        };
+        let connection = plain::connect(engine, &grants::as_user(&administrator_dsn, user)).await?;
+        if engine == Engine::Postgres {
+            connection.batch("SET goldens.owner = 'shop_owner'").await?;
         }
-        Ok((self.dsn(database), connection))
+        let dsn = grants::as_user(&administrator_dsn, AGENT);
+        let database = lockstep_database::connect(engine, &dsn)?;
+        Ok(Stand { database, connection, dsn, administrator_dsn, engine, version: 0 })
     }
 }

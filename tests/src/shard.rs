@@ -28,6 +28,8 @@ pub struct Shards {
 /// Whom the agent of a limited node connects as.
 const LIMITED_USER: &str = "limited";
 
+const APPLICATION_RIGHTS: &str = "GRANT SELECT, INSERT, UPDATE, DELETE ON users TO shop_app";
+
 impl Shards {
     /// Starts what the engine needs, below `directory`.
     ///
@@ -97,9 +99,15 @@ impl Shards {
     pub fn agent_dsn(&self, node: &str) -> String {
         let dsn = self.dsn(node);
         if !self.limited.contains(node) {
-            return grants::as_agent(&dsn);
+            return grants::as_user(&dsn, grants::AGENT);
         }
         dsn.replace("user=postgres", &format!("user={LIMITED_USER}"))
+    }
+
+    /// How the application reaches a node's database.
+    #[must_use]
+    pub fn application_dsn(&self, node: &str) -> String {
+        grants::as_user(&self.dsn(node), grants::APPLICATION)
     }
 
     /// The data source name of a node's database, as a user who may do anything.
@@ -114,7 +122,7 @@ impl Shards {
         }
     }
 
-    /// A connection to a node's database, as an application has one.
+    /// An administrator's connection to a node's database.
     ///
     /// # Panics
     ///
@@ -267,14 +275,17 @@ impl Shards {
             let database = database_name(node);
             let rights = format!(
                 "CREATE ROLE {LIMITED_USER} LOGIN; GRANT CREATE ON DATABASE {database} TO {LIMITED_USER}; \
-                 GRANT CREATE ON SCHEMA public TO {LIMITED_USER}; GRANT SELECT ON users TO {LIMITED_USER}"
+                 GRANT CREATE ON SCHEMA public TO {LIMITED_USER}; GRANT SELECT ON users TO {LIMITED_USER}; {APPLICATION_RIGHTS}"
             );
             connection.batch(&rights).await.unwrap_or_else(|error| panic!("shard {node}: {error}"));
             return;
         }
         grants::give(self.engine, &connection, &database_name(node)).await.expect("the documented grants work");
         if self.engine == Engine::Postgres {
-            connection.batch("ALTER TABLE users OWNER TO shop_owner").await.expect("a superuser may");
+            connection
+                .batch(&format!("ALTER TABLE users OWNER TO shop_owner; {APPLICATION_RIGHTS}"))
+                .await
+                .expect("a superuser may");
         }
         if self.has_statistics {
             let sql = match self.engine {

@@ -87,9 +87,9 @@ async fn children(connection: &Connection, column: &str) -> Result<Vec<Vec<Value
 async fn play(ground: &Ground, target: Target, number: usize, story: &Story) -> Result<()> {
     let golden = Golden::of(&format!("cascades_{number}"), &story.before(), story.change);
     let (mut stand, plan) = golden.stand(ground, &format!("cascades_{number}")).await?;
-    let (_, _) = golden.stand(ground, &format!("cascades_{number}_still")).await?;
-    let client = stand.client(ground, &format!("cascades_{number}")).await?;
-    let still = stand.client(ground, &format!("cascades_{number}_still")).await?;
+    let (unchanged, _) = golden.stand(ground, &format!("cascades_{number}_still")).await?;
+    let client = stand.application().await?;
+    let still = unchanged.application().await?;
     if target.engine == Engine::Sqlite {
         for connection in [&client, &still] {
             connection.execute("PRAGMA foreign_keys = ON", &[]).await?;

@@ -168,10 +168,10 @@ async fn play(ground: &Ground, golden: &str) -> Result<()> {
     }
     let mut writers = Vec::new();
     for number in 1..=WRITERS {
-        let connection = stand.client(ground, &database).await?;
+        let connection = stand.application().await?;
         writers.push(Writer { connection, number, rows: BTreeMap::new(), random: number });
     }
-    let reader = stand.client(ground, &database).await?;
+    let reader = stand.application().await?;
     let steps = plan.change.steps;
     let back_until = steps.iter().position(|step| step.revert.is_none()).unwrap_or(steps.len());
     let forward = |until: usize| steps[..until].iter().map(|step| (&step.name, step.forward.clone()));
@@ -203,7 +203,7 @@ async fn a_batch_does_not_deadlock_a_client() {
         format!("CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, v int); INSERT INTO t (v) VALUES {rows};");
     let golden = Golden::of("counting", &before, "ALTER TABLE t MODIFY id bigint NOT NULL AUTO_INCREMENT;");
     let (stand, plan) = golden.stand(&ground, "counting").await.expect("there is a plan");
-    let client = stand.client(&ground, "counting").await.expect("clients get in");
+    let client = stand.application().await.expect("clients get in");
     let node = Solo::start(stand.shared()).await.expect("the node starts");
     let is_done = AtomicBool::new(false);
     let change = async {
@@ -233,7 +233,7 @@ async fn an_update_of_the_old_column_reaches_the_new_one() {
         "-- lockstep: backfill amount = cents / 100.0\nALTER TABLE payments ADD COLUMN amount numeric(12,2) NOT NULL;",
     );
     let (mut stand, plan) = golden.stand(&ground, "following").await.expect("there is a plan");
-    let client = stand.client(&ground, "following").await.expect("clients get in");
+    let client = stand.application().await.expect("clients get in");
     let (last, steps) = plan.change.steps.split_last().expect("there are steps");
     assert!(last.name.starts_with("stop filling"), "{}", last.name);
     for step in steps {
@@ -266,7 +266,7 @@ async fn a_failing_backfill_expression_refuses_no_write_on_mariadb() {
         "-- lockstep: backfill area = zip\nALTER TABLE orders ADD COLUMN area smallint NOT NULL;",
     );
     let (mut stand, plan) = golden.stand(&ground, "failing").await.expect("there is a plan");
-    let client = stand.client(&ground, "failing").await.expect("clients get in");
+    let client = stand.application().await.expect("clients get in");
     for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("write ")) {
         stand.execute(&step.name, &step.forward).await.expect("the step works");
     }

@@ -33,7 +33,7 @@ async fn a_key_that_was_handed_over_is_not_handed_over_again() {
     let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.unwrap();
     let golden = Golden::named(target.engine, "alter_type_primary_key").unwrap();
     let (mut stand, plan) = golden.stand(&ground, "handed_over").await.unwrap();
-    let client = stand.client(&ground, "handed_over").await.unwrap();
+    let agent = stand.agent().await.unwrap();
     let is_exchange = |step: &Step| step.name.starts_with("swap the forms of");
     let exchange = plan.change.steps.iter().position(is_exchange).unwrap();
     for step in &plan.change.steps[..exchange] {
@@ -45,10 +45,10 @@ async fn a_key_that_was_handed_over_is_not_handed_over_again() {
         other => panic!("{other:?}"),
     };
     for statement in [first(&step.forward), first(step.revert.as_ref().unwrap())] {
-        client.execute(&statement, &[]).await.unwrap();
-        let once = names(&client).await;
-        client.execute(&statement, &[]).await.unwrap();
-        assert_eq!(names(&client).await, once);
+        agent.execute(&statement, &[]).await.unwrap();
+        let once = names(&agent).await;
+        agent.execute(&statement, &[]).await.unwrap();
+        assert_eq!(names(&agent).await, once);
     }
     // What is left of going back, and once more all of it.
     stand.execute(&step.name, step.revert.as_ref().unwrap()).await.unwrap();
@@ -88,14 +88,14 @@ async fn views_and_routines_do_not_bypass_row_security() {
     for (number, (change, is_blocked)) in changes.into_iter().enumerate() {
         let database = format!("definer_{number}");
         let (stand, plan) = Golden::of("change", BEFORE, change).stand(&ground, &database).await.unwrap();
-        let client = stand.client(&ground, &database).await.unwrap();
+        let administrator = ground.administrator(&database).await.unwrap();
         let hand_over = "ALTER FUNCTION own OWNER TO lockstep; ALTER PROCEDURE job OWNER TO lockstep; ALTER VIEW ids OWNER TO lockstep";
-        client.batch(hand_over).await.unwrap();
+        administrator.batch(hand_over).await.unwrap();
         if has_invoker {
-            client.batch("ALTER VIEW ids SET (security_invoker)").await.unwrap();
+            administrator.batch("ALTER VIEW ids SET (security_invoker)").await.unwrap();
         }
         for (right, is_blocked) in [("NOBYPASSRLS", false), ("BYPASSRLS", is_blocked)] {
-            client.batch(&format!("ALTER ROLE lockstep {right}")).await.unwrap();
+            administrator.batch(&format!("ALTER ROLE lockstep {right}")).await.unwrap();
             let obstacles = stand.database().preflight(&plan.change.steps[0], &Limits::default()).await;
             let expected = Vec::from_iter(is_blocked.then_some(true));
             let found = Vec::from_iter(obstacles.iter().map(|one| one.message.contains("bypasses row policies")));

@@ -306,7 +306,8 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
 async fn idle_clients_of_pgbouncer_are_seen_and_a_console_that_is_down_blocks() {
     let mut story = Story::start(Engine::Postgres, false, "500ms").await;
     story.run("release add shop 1").await;
-    let pooler = pgbouncer::Pooler::start(&story.cluster.shards.dsn(NODE), "pool_mode = transaction").await;
+    let pooler =
+        pgbouncer::Pooler::start(&story.cluster.shards.application_dsn(NODE), "pool_mode = transaction").await;
     story.cluster.kill(NODE);
     story
         .cluster

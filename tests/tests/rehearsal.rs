@@ -83,7 +83,7 @@ async fn a_syntax_error_is_a_failure_on_an_incomplete_copy_too() {
     let (ground, stand, plan) =
         planned("CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);").await;
     // Only a superuser can create it, so the copy lacks it.
-    let client = stand.client(&ground, "shop").await.unwrap();
+    let client = ground.administrator("shop").await.unwrap();
     client.batch("CREATE FUNCTION own_abs(int) RETURNS int LANGUAGE internal AS 'int4abs'").await.unwrap();
     let reverted_by = |sql: &str| {
         let revert = Some(Action::Statements { statements: vec![sql.to_owned()], transactional: true });
@@ -117,7 +117,7 @@ async fn definitions_run_no_programs_on_the_agents_machine() {
     std::fs::set_permissions(directory.path(), std::os::unix::fs::PermissionsExt::from_mode(0o777)).unwrap();
     let file = directory.path().join("reached");
     let run = format!("COPY (SELECT 1) TO PROGRAM 'touch {}'", file.display());
-    let client = stand.client(&ground, "shop").await.unwrap();
+    let client = ground.administrator("shop").await.unwrap();
     client
         .batch(&format!(
             "CREATE FUNCTION reach() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN {run}; END $$;
@@ -180,7 +180,7 @@ async fn shadow_server(engine: Engine) -> (tempfile::TempDir, LocalServer) {
 async fn a_rehearsal_leaves_no_template_and_no_password_on_the_shadow_server() {
     let (ground, stand, plan) =
         planned("CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);").await;
-    let client = stand.client(&ground, "shop").await.unwrap();
+    let client = ground.administrator("shop").await.unwrap();
     client
         .batch(
             "ALTER DATABASE shop OWNER TO shop_owner; CREATE FOREIGN DATA WRAPPER remote;
@@ -269,7 +269,7 @@ async fn steps_are_predicted_from_a_sample(engine: Engine) {
         _ => "UPDATE people SET name = concat(name, ' ', id);",
     };
     let (stand, plan) = Golden::of("change", &before, plain).stand(&ground, "shop").await.unwrap();
-    let client = stand.client(&ground, "shop").await.unwrap();
+    let client = ground.administrator("shop").await.unwrap();
     if engine == Engine::Postgres {
         client.batch("ANALYZE").await.unwrap();
     }

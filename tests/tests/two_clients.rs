@@ -172,7 +172,7 @@ async fn tell(case: &Case, ground: &Ground, seed: u64) {
     let golden = Golden::named(Engine::Postgres, case.golden).unwrap();
     let database = format!("{}_clients_{seed}", case.golden);
     let (mut stand, plan) = golden.stand(ground, &database).await.unwrap();
-    let connection = stand.client(ground, &database).await.unwrap();
+    let connection = stand.application().await.unwrap();
     let mut clients = Clients { case, connection, random: Random(seed), next_id: 1_000, rows: BTreeMap::new() };
     let first_contract =
         plan.change.steps.iter().position(|step| step.phase == Phase::Contract).unwrap_or(plan.change.steps.len());
@@ -187,7 +187,7 @@ async fn tell(case: &Case, ground: &Ground, seed: u64) {
         stand.execute(&step.name, step.revert.as_ref().unwrap()).await.unwrap();
         if index == first_contract {
             // The old release was gone, and comes back with connections of its own.
-            clients.connection = stand.client(ground, &database).await.unwrap();
+            clients.connection = stand.application().await.unwrap();
         }
         let is_filled = plan.change.steps[..index].iter().any(|step| step.phase >= Phase::Backfill);
         clients.work(is_filled, index <= first_contract, &format!("after the revert of `{}`", step.name)).await;

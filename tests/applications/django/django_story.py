@@ -65,7 +65,7 @@ class Django(Application):
 
     def check_schema(self):
         for dsn in SHARDS:
-            with psycopg.connect(dsn) as connection:
+            with psycopg.connect(dsn, user="shop_app") as connection:
                 columns = connection.execute(COLUMNS).fetchall()
                 sequence = connection.execute("SELECT data_type::text FROM pg_sequences WHERE sequencename = 'shop_customer_id_seq'").fetchall()
             assert columns == [

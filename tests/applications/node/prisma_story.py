@@ -11,9 +11,9 @@ COLUMNS = """
 """
 
 
-def administer(shard, sql):
+def execute(shard, user, sql):
     server = [f"--{name}={shard[name]}" for name in ("host", "port", "database")]
-    return run("mariadb", "--no-defaults", *server, "--user=root", "--batch", "--skip-column-names", "--execute", sql)
+    return run("mariadb", "--no-defaults", *server, f"--user={user}", "--batch", "--skip-column-names", "--execute", sql)
 
 
 class Prisma(Application):
@@ -25,8 +25,8 @@ class Prisma(Application):
     def create_user(self, user):
         account = f"{user}@'127.0.0.1'"
         for shard in self.shards:
-            administer(shard, f"CREATE USER IF NOT EXISTS {account} IDENTIFIED BY '{PASSWORD}'")
-            administer(shard, f"GRANT SELECT, INSERT, UPDATE, DELETE ON {shard['database']}.* TO {account}")
+            execute(shard, "root", f"CREATE USER IF NOT EXISTS {account} IDENTIFIED BY '{PASSWORD}'")
+            execute(shard, "root", f"GRANT SELECT, INSERT, UPDATE, DELETE ON {shard['database']}.* TO {account}")
 
     def sql(self, version, change):
         return (Path(__file__).parent / "migrations" / f"{change}.sql").read_text()
@@ -36,7 +36,7 @@ class Prisma(Application):
 
     def check_schema(self):
         for shard in self.shards:
-            columns = administer(shard, COLUMNS).splitlines()
+            columns = execute(shard, "shop_app", COLUMNS).splitlines()
             assert columns == ["email\tvarchar\tNO", "id\tbigint\tNO", "name\tvarchar\tNO", "plan\tvarchar\tNO"], columns
 
 

@@ -94,8 +94,8 @@ async fn predict(engine: Engine, rows: u64) -> Result<()> {
     for (name, change) in changes {
         let database = name.replace(' ', "_");
         let (stand, plan) = Golden::of("change", &before, change).stand(&ground, &database).await?;
-        stand
-            .client(&ground, &database)
+        ground
+            .administrator(&database)
             .await?
             .batch(if engine == Engine::Postgres { "VACUUM ANALYZE" } else { "ANALYZE TABLE t" })
             .await?;

@@ -1,16 +1,15 @@
 -- The triggers of a copied table keep their definer, their mode and their order.
-CREATE DATABASE IF NOT EXISTS definer_audit;
-CREATE TABLE definer_audit.log (id int, who varchar(99), other int NOT NULL);
-CREATE USER auditor@localhost;
-GRANT ALL ON definer_audit.* TO auditor@localhost;
-GRANT ALL ON * TO auditor@localhost;
+-- administrator: CREATE DATABASE IF NOT EXISTS definer_audit;
+-- administrator: CREATE TABLE definer_audit.log (id int, who varchar(99), other int NOT NULL);
+-- administrator: CREATE USER auditor@localhost;
+-- administrator: GRANT ALL ON definer_audit.* TO auditor@localhost;
+-- administrator: GRANT ALL ON * TO auditor@localhost;
 CREATE TABLE t (id int PRIMARY KEY, v int);
 INSERT INTO t VALUES (1, 0);
 CREATE TRIGGER twice BEFORE UPDATE ON t FOR EACH ROW SET NEW.v = NEW.v * 2;
 CREATE TRIGGER more BEFORE UPDATE ON t FOR EACH ROW SET NEW.v = NEW.v + 1;
-SET sql_mode = '';
-CREATE DEFINER = auditor@localhost TRIGGER noted AFTER UPDATE ON t FOR EACH ROW INSERT INTO definer_audit.log (id, who) VALUES (NEW.v, CURRENT_USER());
-SET sql_mode = DEFAULT;
+-- administrator: GRANT SELECT ON definer_audit.log TO shop_owner@'127.0.0.1';
+-- administrator: SET sql_mode = ''; CREATE DEFINER = auditor@localhost TRIGGER noted AFTER UPDATE ON t FOR EACH ROW INSERT INTO definer_audit.log (id, who) VALUES (NEW.v, CURRENT_USER());
 
 -- change
 ALTER TABLE t MODIFY id bigint NOT NULL;

@@ -1,8 +1,6 @@
 -- Grants, comment and the statistics target of the column stay.
 
-RESET ROLE;
-CREATE ROLE reporter;
-SET ROLE shop_owner;
+-- administrator: CREATE ROLE reporter;
 CREATE TABLE staff (id int PRIMARY KEY, name text, wage int);
 COMMENT ON COLUMN staff.wage IS 'per month';
 ALTER TABLE staff ALTER COLUMN wage SET STATISTICS 500;

@@ -2,9 +2,7 @@
 
 CREATE TABLE points (x float8 PRIMARY KEY, size int);
 INSERT INTO points VALUES (0.1, 1), (0.30000000000000004, 2);
-RESET ROLE;
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET extra_float_digits = 0', current_database()); END $$;
-SET ROLE shop_owner;
+-- administrator: DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET extra_float_digits = 0', current_database()); END $$;
 
 -- change
 ALTER TABLE points ADD COLUMN token uuid DEFAULT gen_random_uuid();

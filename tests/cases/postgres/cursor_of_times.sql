@@ -2,11 +2,9 @@
 
 CREATE TABLE points (at timestamptz, span interval, PRIMARY KEY (at, span));
 INSERT INTO points VALUES ('2020-03-02 10:00+00', '-1 day -2 hours'), ('2020-03-02 10:00+00', '-1 day +2 hours');
-RESET ROLE;
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET DateStyle = SQL, DMY', current_database()); END $$;
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET IntervalStyle = sql_standard', current_database()); END $$;
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET TimeZone = %L', current_database(), 'Asia/Kolkata'); END $$;
-SET ROLE shop_owner;
+-- administrator: DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET DateStyle = SQL, DMY', current_database()); END $$;
+-- administrator: DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET IntervalStyle = sql_standard', current_database()); END $$;
+-- administrator: DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET TimeZone = %L', current_database(), 'Asia/Kolkata'); END $$;
 
 -- change
 ALTER TABLE points ADD COLUMN token uuid DEFAULT gen_random_uuid();

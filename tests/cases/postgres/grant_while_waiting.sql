@@ -3,6 +3,6 @@ CREATE TABLE items (id int PRIMARY KEY, amount int);
 -- change
 ALTER TABLE items ALTER amount TYPE bigint;
 -- meanwhile
-GRANT UPDATE (amount) ON items TO PUBLIC;
+-- owner: GRANT UPDATE (amount) ON items TO PUBLIC;
 -- nowhere
 SELECT 1 WHERE NOT has_column_privilege('public', 'items', 'amount', 'UPDATE');

@@ -2,9 +2,7 @@
 -- blocked: REPLICA IDENTITY FULL
 
 CREATE TABLE items (id int PRIMARY KEY);
-RESET ROLE;
 CREATE PUBLICATION out FOR TABLE items;
-SET ROLE shop_owner;
 
 -- change
 ALTER TABLE items DROP CONSTRAINT items_pkey;

@@ -3,9 +3,7 @@
 
 CREATE TABLE items (id int PRIMARY KEY, tenant int, body text);
 INSERT INTO items VALUES (1, 1, 'a'), (2, 1, 'b');
-RESET ROLE;
 CREATE PUBLICATION out FOR TABLE items;
-SET ROLE shop_owner;
 
 -- change
 ALTER TABLE items DROP CONSTRAINT items_pkey, ADD PRIMARY KEY (tenant, id);

@@ -2,9 +2,7 @@
 
 CREATE TABLE events (id int PRIMARY KEY, kind text NOT NULL, body text);
 ALTER TABLE events REPLICA IDENTITY FULL;
-RESET ROLE;
 CREATE PUBLICATION loud FOR TABLE events WHERE (kind = 'loud');
-SET ROLE shop_owner;
 INSERT INTO events VALUES (1, 'loud', 'x');
 
 -- change

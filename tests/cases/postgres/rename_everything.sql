@@ -22,7 +22,7 @@ INSERT INTO people VALUES (5, 'g', 'h');
 
 -- afterwards
 INSERT INTO people VALUES (6, 'i', 'j');
-REFRESH MATERIALIZED VIEW names_kept;
+-- owner: REFRESH MATERIALIZED VIEW names_kept;
 
 -- nowhere
 SELECT * FROM people WHERE whole <> "given Name" || ' ' || coalesce(last, '');

@@ -3,9 +3,7 @@
 CREATE TABLE feeds (code int NOT NULL, body text, size int);
 CREATE UNIQUE INDEX feeds_code ON feeds (code);
 ALTER TABLE feeds REPLICA IDENTITY USING INDEX feeds_code;
-RESET ROLE;
 CREATE PUBLICATION out FOR TABLE feeds;
-SET ROLE shop_owner;
 INSERT INTO feeds VALUES (1, 'a', 1), (2, 'b', 2);
 
 -- change

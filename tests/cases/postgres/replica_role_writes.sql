@@ -4,7 +4,7 @@ INSERT INTO stock VALUES (1, 1);
 -- change
 ALTER TABLE stock ALTER COLUMN amount TYPE bigint;
 -- meanwhile
-RESET ROLE;
+-- administrator: GRANT SET ON PARAMETER session_replication_role TO shop_app
 SET session_replication_role = replica;
 UPDATE stock SET amount = 7;
 INSERT INTO stock (id, amount) VALUES (2, 7);

@@ -1,10 +1,8 @@
 -- A row that a client in another session time zone writes while the change runs means the same instant as all others.
 -- refused: time zone
 
-RESET ROLE;
-DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET timezone = ''Europe/Berlin''', current_database()); END $$;
+-- administrator: DO $$ BEGIN EXECUTE format('ALTER DATABASE %I SET timezone = ''Europe/Berlin''', current_database()); END $$;
 SET timezone = 'Europe/Berlin';
-SET ROLE shop_owner;
 CREATE TABLE pings (id int PRIMARY KEY, at timestamp);
 INSERT INTO pings VALUES (1, '2024-01-15 12:00');
 

@@ -3,8 +3,6 @@ CREATE TABLE secrets (id int PRIMARY KEY);
 -- change
 COMMENT ON TABLE secrets IS 'private';
 -- afterwards
-RESET ROLE;
-GRANT USAGE ON SCHEMA lockstep TO shop_owner;
-GRANT UPDATE ON lockstep.changed TO shop_owner;
-SET ROLE shop_owner;
+-- administrator: GRANT USAGE ON SCHEMA lockstep TO shop_app;
+-- administrator: GRANT UPDATE ON lockstep.changed TO shop_app;
 DO $$ BEGIN UPDATE lockstep.changed SET undo = '{DROP TABLE secrets}'; EXCEPTION WHEN check_violation THEN END $$;

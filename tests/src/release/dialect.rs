@@ -29,7 +29,7 @@ impl Dialect {
     pub(super) fn session(self) -> &'static str {
         match self.0 {
             Engine::Sqlite => "PRAGMA foreign_keys = ON",
-            Engine::Postgres => "SET TIME ZONE 'UTC'",
+            Engine::Postgres => "SET TIME ZONE 'UTC'; SET shop.tenant = 'ours'",
             Engine::Mariadb | Engine::Mysql => "SET time_zone = '+00:00'",
         }
     }
@@ -115,6 +115,11 @@ impl Dialect {
             Engine::Postgres => None,
             Engine::Mariadb | Engine::Mysql => Some("REPLACE"),
         }
+    }
+
+    /// True: triggers fire for the row that [`Self::replace`] deletes.
+    pub(super) fn replace_fires_delete(self) -> bool {
+        self.is_mysql()
     }
 
     /// The verb that changes a row and takes away those that have its unique values, where there is one.

@@ -5,6 +5,8 @@
 //! Clients use the old form until the last of them has followed the switches, and the new one from the moment when the first has.
 //! What stays is used all the time. All work between any two statements that others can see the effect of, and while steps run;
 //! the change goes forward, back, and forward again.
+//!
+//! Releases have the application's role. Their tables have triggers, row policies and a publication: see `witness`.
 
 mod check;
 mod composite;
@@ -17,13 +19,16 @@ mod node;
 mod part;
 mod proof;
 mod scene;
+mod witness;
 mod work;
 
 use crate::golden::{Golden, Ground, each};
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
+use lockstep_core::Engine;
 use lockstep_planner::Target;
 use scene::Scene;
 use std::ops::Range;
+use tokio::sync::OnceCell;
 
 /// Plays all goldens of an engine with both releases; `LOCKSTEP_GOLDEN` picks those whose name contains it, `LOCKSTEP_SEED` what
 /// the releases do.
@@ -39,9 +44,11 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
         }
         Err(_) => seeds,
     };
+    let has_rights = OnceCell::new();
     each(
         move || Ground::start(target),
         async |golden: &Golden, ground: &Ground| {
+            has_rights.get_or_try_init(|| allow_silencing(ground)).await?;
             for seed in seeds.clone() {
                 if let Some(scene) = Scene::begin(golden, ground, ground.target, seed).await? {
                     scene.play().await.with_context(|| format!("LOCKSTEP_SEED={seed}"))?;
@@ -51,4 +58,13 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
         },
     )
     .await;
+}
+
+/// The right that docs/grants.md recommends where tables have triggers.
+async fn allow_silencing(ground: &Ground) -> Result<()> {
+    if ground.target.engine == Engine::Postgres && ground.target.version >= 15 {
+        let grant = "GRANT SET ON PARAMETER session_replication_role TO lockstep";
+        ground.administrator("postgres").await?.batch(grant).await?;
+    }
+    Ok(())
 }

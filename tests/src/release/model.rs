@@ -45,6 +45,8 @@ pub(super) struct Model {
     pub(super) given: BTreeMap<String, i64>,
     /// No value is used twice, so that one that comes from elsewhere is seen.
     pub(super) used: i64,
+    /// How often the triggers of each table must have fired.
+    pub(super) writes: BTreeMap<String, i64>,
 }
 
 impl Model {
@@ -90,6 +92,11 @@ impl Model {
             return values[usize::try_from(self.used).unwrap_or_default() % values.len()].clone();
         }
         column.kind.value(engine, if column.is_apart { -self.used } else { self.used })
+    }
+
+    /// Counts a write that fires a trigger.
+    pub(super) fn wrote(&mut self, table: &str) {
+        *self.writes.entry(table.to_owned()).or_default() += 1;
     }
 
     pub(super) fn rows(&mut self, table: &str) -> &mut Vec<Row> {

@@ -5,8 +5,8 @@ use super::dialect::Dialect;
 use crate::golden::Stand;
 use anyhow::{Result, ensure};
 use lockstep_core::Engine;
-use lockstep_core::step::{Action, Assertion, Backfill};
-use lockstep_database::plain::{self, Value};
+use lockstep_core::step::{Action, Assertion, Backfill, RowWrite};
+use lockstep_database::plain::{Connection, Value};
 
 /// The parts of an action, each an action of its own. What it says of rows is taken from those that are there now; the last part is
 /// for all that come meanwhile.
@@ -48,13 +48,16 @@ async fn batches(stand: &Stand, backfill: &Backfill) -> Result<Vec<Action>> {
 /// Rows of a backfill that are points of their own.
 const ROWS_ALONE_MAX: usize = 3;
 
-/// Does one part.
-pub(super) async fn run(stand: &mut Stand, name: &str, action: &Action) -> Result<()> {
+/// As the adapter does for a copy, if it may.
+const SILENCE: &str =
+    "DO $$ BEGIN SET LOCAL session_replication_role = replica; EXCEPTION WHEN insufficient_privilege THEN END $$";
+
+/// Does one part, on a connection of the agent's role.
+pub(super) async fn run(stand: &mut Stand, connection: &Connection, name: &str, action: &Action) -> Result<()> {
     if stand.engine == Engine::Sqlite {
         // A look at its schema costs nothing, and its steps need the settings of the adapter's connection.
         return stand.execute(name, action).await;
     }
-    let connection = &stand.connection;
     match action {
         Action::Nothing => {}
         Action::Statements { statements, transactional: true } => {
@@ -66,21 +69,24 @@ pub(super) async fn run(stand: &mut Stand, name: &str, action: &Action) -> Resul
                 connection.execute(statement, &[]).await?;
             }
         }
+        Action::Backfill(backfill @ Backfill { write: RowWrite::Copy(_), .. })
+            if stand.engine == Engine::Postgres =>
+        {
+            connection.batch(&format!("{SILENCE}; {}", backfill.statement(None))).await?;
+        }
         Action::Backfill(backfill) => {
             connection.execute(&backfill.statement(None), &[]).await?;
         }
-        Action::Assert { assertions } => prove(stand, assertions).await?,
+        Action::Assert { assertions } => prove(connection, assertions).await?,
     }
     Ok(())
 }
 
 /// Fails unless all hold for the agent's role.
-pub(super) async fn prove(stand: &Stand, assertions: &[Assertion]) -> Result<()> {
+pub(super) async fn prove(agent: &Connection, assertions: &[Assertion]) -> Result<()> {
     for assertion in assertions {
-        let violations = plain::connect_confined(stand.engine, &stand.dsn)
-            .await?
-            .query(&format!("SELECT count(*) FROM ({}) AS x", assertion.violations_query), &[])
-            .await?;
+        let violations =
+            agent.query(&format!("SELECT count(*) FROM ({}) AS x", assertion.violations_query), &[]).await?;
         let count = violations.first().and_then(|row| row.first()).and_then(Value::as_integer);
         ensure!(count == Some(0), "{}: {count:?} rows do not: {}", assertion.name, assertion.violations_query);
     }

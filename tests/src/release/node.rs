@@ -1,13 +1,14 @@
 //! A database with its releases.
 
-use super::dialect::Dialect;
 use super::form::{Form, Known};
 use super::model::{Model, Random};
+use super::moments;
+use super::witness::Witness;
 use super::work::Release;
-use crate::golden::{Golden, Ground, Stand, run_script};
+use crate::golden::{Golden, Ground, Stand};
 use anyhow::{Context as _, Result};
 use lockstep_core::step::Action;
-use lockstep_database::plain;
+use lockstep_database::plain::Connection;
 
 /// What is done at each point.
 const STATEMENTS_AT_A_POINT: usize = 5;
@@ -32,6 +33,9 @@ impl AtWork {
 
 pub(super) struct Node {
     pub(super) stand: Stand,
+    /// A connection of the agent's role.
+    pub(super) agent: Connection,
+    witness: Witness,
     name: &'static str,
     /// The old one, the new one, and one that uses only what both know.
     releases: [Release; 3],
@@ -47,24 +51,22 @@ impl Node {
         ground: &Ground,
         name: &'static str,
         forms: &(Form, Form, Form),
+        witness: &Witness,
         seed: u64,
     ) -> Result<Self> {
         let stand = ground.stand(&format!("{}_{name}_{seed}", golden.name)).await?;
-        run_script(&stand.connection, stand.engine, &golden.before).await?;
+        super::scene::prepare(&stand, golden).await?;
+        stand.owner().await?.batch(&witness.script).await?;
         stand.claim().await?;
-        let release = async |name, form: &Form| -> Result<Release> {
-            let connection = plain::connect(stand.engine, &stand.application_dsn()).await?;
-            let dialect = Dialect(stand.engine);
-            connection.execute(dialect.session(), &[]).await?;
-            Ok(Release { name, connection, form: form.clone(), dialect, times: 0 })
-        };
+        let release = async |name, form: &Form| Release::connect(&stand, name, form.clone()).await;
         let releases =
             [release("old", &forms.0).await?, release("new", &forms.1).await?, release("common", &forms.2).await?];
         let mut model = Model::default();
         model.learn(&releases[OLD]).await?;
         let letters = golden.name.bytes().chain(name.bytes());
         let start = letters.fold(seed, |number, letter| number.wrapping_mul(0x0100_0193) ^ u64::from(letter));
-        Ok(Self { stand, name, releases, model, random: Random(start), is_quiet: seed % 3 == 1 })
+        let (agent, witness) = (stand.agent().await?, witness.clone());
+        Ok(Self { stand, agent, witness, name, releases, model, random: Random(start), is_quiet: seed % 3 == 1 })
     }
 
     /// Takes up what comes with the point at which it is.
@@ -76,6 +78,9 @@ impl Node {
             // Going back loses values for which the old form has no place.
             self.model.forget_all_but(&self.releases[OLD].form);
         }
+        for index in at_work.indices() {
+            self.witness.hides_rows(&self.releases[index]).await?;
+        }
         if loses_values && at_work.new && !at_work.old {
             self.model.forget_all_but(&self.releases[NEW].form);
         }
@@ -83,7 +88,7 @@ impl Node {
     }
 
     /// What an operator does before a rollback, as the plan says: rows of the new release get a value where the old form needs one.
-    pub(super) async fn fill(&self) -> Result<()> {
+    pub(super) async fn fill(&mut self) -> Result<()> {
         let [old, new, _] = &self.releases;
         for (meaning, table) in &old.form.tables {
             let is_missing = |column: &&Known| !column.is_optional && !new.form.knows(meaning, &column.meaning);
@@ -97,7 +102,22 @@ impl Node {
                 old.connection.execute(&sql, &values).await.with_context(|| sql.clone())?;
             }
         }
-        Ok(())
+        self.count_firings(true).await
+    }
+
+    async fn count_firings(&mut self, may_be_more: bool) -> Result<()> {
+        self.witness.count(&self.stand.connection, &mut self.model.writes, may_be_more).await
+    }
+
+    /// One moment of a step.
+    pub(super) async fn run(&mut self, name: &str, moment: &Action) -> Result<()> {
+        moments::run(&mut self.stand, &self.agent, name, moment).await?;
+        self.count_firings(self.witness.is_fired_by_steps).await
+    }
+
+    /// When the change has ended.
+    pub(super) async fn finish(&self) -> Result<()> {
+        self.witness.is_kept(&self.stand).await
     }
 
     /// Statements of all who work, in any order; then all read all that they know.
@@ -114,7 +134,8 @@ impl Node {
     }
 
     async fn write(&mut self, at_work: AtWork) -> Result<()> {
-        write(&self.releases, at_work, &mut self.model, &mut self.random, self.is_quiet).await
+        write(&self.releases, at_work, &mut self.model, &mut self.random, self.is_quiet).await?;
+        self.count_firings(false).await
     }
 
     /// A step as the agent runs it, and meanwhile the work of who is there before and after it.
@@ -123,7 +144,8 @@ impl Node {
         let work = write(releases, meanwhile, model, random, *is_quiet);
         let (executed, worked) = tokio::join!(stand.execute(name, action), work);
         executed.with_context(|| format!("`{name}` on the {} node", self.name))?;
-        worked.with_context(|| format!("on the {} node while `{name}` ran", self.name))
+        let counted = self.count_firings(self.witness.is_fired_by_steps).await;
+        worked.and(counted).with_context(|| format!("on the {} node while `{name}` ran", self.name))
     }
 }
 

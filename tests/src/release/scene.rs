@@ -1,17 +1,17 @@
 //! One golden, played on two nodes: one is a step ahead of the other.
 
-use super::dialect::Dialect;
 use super::form::{Around, Form};
 use super::model::Row;
-use super::moments::{moments, prove, run};
+use super::moments::{moments, prove};
 use super::node::{AtWork, Node};
 use super::proof;
+use super::witness::{self, Witness};
 use super::work::Release;
 use crate::golden::{Golden, Ground, Stand, run_script};
 use anyhow::{Context as _, Result};
-use lockstep_core::Step;
 use lockstep_core::step::{Action, ClientRequirement, Phase};
-use lockstep_database::plain::{self, Value};
+use lockstep_core::{Engine, Step};
+use lockstep_database::plain::Value;
 use lockstep_planner::{Catalog, Plan, Target};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -57,7 +57,7 @@ impl Scene {
         target: Target,
         seed: u64,
     ) -> Result<Option<Self>> {
-        let Some((mut plan, forms)) = read(golden, ground, target, seed).await? else { return Ok(None) };
+        let Some((mut plan, forms, witness)) = read(golden, ground, target, seed).await? else { return Ok(None) };
         proof::stands_before_use(&plan.change.steps)?;
         for step in &mut plan.change.steps {
             // Other writes come between any two rows.
@@ -67,8 +67,8 @@ impl Scene {
                 }
             }
         }
-        let ahead = Node::begin(golden, ground, "ahead", &forms, seed).await?;
-        let behind = Node::begin(golden, ground, "behind", &forms, seed).await?;
+        let ahead = Node::begin(golden, ground, "ahead", &forms, &witness, seed).await?;
+        let behind = Node::begin(golden, ground, "behind", &forms, &witness, seed).await?;
         let loses_values = golden.forgets();
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
         let needs_values = hazards.any(|hazard| hazard.contains("going back needs a value"));
@@ -110,13 +110,13 @@ impl Scene {
         let meanwhile = AtWork { old: before.old && after.old, new: before.new && stays };
         if forward {
             for node in [&self.ahead, &self.behind] {
-                prove(&node.stand, &step.preconditions).await.with_context(|| format!("before `{name}`"))?;
+                prove(&node.agent, &step.preconditions).await.with_context(|| format!("before `{name}`"))?;
             }
         }
         let parts = moments(&self.ahead.stand, &action).await?;
         for (number, part) in parts.iter().enumerate() {
             let whence = format!("in `{name}` after {} of {}", number + 1, parts.len());
-            run(&mut self.ahead.stand, &name, part).await.with_context(|| whence.clone())?;
+            self.ahead.run(&name, part).await.with_context(|| whence.clone())?;
             self.ahead.work(meanwhile, &whence).await?;
         }
         self.behind.work(meanwhile, &format!("before `{name}`")).await?;
@@ -146,7 +146,8 @@ impl Scene {
             self.step(index, false).await.context("going back")?;
             self.rest(index, &format!("after the revert of `{}`", self.plan.change.steps[index].name)).await?;
         }
-        self.forward(all).await.context("the second time")
+        self.forward(all).await.context("the second time")?;
+        self.behind.finish().await
     }
 }
 
@@ -156,15 +157,22 @@ async fn read(
     ground: &Ground,
     target: Target,
     seed: u64,
-) -> Result<Option<(Plan, (Form, Form, Form))>> {
+) -> Result<Option<(Plan, (Form, Form, Form), Witness)>> {
     if golden.blocked.is_some() {
         return Ok(None);
     }
     let stand = ground.stand(&format!("{}_plain_{seed}", golden.name)).await?;
-    run_script(&stand.connection, target.engine, &golden.before).await?;
-    let before = stand.database.schema().await?;
-    let mut catalog = Catalog::of(before.clone(), golden.sizes.clone());
-    let Ok(plan) = golden.plan(target, &mut catalog) else { return Ok(None) };
+    prepare(&stand, golden).await?;
+    let bare = stand.database.schema().await?;
+    let script = witness::script(target.engine, &golden.name, &bare);
+    if golden.plan(target, &mut Catalog::of(bare, golden.sizes.clone())).is_err() {
+        return Ok(None);
+    }
+    stand.owner().await?.batch(&script).await.context("the witness")?;
+    let mut catalog = Catalog::of(stand.database.schema().await?, golden.sizes.clone());
+    catalog.silences_triggers = stand.database.sizes().await?.silences_triggers;
+    let before = witness::without_log(catalog.schema.clone());
+    let plan = golden.plan(target, &mut catalog).context("refused with the witness")?;
     let mut around = Around {
         engine: target.engine,
         before: &before,
@@ -176,20 +184,28 @@ async fn read(
     let old_rows = rows(&stand, around.forms().0).await?;
     let plain = golden.plain.as_deref().unwrap_or(&golden.change);
     run_script(&stand.connection, target.engine, plain).await.context("the plain change")?;
-    let after = stand.database.schema().await?;
+    let mut after = witness::without_log(stand.database.schema().await?);
+    witness::put_back(golden, &before, &mut after);
     around.after = &after;
     let (mut old, mut new, common) = around.forms();
     let new_rows = rows(&stand, new.clone()).await?;
     convert(&mut old, &mut new, &old_rows, &new_rows);
-    Ok(Some((plan, (old, new, common))))
+    let witness = Witness::new(script, golden, &plan, (&old, &new), &stand, after).await?;
+    Ok(Some((plan, (old, new, common), witness)))
+}
+
+/// Makes the tables of a golden. The application may use every schema: docs/grants.md leaves that to whoever makes one.
+pub(super) async fn prepare(stand: &Stand, golden: &Golden) -> Result<()> {
+    if stand.engine == Engine::Postgres {
+        let usage = "ALTER DEFAULT PRIVILEGES FOR ROLE shop_owner, lockstep GRANT USAGE ON SCHEMAS TO shop_app";
+        stand.connection.batch(usage).await?;
+    }
+    stand.prepare(&golden.before).await
 }
 
 /// All rows, as a release reads them, by the meaning of the table.
 async fn rows(stand: &Stand, form: Form) -> Result<BTreeMap<String, Vec<Row>>> {
-    let dialect = Dialect(stand.engine);
-    let connection = plain::connect(stand.engine, &stand.application_dsn()).await?;
-    connection.execute(dialect.session(), &[]).await?;
-    let reader = Release { name: "reader", connection, form, dialect, times: 0 };
+    let reader = Release::connect(stand, "reader", form).await?;
     let mut tables = BTreeMap::new();
     for (meaning, table) in &reader.form.tables {
         let row = |values: Vec<Value>| {

@@ -3,6 +3,7 @@
 use super::dialect::Dialect;
 use super::form::{Form, Known, KnownTable};
 use super::model::{Model, Random, Row, key_of};
+use crate::golden::Stand;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_database::plain::{Connection, Value};
 use std::borrow::Cow;
@@ -21,6 +22,12 @@ pub(super) struct Release {
 type Values<'a> = Vec<(&'a Known, Value)>;
 
 impl Release {
+    pub(super) async fn connect(stand: &Stand, name: &'static str, form: Form) -> Result<Self> {
+        let (connection, dialect) = (stand.application().await?, Dialect(stand.engine));
+        connection.batch(dialect.session()).await?;
+        Ok(Self { name, connection, form, dialect, times: 0 })
+    }
+
     /// One statement; a quiet one makes no rows and takes none away.
     pub(super) async fn work(&self, model: &mut Model, random: &mut Random, quiet: bool) -> Result<()> {
         let tables: Vec<&String> = self.form.tables.keys().collect();
@@ -248,6 +255,7 @@ impl Release {
             return Ok(());
         }
         ensure!(changed == 1, "{sql} with {bound:?} changed {changed} rows");
+        model.wrote(meaning);
         changed_to(table, &mut model.rows(meaning)[position], &[(column, value)]);
         Ok(())
     }
@@ -271,6 +279,7 @@ impl Release {
         }
         let (sql, bound) = self.insert_text("INSERT", table, &values, random.chance(2).then_some(model.used));
         self.run(&format!("{sql} {}", self.dialect.or_update(table, &set)), &bound).await?;
+        model.wrote(meaning);
         let values: Values<'_> = values.into_iter().filter(|(column, _)| is_set(column)).collect();
         changed_to(table, &mut model.rows(meaning)[position], &values);
         Ok(())
@@ -290,6 +299,9 @@ impl Release {
         let Some((_, values)) = self.row_instead(meaning, table, model, random) else { return Ok(()) };
         let (sql, bound) = self.insert_text(verb, table, &values, None);
         self.run(&sql, &bound).await?;
+        if self.dialect.replace_fires_delete() {
+            model.wrote(meaning);
+        }
         remember(meaning, table, &values, model);
         Ok(())
     }
@@ -321,6 +333,7 @@ impl Release {
             let condition = self.condition(table, &other, &mut bound)?;
             let (relation, name) = (self.dialect.relation(&table.name), self.dialect.written(column));
             self.run(&format!("{verb} {relation} SET {name} = {place} WHERE {condition}"), &bound).await?;
+            model.wrote(meaning);
             changed_to(table, &mut model.rows(meaning)[position], &[(column, value)]);
             model.rows(meaning).remove(gone);
             return Ok(());
@@ -335,6 +348,9 @@ impl Release {
         values.push((column, value));
         let (sql, bound) = self.insert_text(verb, table, &values, None);
         self.run(&sql, &bound).await?;
+        if self.dialect.replace_fires_delete() {
+            model.wrote(meaning);
+        }
         model.rows(meaning).remove(gone);
         remember(meaning, table, &values, model);
         Ok(())
@@ -353,6 +369,9 @@ impl Release {
         let sql = format!("DELETE FROM {} WHERE {condition}", self.dialect.relation(&table.name));
         let changed = self.run(&sql, &values).await?;
         ensure!(changed == 1 || !table.is_whole, "{sql} with {values:?} changed {changed} rows");
+        if changed > 0 {
+            model.wrote(meaning);
+        }
         model.rows(meaning).remove(position);
         Ok(())
     }
@@ -457,6 +476,7 @@ fn remember(meaning: &str, table: &KnownTable, values: &Values<'_>, model: &mut 
     let written = values.iter().filter(|(column, _)| !column.is_computed || table.key.contains(&column.name));
     let row: Row = written.map(|(column, value)| (column.meaning.clone(), value.clone())).collect();
     let key = key_of(table, &row);
+    model.wrote(meaning);
     let rows = model.rows(meaning);
     rows.retain(|other| key.is_none() || key_of(table, other) != key);
     rows.push(row);
