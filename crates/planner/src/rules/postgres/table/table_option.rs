@@ -133,8 +133,16 @@ fn replica_identity(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -
 }
 
 /// `verbs` are that of the statement and that of its revert.
-fn row_security(rule: &mut Rule<'_>, found: &Found, verbs: [&str; 2], after: Option<&str>) -> Planned {
-    set_option(rule, found, ROW_SECURITY, after);
+fn row_security(rule: &mut Rule<'_>, found: &Found, mut verbs: [&str; 2], after: Option<&str>) -> Planned {
+    let is_so_already = match found.table.options.get(ROW_SECURITY) {
+        Some(before) => verbs[0] == "ENABLE" || after == Some(before),
+        None => after.is_none() && rule.catalog.is_complete,
+    };
+    match is_so_already {
+        // A rollback must not lift a protection that the change did not bring.
+        true => verbs[1] = verbs[0],
+        false => set_option(rule, found, ROW_SECURITY, after),
+    }
     let [forward, revert] = verbs.map(|verb| found.name.alter(format!("{verb} ROW LEVEL SECURITY")));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
     let why = "From here on the policies decide which rows a client sees.";
