@@ -128,8 +128,10 @@ async fn a_statement_in_pgbouncer_outlives_a_restart_and_the_remedies_work() -> 
     } else {
         ("python3 with_psycopg.py unprepared kept", "")
     };
-    let (dsn, settings) =
-        (stand.application_dsn(), format!("pool_mode = transaction\ndefault_pool_size = 1\n{setting}"));
+    let (dsn, settings) = (
+        stand.application_dsn(),
+        format!("pool_mode = transaction\ndefault_pool_size = 1\nadmin_users = shop_app\n{setting}"),
+    );
     // A pool each: a failed request may discard the statement.
     let (untouched, reconnected) = (Pooler::start(&dsn, &settings).await, Pooler::start(&dsn, &settings).await);
     for pooler in [&untouched, &reconnected] {
