@@ -33,8 +33,7 @@ pub async fn detach(ground: &Ground) -> Result<()> {
     {
         ensure!(stand.execute("half", &stops).await.is_err());
         stand
-            .connection
-            .batch("UPDATE pg_inherits SET inhdetachpending = true WHERE inhrelid = 'events_2024'::regclass")
+            .administer("UPDATE pg_inherits SET inhdetachpending = true WHERE inhrelid = 'events_2024'::regclass")
             .await?;
         stand.run_job("half", action, kind).await?;
         ensure!(stand.connection.query("SELECT 1 FROM pg_inherits WHERE inhdetachpending", &[]).await?.is_empty());
