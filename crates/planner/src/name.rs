@@ -126,7 +126,7 @@ pub(crate) fn is_listed(list: &str, word: &str) -> bool {
 
 /// The first word of a statement, in lower case.
 pub(crate) fn first_word(sql: &str) -> String {
-    sql.split_whitespace().next().unwrap_or_default().to_lowercase()
+    sql.split(|c: char| !(c.is_alphanumeric() || c == '_')).next().unwrap_or_default().to_lowercase()
 }
 
 #[cfg(test)]

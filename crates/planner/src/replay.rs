@@ -50,14 +50,16 @@ fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result
 const KINDS: &str = "aggregate cast collation default domain extension function operator procedure publication schema \
     sequence server type";
 
-/// True when the statement leaves every table as it is, with what belongs to it.
+/// True when the statement leaves every table as it is, with what belongs to it, as far as the planner can see.
 fn is_of_no_table(statement: &Statement) -> bool {
     let sql = statement.sql.to_lowercase();
     let words = name::words_in(&sql);
     let kind = words.get(1).filter(|word| **word != "or").or(words.get(3));
     let has = |wanted: [&str; 2]| words.windows(2).any(|pair| pair == wanted);
     match words.first() {
-        Some(&("comment" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate")) => true,
+        Some(
+            &("comment" | "do" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate"),
+        ) => true,
         Some(&("create" | "alter")) if kind.is_some_and(|kind| name::is_listed(KINDS, kind)) => true,
         // Dumps attach the index of each partition to that of the parent.
         Some(&"alter") if words.get(1) == Some(&"index") => has(["attach", "partition"]),
@@ -92,6 +94,7 @@ ALTER TABLE ONLY public.users ALTER COLUMN id SET DEFAULT nextval('public.users_
 ALTER TABLE ONLY public.users ADD CONSTRAINT users_pkey PRIMARY KEY (id);
 CREATE INDEX users_name ON public.users USING btree (name);
 GRANT SELECT ON TABLE public.users TO PUBLIC;
+DO $$ BEGIN EXECUTE format('DROP TRIGGER IF EXISTS %I ON users', 'old'); END $$;
 CREATE TABLE public.events (at date NOT NULL) PARTITION BY RANGE (at);
 CREATE TABLE public.events_1 PARTITION OF public.events DEFAULT;
 CREATE INDEX events_at ON ONLY public.events USING btree (at);

@@ -89,6 +89,16 @@ pub(crate) fn plain_words(engine: Engine, sql: &str) -> Vec<String> {
     tokens(engine, sql).iter().flat_map(words).collect()
 }
 
+/// The tokens of a text. Each string is followed by its own tokens, since it may be executed.
+pub(crate) fn opened(engine: Engine, sql: &str) -> Vec<Token> {
+    let open = |token: Token| {
+        let quoted = || lockstep_sql::unquoted(token.text.trim_start_matches(['e', 'E'])).replace("\\n", " ");
+        let inner = (token.kind == Kind::Text).then(|| token.dollar_body().map_or_else(quoted, String::from));
+        [token].into_iter().chain(inner.map_or_else(Vec::new, |inner| opened(engine, &inner)))
+    };
+    tokens(engine, sql).into_iter().flat_map(open).collect()
+}
+
 /// True when the token at this position is a bare word that is no column there: a call, or a keyword as in `AT TIME ZONE`,
 /// `NULLS FIRST`, `DATE '2024-01-01'`, `EXTRACT(year FROM ...)` and `INTERVAL 1 DAY`.
 pub(crate) fn is_syntax(tokens: &[Token], at: usize) -> bool {

@@ -81,6 +81,7 @@ fn a_call_that_may_write_needs_approval() {
         CREATE FUNCTION wipe() RETURNS int LANGUAGE sql AS $$ DELETE FROM users; SELECT 1 $$;
         CREATE FUNCTION quoted() RETURNS int LANGUAGE sql AS 'DELETE FROM users; SELECT 1';
         CREATE FUNCTION wrapped() RETURNS int LANGUAGE sql STABLE AS $$ SELECT public.wipe() $$;
+        CREATE FUNCTION hidden() RETURNS int LANGUAGE plpgsql STABLE AS 'BEGIN RETURN wipe(); END';
         CREATE FUNCTION plain() RETURNS text LANGUAGE sql AS $$ SELECT replace('delete', 'd', '') $$;
         CREATE FUNCTION fixed() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
         CREATE VIEW wiping AS SELECT wipe() AS id;";
@@ -99,6 +100,8 @@ fn a_call_that_may_write_needs_approval() {
         ("INSERT INTO n VALUES (wipe())", true),
         ("INSERT INTO n VALUES (quoted())", true),
         ("INSERT INTO n VALUES (wrapped())", true),
+        ("INSERT INTO n VALUES (hidden())", true),
+        ("INSERT INTO n VALUES (length(query_to_xml('SELECT 1', true, true, '')::text))", true),
         ("INSERT INTO n SELECT id FROM wiping", true),
         ("ALTER TABLE users ADD COLUMN a int DEFAULT wipe()", true),
         ("ALTER TABLE users ADD CHECK (id > \"wipe\" ())", true),
@@ -110,4 +113,39 @@ fn a_call_that_may_write_needs_approval() {
     }
     check(Engine::Mariadb, 1011, MARIADB, "INSERT INTO n VALUES (wipe())", true);
     check(Engine::Mariadb, 1011, MARIADB, "INSERT INTO n VALUES (plain())", false);
+}
+
+#[test]
+fn what_reaches_rows_or_rights_in_use_is_never_called_safe() {
+    const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, team int);
+        CREATE TABLE events (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$;
+        CREATE TRIGGER audit AFTER INSERT ON users FOR EACH ROW EXECUTE FUNCTION f();";
+    const PARENT: &str = "CREATE TABLE n (id int, team int) PARTITION BY RANGE (id);
+        ALTER TABLE n ATTACH PARTITION users FOR VALUES FROM (0) TO (9)";
+    const PART: &str = "CREATE TABLE n PARTITION OF events DEFAULT";
+    const PLAIN: &str = "CREATE TABLE n (id int PRIMARY KEY)";
+    let cascade = format!("{PLAIN}; ALTER TABLE users ADD FOREIGN KEY (team) REFERENCES n ON DELETE CASCADE");
+    let rule = format!("{PLAIN}; CREATE RULE r AS ON INSERT TO n DO ALSO DELETE FROM users");
+    for (before, statement, is_safe) in [
+        (PLAIN, "TRUNCATE n", true),
+        (PLAIN, "DELETE FROM n", true),
+        (PLAIN, "GRANT SELECT ON users TO shop", true),
+        (PLAIN, "CREATE VIEW v WITH (security_barrier) AS SELECT id FROM users WITH CHECK OPTION", true),
+        (PARENT, "TRUNCATE n", false),
+        (PARENT, "DROP TABLE n", false),
+        (PART, "DELETE FROM n", false),
+        (&cascade, "DELETE FROM n", false),
+        (&rule, "INSERT INTO n VALUES (1)", false),
+        (PLAIN, "INSERT/**/INTO users VALUES (1, 1)", false),
+        (PLAIN, "GRANT ALL ON users TO PUBLIC", false),
+        (PLAIN, "GRANT ALL ON ALL TABLES IN SCHEMA lockstep TO shop", false),
+        (PLAIN, "ALTER TABLE users DISABLE TRIGGER USER", false),
+    ] {
+        let target = Target { engine: Engine::Postgres, version: 15 };
+        planned(target, "before", &format!("{SCHEMA}\n-- change\n{before}")).unwrap();
+        let plan = planned(target, "all", &format!("{SCHEMA}\n-- change\n{before};\n{statement}"));
+        let has_no_hazard = plan.is_ok_and(|plan| plan.statements.last().unwrap().hazards.is_empty());
+        assert_eq!(has_no_hazard, is_safe, "{before}; {statement}");
+    }
 }

@@ -62,12 +62,10 @@ pub fn first(engine: Engine, text: &str) -> Option<Piece<'_>> {
     let follows = |second: fn(char) -> bool| text[first.len_utf8()..].starts_with(second);
     let is_escaped = engine == Engine::Postgres && first.eq_ignore_ascii_case(&'e') && text[1..].starts_with('\'');
     let (kind, length) = match first {
-        _ if first.is_whitespace() => {
-            (Kind::Blank, Some(text.find(|c: char| !c.is_whitespace()).unwrap_or(text.len())))
-        }
+        _ if is_blank(first) => (Kind::Blank, Some(text.find(|c| !is_blank(c)).unwrap_or(text.len()))),
         _ if begins_line_comment(engine, text) => (Kind::Comment, Some(line_length(engine, text))),
         '/' if text.starts_with("/*") => (Kind::Comment, block_comment(text, engine == Engine::Postgres)),
-        _ if is_escaped => (Kind::Text, quoted(&text[1..], '\'', true).map(|length| length + 1)),
+        _ if is_escaped => (Kind::Text, escape_string(text)),
         '\'' => (Kind::Text, quoted(text, '\'', is_mysql(engine))),
         '"' if is_mysql(engine) => (Kind::Text, quoted(text, '"', true)),
         '"' => (Kind::Name, quoted(text, '"', false)),
@@ -89,8 +87,17 @@ pub fn first(engine: Engine, text: &str) -> Option<Piece<'_>> {
     Some(Piece { kind, text: &text[..length.unwrap_or(text.len())], is_closed: length.is_some() })
 }
 
+/// To every engine, the other white space of Unicode is part of a name.
+fn is_blank(character: char) -> bool {
+    character.is_ascii() && character.is_whitespace()
+}
+
+fn is_letter(character: char) -> bool {
+    character.is_ascii_alphanumeric() || character == '_' || !character.is_ascii()
+}
+
 fn is_word_part(engine: Engine, character: char) -> bool {
-    character.is_alphanumeric() || character == '_' || character == '$' || (character == '@' && is_mysql(engine))
+    is_letter(character) || character == '$' || (character == '@' && is_mysql(engine))
 }
 
 fn word_length(engine: Engine, text: &str) -> usize {
@@ -113,10 +120,10 @@ fn number_or_word(engine: Engine, text: &str) -> (Kind, usize) {
     if digits >= word || is_hex { (Kind::Number, digits.max(word)) } else { (Kind::Word, word) }
 }
 
-/// To MariaDB and MySQL two dashes begin a comment only with white space behind them, and `#` begins one too.
+/// To MariaDB and MySQL two dashes begin a comment only with white space or a control character behind them, and `#` begins one too.
 fn begins_line_comment(engine: Engine, text: &str) -> bool {
     let Some(after) = text.strip_prefix("--") else { return is_mysql(engine) && text.starts_with('#') };
-    !is_mysql(engine) || after.is_empty() || after.starts_with(char::is_whitespace)
+    !is_mysql(engine) || after.is_empty() || after.starts_with(|c: char| c == ' ' || c.is_ascii_control())
 }
 
 /// To PostgreSQL a carriage return alone ends a line.
@@ -127,16 +134,11 @@ fn line_length(engine: Engine, text: &str) -> usize {
 fn block_comment(text: &str, nests: bool) -> Option<usize> {
     let (mut at, mut depth) = (2, 1);
     while depth > 0 {
-        let close = text[at..].find("*/")? + at;
-        match text[at..close].find("/*").filter(|_| nests) {
-            Some(open) => {
-                at += open + 2;
-                depth += 1;
-            }
-            None => {
-                at = close + 2;
-                depth -= 1;
-            }
+        // Whichever begins first counts: `/*/` opens a comment.
+        match text.as_bytes().get(at..at + 2)? {
+            b"/*" if nests => (at, depth) = (at + 2, depth + 1),
+            b"*/" => (at, depth) = (at + 2, depth - 1),
+            _ => at += 1,
         }
     }
     Some(at)
@@ -155,9 +157,26 @@ fn quoted(text: &str, quote: char, backslash_escapes: bool) -> Option<usize> {
     None
 }
 
+/// Length of PostgreSQL's `E'...'`. A string that follows on a later line continues it, with the same escapes.
+fn escape_string(text: &str) -> Option<usize> {
+    let mut end = 1;
+    loop {
+        end += quoted(&text[end..], '\'', true)?;
+        let mut rest = &text[end..];
+        while rest.starts_with(is_blank) || rest.starts_with("--") {
+            rest = &rest[if rest.starts_with("--") { line_length(Engine::Postgres, rest) } else { 1 }..];
+        }
+        let next = text.len() - rest.len();
+        if !rest.starts_with('\'') || !text[end..next].contains(['\n', '\r']) {
+            return Some(end);
+        }
+        end = next;
+    }
+}
+
 /// `$tag$`, which begins a string of PostgreSQL.
 fn dollar_tag(text: &str) -> Option<&str> {
-    let end = text[1..].find(|c: char| !(c.is_alphanumeric() || c == '_'))? + 1;
+    let end = text[1..].find(|c| !is_letter(c))? + 1;
     let is_tag = text[end..].starts_with('$') && !text[1..].starts_with(|c: char| c.is_ascii_digit());
     is_tag.then(|| &text[..=end])
 }
@@ -220,6 +239,18 @@ mod tests {
         check(Mariadb, r#"'it''s \' x' "y" `a``b\` @last 2fa"#, r#"t:'it''s \' x' t:"y" q:`a``b\` w:@last w:2fa"#);
         check(Sqlite, r#"[a b] `c``d` "e" x"#, r#"q:[a b] q:`c``d` q:"e" w:x"#);
         check(Sqlite, "1.5 .5 1e-3 0x1F a.b größe", "n:1.5 n:.5 n:1e-3 n:0x1F w:a s:. w:b w:größe");
+    }
+
+    /// Where the server ends a string or a comment elsewhere, a statement could hide in it.
+    #[test]
+    fn strings_and_comments_end_where_the_server_ends_them() {
+        check(Postgres, "/* a /*/ ' */ */ b", "w:b");
+        check(Sqlite, "/*/ a */ b", "w:b");
+        check(Postgres, "$€$ -- $€$ a", "t:$€$ -- $€$ w:a");
+        check(Postgres, "€$$ a \u{a0}$$", "w:€$$ w:a w:\u{a0}$$");
+        check(Postgres, "E'a' -- b\n'\\'' c", "t:E'a' -- b\n'\\'' w:c");
+        check(Postgres, "E'a' '\\' c", "t:E'a' t:'\\' w:c");
+        check(Mariadb, "--\u{1}'\na --\u{a0}b", "w:a s:- s:- w:\u{a0}b");
     }
 
     #[test]

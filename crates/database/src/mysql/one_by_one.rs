@@ -7,6 +7,7 @@
 //! a comment, a column's place) or refused ([`super::statement::check`]). A [`Section`] counts as one statement, and finds out by itself what is
 //! left of it.
 
+use super::connect::{code, meaning};
 use super::definer;
 use super::doubt;
 use super::execute::{ClaimRow, Confirm};
@@ -142,6 +143,7 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
     if undoes_unfinished_work && definer::is_created(run.server, &mut run.connection, sql).await? {
         return Ok(());
     }
+    refuse_several(run, sql).await?;
     definer::note(run.server, &mut run.connection, sql).await?;
     let sql = &definer::put_in(run.server, &mut run.connection, sql).await?;
     loop {
@@ -155,6 +157,21 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
             }
             result => return result.map(drop),
         }
+    }
+}
+
+/// Only the server knows where a routine's body ends. It runs all statements of a text, but prepares no more than one.
+async fn refuse_several(run: &mut Run<'_>, sql: &str) -> Result<(), Error> {
+    const SYNTAX_ERROR: u16 = 1064;
+    if !sql.contains(';') {
+        return Ok(());
+    }
+    let failed = |error| meaning(&run.server.place, sql, &error);
+    run.connection.exec_drop("SET @lockstep_text = ?", (sql,)).await.map_err(failed)?;
+    match run.connection.query_drop("PREPARE lockstep_one FROM @lockstep_text").await {
+        Err(error) if code(&error) == Some(SYNTAX_ERROR) => Err(failed(error)),
+        // Some statements cannot be prepared, but that is found after they have been read.
+        _ => Ok(()),
     }
 }
 

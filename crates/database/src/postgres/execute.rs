@@ -20,7 +20,6 @@ use lockstep_core::progress::Progress;
 use lockstep_core::step::Action;
 use std::task::Poll;
 use tokio::sync::watch;
-use tokio_postgres::SimpleQueryMessage;
 
 pub(super) async fn execute(
     server: &Server,
@@ -117,8 +116,9 @@ impl Work for OneTransaction<'_> {
 impl OneTransaction<'_> {
     /// True when the number of rows is known beforehand: none.
     fn only_defines(&self) -> bool {
-        let defines =
-            |statement: &String| LockMode::of(&[statement]) != Some(LockMode::RowExclusive) && is_one(statement);
+        let defines = |statement: &String| {
+            LockMode::of(&[statement]) != Some(LockMode::RowExclusive) && can_be_sent_ahead(statement)
+        };
         !self.statements.is_empty() && self.statements.iter().all(defines)
     }
 
@@ -126,9 +126,9 @@ impl OneTransaction<'_> {
     async fn run_together(&self, here: &Here<'_>, end: &[&str]) -> Result<u64, Error> {
         let mut sent = Vec::with_capacity(self.statements.len() + end.len());
         for statement in self.statements.iter().map(String::as_str).chain(end.iter().copied()) {
-            let mut answer = Box::pin(
-                here.transaction.simple_query(statement).map_err(|error| here.meaning(statement, &error)),
-            );
+            // The extended protocol takes one statement: the server refuses a second one, wherever it hides.
+            let answer = here.transaction.execute_typed(statement, &[]);
+            let mut answer = Box::pin(answer.map_err(|error| here.meaning(statement, &error)));
             // The first poll sends it.
             sent.push(match poll!(&mut answer) {
                 Poll::Ready(answer) => Either::Left(ready(answer)),
@@ -137,17 +137,13 @@ impl OneTransaction<'_> {
         }
         let mut rows = 0;
         for answer in sent {
-            let complete = |message: SimpleQueryMessage| match message {
-                SimpleQueryMessage::CommandComplete(rows) => rows,
-                _ => 0,
-            };
-            rows += answer.await?.into_iter().map(complete).sum::<u64>();
+            rows += answer.await?;
         }
         Ok(rows)
     }
 
     async fn run_all(&self, here: &Here<'_>, in_doubt: bool) -> Result<u64, Error> {
-        if !in_doubt && self.statements.iter().all(|statement| is_one(statement)) {
+        if !in_doubt && self.statements.iter().all(|statement| can_be_sent_ahead(statement)) {
             return self.run_together(here, &[]).await;
         }
         let mut rows = 0;
@@ -155,7 +151,6 @@ impl OneTransaction<'_> {
             rows += if in_doubt {
                 doubt::run_in_transaction(here, statement).await?
             } else {
-                // One prepared statement is one statement: the server refuses several.
                 here.transaction.execute(statement, &[]).await.map_err(|error| here.meaning(statement, &error))?
             };
         }
@@ -163,11 +158,9 @@ impl OneTransaction<'_> {
     }
 }
 
-/// True for what is certain to be one statement, and wants no rows of ours.
-fn is_one(sql: &str) -> bool {
-    let tokens = statement::tokens(Engine::Postgres, sql);
-    let has_end = sql.contains(';') && (sql.contains('\\') || tokens.iter().any(|token| token.is_symbol(';')));
-    !has_end && !statement::begins(&tokens, &["copy"])
+/// COPY may want rows of ours.
+fn can_be_sent_ahead(sql: &str) -> bool {
+    !statement::begins(&statement::tokens(Engine::Postgres, sql), &["copy"])
 }
 
 /// Writes the claimed row, or finds the one of an earlier attempt.

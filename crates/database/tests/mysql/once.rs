@@ -41,6 +41,16 @@ async fn what_may_commit_in_its_middle_is_refused() {
 }
 
 #[tokio::test]
+async fn no_statement_hides_behind_the_body_of_a_routine() {
+    let stand = stand().await;
+    let plain = stand.users(1).await;
+    let sql = "CREATE PROCEDURE p() BEGIN DO 0; END; DELETE FROM users; CREATE PROCEDURE q() BEGIN DO 0; END";
+    let action = Action::Statements { statements: vec![sql.to_owned()], transactional: false };
+    execute(&stand.claimed().await, &forward(1, action)).await.expect_err("these are three statements");
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM users").await, 1);
+}
+
+#[tokio::test]
 async fn a_write_that_cannot_be_rolled_back_is_refused() {
     let stand = stand().await;
     let plain = stand.users(1).await;

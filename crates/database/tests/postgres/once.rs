@@ -63,3 +63,12 @@ async fn the_duration_of_a_step_covers_all_its_statements() {
     // A lower bound, which no slow machine can break.
     assert!(running.result.await.unwrap().unwrap().duration_ms >= 200);
 }
+
+#[tokio::test]
+async fn the_server_refuses_a_second_statement() {
+    let stand = stand().await;
+    let plain = stand.users(1).await;
+    let action = statements(&["COMMENT ON TABLE users IS 'people'; DELETE FROM users"]);
+    execute(&stand.claimed().await, &forward(1, action)).await.expect_err("these are two statements");
+    assert_eq!(one_integer(&plain, "SELECT count(*) FROM users").await, 1);
+}

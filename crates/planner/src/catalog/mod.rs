@@ -10,11 +10,11 @@ pub(crate) mod postgres;
 pub(crate) mod table;
 pub(crate) mod trigger;
 
-use crate::name::is_helper;
+use crate::name::{bare, has_word, is_helper};
 use lockstep_core::Schema;
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -101,6 +101,40 @@ impl Catalog {
     /// The tables that this change has made so far, also those whose form is not known.
     pub(crate) fn created_tables(&self) -> impl Iterator<Item = &String> {
         self.created.iter()
+    }
+
+    /// Notes that a table in use has become a partition of this one: it and its parents hold the applications' rows.
+    pub(crate) fn put_in_use(&mut self, name: &str) {
+        let parents = self.schema.tables.get(name).into_iter().flat_map(Table::parents).map(str::to_owned);
+        let parents = Vec::from_iter(parents);
+        if self.created.remove(name) {
+            parents.iter().for_each(|parent| self.put_in_use(parent));
+        }
+    }
+
+    /// Plans a write of rows. Meanwhile, a new table counts as in use if clients write it through a parent, or if a
+    /// foreign key passes the write on to a table in use.
+    pub(crate) fn while_writing<T>(&mut self, plan: impl FnOnce(&mut Self) -> T) -> T {
+        let created = self.created.clone();
+        while let Some(shared) = self.created.iter().find(|name| self.shares_rows(name)).cloned() {
+            self.created.remove(&shared);
+        }
+        let planned = plan(self);
+        self.created.extend(created);
+        planned
+    }
+
+    fn shares_rows(&self, name: &str) -> bool {
+        let mut in_use = self.schema.tables.iter().filter(|(other, _)| !self.is_created_here(other));
+        let passes_on = |key: &Constraint| {
+            let has = |word| has_word(&key.definition, word);
+            key.kind == ConstraintKind::ForeignKey && has(bare(name)) && (has("cascade") || has("set"))
+        };
+        self.schema
+            .tables
+            .get(name)
+            .is_some_and(|table| table.parents().any(|parent| !self.is_created_here(parent)))
+            || in_use.any(|(_, other)| other.constraints.values().any(passes_on))
     }
 
     /// Notes that a table is gone.

@@ -2,7 +2,7 @@
 
 use crate::name::is_listed;
 use crate::rules::prelude::*;
-use crate::tokens::plain_words as words;
+use crate::tokens::{opened, plain_words as words};
 use lockstep_sql::{tokens, unquoted};
 use std::collections::BTreeSet;
 
@@ -10,14 +10,16 @@ use std::collections::BTreeSet;
 const WRITES: &str = "alter call copy create dblink dblink_exec delete drop execute grant insert merge replace revoke \
      setval truncate update";
 
+/// Functions of PostgreSQL and its extensions that run a text as SQL, or change the server.
+const OF_THE_SERVER: &str = "connectby crosstab dblink dblink_exec dblink_open dblink_send_query lo_export lo_put lo_unlink \
+     pg_cancel_backend pg_promote pg_terminate_backend query_to_xml query_to_xml_and_xmlschema ts_rewrite ts_stat xpath_table";
+
 /// Statements about these only store or name a call. A materialized view runs its query.
 const STORED: &str = "aggregate event function policy procedure routine rule trigger view";
 
 /// Adds a hazard and an approval if the statements or their directives call a function that may write.
 pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statement], drafts: &mut Drafts) {
-    let Some(first) = drafts.steps.first_mut().filter(|_| catalog.objects("function").next().is_some()) else {
-        return;
-    };
+    let Some(first) = drafts.steps.first_mut() else { return };
     let executed = statements.iter().flat_map(|statement| executed(engine, statement)).collect();
     let Some(function) = writer(engine, catalog, executed) else { return };
     let hazard = hazard!(CallMayWrite(function));
@@ -49,7 +51,7 @@ fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
 }
 
 /// A function that may write, and that the words reach: directly, or through views and other functions.
-fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<&String> {
+fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<String> {
     let (mut pending, mut seen) = (vec![executed], BTreeSet::new());
     while let Some(said) = pending.pop() {
         // `row.name` is a call, too. Behind FUNCTION, INTO and the like stands a name.
@@ -58,13 +60,17 @@ fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<&S
         };
         let padded = [&[String::new()], &said[..], &[String::new()]].concat();
         let called: BTreeSet<&String> = padded.windows(3).filter(is_call).map(|near| &near[1]).collect();
+        if let Some(function) = called.iter().find(|name| is_listed(OF_THE_SERVER, name)) {
+            return Some((*function).clone());
+        }
         let functions = catalog.objects("function").filter(|(key, _)| called.contains(&bare(engine, key)));
         let views = catalog.objects("view").filter(|(key, _)| said.contains(&bare(engine, key)));
         for (key, definition) in functions.chain(views).filter(|(key, _)| seen.insert(*key)) {
             if catalog.object("function", key).is_some() && may_write(engine, definition) {
-                return Some(key);
+                return Some(key.clone());
             }
-            pending.push(words(engine, definition));
+            // A body may stand in plain quotes, and even a STABLE function may call one that writes.
+            pending.push(opened(engine, definition).iter().map(|token| token.value.to_lowercase()).collect());
         }
     }
     None

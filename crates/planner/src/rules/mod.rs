@@ -24,11 +24,13 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     if writes_rows && let Some(function) = asks_its_session(target.engine, &rest[0].sql) {
         return (1, Err(refusal!(SessionFunction(function))));
     }
-    let (taken, mut planned) = match target.engine {
+    let by_engine = |catalog: &mut Catalog| match target.engine {
         Engine::Postgres => postgres::plan(target, rest, catalog),
         Engine::Sqlite => sqlite::plan(target, rest, catalog),
         Engine::Mariadb | Engine::Mysql => (1, mysql::plan(target, rest, catalog)),
     };
+    let (taken, mut planned) =
+        if writes_rows || first == "truncate" { catalog.while_writing(by_engine) } else { by_engine(catalog) };
     if let Ok(drafts) = &mut planned {
         if writes_rows {
             // What it reads must not be moved past it, whatever that is.

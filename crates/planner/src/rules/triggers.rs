@@ -3,6 +3,7 @@
 use crate::catalog::trigger::{Event, Firing, State};
 use crate::draft::add_missing;
 use crate::rules::prelude::*;
+use crate::tokens::plain_words;
 use lockstep_core::step::Backfill;
 
 /// Added to messages when rows are only copied: this right keeps the triggers from firing.
@@ -79,11 +80,11 @@ fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
 
 /// Names the triggers that a written INSERT, UPDATE or DELETE fires. The author may intend that, so it needs no approval.
 pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
-    let words: Vec<String> = sql.split_whitespace().map(str::to_lowercase).collect();
+    let words: Vec<String> = name::words_in(sql).into_iter().map(str::to_lowercase).collect();
     let events = Event::ALL.into_iter().zip(["inserted", "updated", "deleted"]);
     // Behind WITH, and for REPLACE, which deletes what it meets.
     let is_verb = |verb: &str| match words.first().map(String::as_str) {
-        Some("with") => words.iter().any(|word| word.trim_start_matches('(') == verb),
+        Some("with") => words.iter().any(|word| word == verb),
         Some("replace") => verb != "update",
         first => first == Some(verb),
     };
@@ -101,9 +102,12 @@ fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> V
     let of_table = |table: &String| {
         let known = catalog.schema.tables.get(table).into_iter().flat_map(|known| &known.triggers);
         let fired = known.filter(|(_, definition)| fires(definition, event, sets));
-        let head = format!(" ON {} TO {table} ", event.keyword().to_uppercase());
-        let rules =
-            catalog.objects("rule").filter(|(_, definition)| definition.replace('\n', " ").contains(&head));
+        let is_fired = |(name, definition): &(&String, &String)| {
+            let words = plain_words(Engine::Postgres, definition);
+            name.ends_with(&format!(" of {table}"))
+                && words.windows(3).any(|near| near == ["on", event.keyword(), "to"])
+        };
+        let rules = catalog.objects("rule").filter(is_fired);
         let rules = rules.map(|(name, _)| format!("rule {name}"));
         fired.map(|(trigger, _)| format!("trigger {trigger} of {table}")).chain(rules).collect::<Vec<_>>()
     };

@@ -120,27 +120,11 @@ fn parse(engine: Engine, sql: &str) -> Kind {
     }
     let parsed = Parser::new(&PostgreSqlDialect {})
         .with_recursion_limit(NESTING_MAX)
-        .try_with_sql(without_data(sql))
+        .try_with_sql(sql)
         .and_then(|mut parser| parser.parse_statements());
     match parsed {
         Ok(mut statements) if statements.len() == 1 => Kind::Parsed(Box::new(statements.remove(0))),
         Ok(statements) => Kind::Opaque(format!("the parser finds {} statements in it", statements.len())),
         Err(error) => Kind::Opaque(error.to_string()),
     }
-}
-
-/// Removes `WITH [NO] DATA` from a materialized view: the parser does not know it, and it is no part of the definition.
-fn without_data(sql: &str) -> &str {
-    let mut words = sql.split_whitespace();
-    let is_view = ["create", "materialized", "view"]
-        .into_iter()
-        .all(|expected| words.next().is_some_and(|word| word.eq_ignore_ascii_case(expected)));
-    let data = without_last(sql, "data").filter(|_| is_view);
-    data.and_then(|kept| without_last(without_last(kept, "no").unwrap_or(kept), "with")).unwrap_or(sql)
-}
-
-/// What stands before the last word, if it is this one.
-fn without_last<'a>(sql: &'a str, word: &str) -> Option<&'a str> {
-    let (before, last) = sql.trim_end().rsplit_once(char::is_whitespace)?;
-    last.eq_ignore_ascii_case(word).then_some(before)
 }

@@ -79,6 +79,7 @@ messages! {
     FunctionNeedsColumns(function, table): "{function} takes the columns of {table} by position, and may fail while \
          the table has an extra one";
     FunctionUsesOldName(function, table): "{function} uses {table}: replace it before the old name goes";
+    GrantedToAll(rights, objects): "every role of the server gets {rights} on {objects}";
     HasValue(name, value): "type {name} has {value} already: nothing is done";
     HiddenKeepsPosition(column): "{column} keeps its position until the last step, and an INSERT without a list of \
          columns writes into it what is meant for the next one: name the columns";
@@ -134,6 +135,7 @@ messages! {
     SubscribersMissRows: "rows that are written until a rollback do not reach subscribers";
     SubscribersNeedColumns(table, columns): "if {table} is published, subscribers stop unless their table has \
          {columns}: add that there first";
+    TriggersOff(triggers, table): "trigger {triggers} of {table} does not fire until it is enabled again";
     TwinNotDeferred(name): "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
          must use `SET CONSTRAINTS ALL DEFERRED`";
     TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";

@@ -176,6 +176,7 @@ messages! {
         "accept it as it is {AS_OPAQUE} above it";
     ObjectExists(kind, name): "{kind} {name} already exists", "choose another name, or leave it out";
     OnlyOnPartitioned(name): "ONLY on the partitioned table {name} leaves its partitions as they are", "leave ONLY out";
+    OwnSchema: "schema lockstep holds the agent's ledger", "leave the statement out";
     PartOfIndex(index, name, whole): "{index} belongs to index {name} of {whole}",
         "drop {name}, which drops it from all partitions";
     OrderMatters(function, table, column):

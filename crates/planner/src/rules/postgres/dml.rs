@@ -29,8 +29,7 @@ pub(crate) fn write(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 
 fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let TableObject::TableName(written) = &insert.table else { return Err(Unreadable) };
-    let mut found = rule.assumed(Name::of(written)?);
-    found.is_new &= !has_parent_in_use(rule, &found.table);
+    let found = rule.assumed(Name::of(written)?);
     let sql = Insert { table: TableObject::TableName(found.name.object()), ..insert.clone() }.to_string();
     let Some(SetExpr::Values(values)) = insert.source.as_ref().map(|source| &*source.body) else {
         return Ok(row_writes::insert(rule, &found, sql, 0, None, Vec::new()).with_hazard(Hazard::LongTransaction));
@@ -51,14 +50,6 @@ fn cascades(rule: &Rule<'_>, parent: &Name) -> Vec<row_writes::Cascade> {
         Some(row_writes::Cascade { table: of.sql(), columns: q_list(&constraint.columns), parent_columns })
     };
     foreign_key::pointing_at(rule.catalog, parent, |_| true).into_iter().filter_map(cascade).collect()
-}
-
-/// Clients write to a new partition through its parent: not all of its rows are the change's own.
-fn has_parent_in_use(rule: &Rule<'_>, table: &Table) -> bool {
-    table.parents().any(|parent| {
-        !rule.catalog.is_created_here(parent)
-            || rule.catalog.schema.tables.get(parent).is_some_and(|parent| has_parent_in_use(rule, parent))
-    })
 }
 
 /// Rows that are written in one transaction, at most.

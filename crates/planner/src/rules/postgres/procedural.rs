@@ -4,8 +4,9 @@
 use crate::draft::add_missing;
 use crate::rules::postgres::prelude::*;
 use crate::rules::strategy::opaque;
+use crate::tokens::opened;
 use crate::wording::statements;
-use lockstep_sql::{Kind, unquoted};
+use lockstep_sql::Kind;
 
 /// Functions of the server that end sessions or change the server.
 const OF_THE_SERVER: &str = "pg_cancel_backend pg_promote pg_reload_conf pg_terminate_backend";
@@ -20,7 +21,7 @@ pub(crate) fn query(rule: &Rule<'_>) -> Planned {
 /// Without a directive it has no revert, and so waits for approval.
 pub(crate) fn plan(rule: &Rule<'_>) -> Planned {
     let (mut texts, mut read) = (vec![&rule.statement.sql], 0);
-    while let Some(tokens) = texts.get(read).map(|text| opened(text)) {
+    while let Some(tokens) = texts.get(read).map(|text| opened(Engine::Postgres, text)) {
         for piece in tokens.split(|token| token.is_symbol(";")) {
             // Within a piece, statements begin behind these words and in strings.
             let leads =
@@ -41,17 +42,6 @@ fn called<'a>(rule: &'a Rule<'_>, tokens: &[Token]) -> impl Iterator<Item = &'a 
     let is_called =
         |key: &str| tokens.windows(2).any(|call| call[0].names(name::bare(key)) && call[1].is_symbol("("));
     rule.catalog.objects("function").filter(move |(key, _)| is_called(key)).map(|(_, definition)| definition)
-}
-
-/// The tokens of a text. Each string is followed by its own tokens, since it may be executed.
-fn opened(sql: &str) -> Vec<Token> {
-    let open = |token: Token| {
-        let quoted = || unquoted(token.text.trim_start_matches(['e', 'E'])).replace("\\n", " ");
-        let inner =
-            (token.kind == Kind::Text).then(|| opened(&token.dollar_body().map_or_else(quoted, String::from)));
-        [token].into_iter().chain(inner.unwrap_or_default())
-    };
-    lex(sql).into_iter().flat_map(open).collect()
 }
 
 /// Refuses a statement within the code that is refused in a file, or that would break clients or block them.

@@ -9,7 +9,9 @@ pub(crate) fn grant(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (forward, revert) =
         undo_log::rights(rule, &format!("GRANT {rights} ON {objects} {}", words.on_one_line()));
     let why = "More is allowed from here on: nobody fails.";
-    object::one_step(format!("rights of {}", roles(words)?), forward, revert, why)
+    let for_all =
+        words.rest.iter().any(|role| role.names("public")).then(|| hazard!(GrantedToAll(rights, objects)));
+    Ok(object::one_step(format!("rights of {}", roles(words)?), forward, revert, why)?.with_hazards(for_all))
 }
 
 pub(crate) fn revoke(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
@@ -32,6 +34,13 @@ fn rights_and_objects(words: &mut Reader<'_>, until: &str) -> Result<(String, St
     let rights = words.take_until(&["ON"]).on_one_line();
     words.expect("ON").or(Err(Refused::RoleMembership))?;
     let mut objects = words.take_until(&[until]);
+    let is_schemas = objects.find(&["SCHEMA"]).is_some();
+    let is_ours = |at: usize| {
+        objects.rest[at].names("lockstep") && (is_schemas || Reader::new(&objects.rest[at + 1..]).is_symbol("."))
+    };
+    if (0..objects.rest.len()).any(is_ours) {
+        return Err(Refused::OwnSchema);
+    }
     // Of these no notes are kept.
     if objects.find(&["TABLESPACE", "PARAMETER", "LARGE OBJECT"]) == Some(0) {
         return Err(Refused::ServerRights);

@@ -89,5 +89,7 @@ pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>, af
         State::Disabled => step.drops_object("trigger", &trigger, Some(&table)),
         State::Always | State::Replica => step,
     };
-    Ok(on(found, vec![step.holds(found, SHARE_ROW_EXCLUSIVE)]))
+    let is_off = matches!(after, State::Disabled | State::Replica) && !found.is_new;
+    Ok(on(found, vec![step.holds(found, SHARE_ROW_EXCLUSIVE)])
+        .with_hazards(is_off.then(|| hazard!(TriggersOff(written, found)))))
 }

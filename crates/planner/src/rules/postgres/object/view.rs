@@ -7,10 +7,23 @@ use lockstep_core::schema::Schema;
 
 /// The query of the statement, as the catalog has it.
 fn query(rule: &Rule<'_>) -> Result<String, Refused> {
-    if let Some(Ast::CreateView(create)) = syntax::tree(rule.statement)? {
-        Ok(create.query.to_string())
-    } else {
-        Err(Unreadable)
+    let (tokens, view) = (lex(&rule.statement.sql), syntax::tree(rule.statement)?);
+    // The parser does not know every option of a view.
+    let mut words = Reader::new(&tokens);
+    let without_options = || {
+        words.skip_past("AS");
+        let query = words.take_until(&[
+            "WITH CHECK",
+            "WITH LOCAL CHECK",
+            "WITH CASCADED CHECK",
+            "WITH DATA",
+            "WITH NO DATA",
+        ]);
+        syntax::statement(&format!("CREATE VIEW v AS {}", query.text()))?.parsed().cloned()
+    };
+    match view.or_else(without_options) {
+        Some(Ast::CreateView(create)) => Ok(create.query.to_string()),
+        _ => Err(Unreadable),
     }
 }
 

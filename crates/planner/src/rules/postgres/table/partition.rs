@@ -26,6 +26,9 @@ pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) 
     let table = rule.table_mut(&child.name);
     table.options.insert(PARTITION_FOR.to_owned(), bound);
     table.options.insert(INHERITS.to_owned(), found.name.key());
+    if !child.is_new {
+        rule.catalog.put_in_use(&found.name.key());
+    }
     Ok(on(found, vec![step]).touching([&child]))
 }
 
