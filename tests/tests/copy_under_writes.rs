@@ -285,6 +285,8 @@ async fn triggers_fire_once_and_in_order_for_older_transactions() -> Result<()> 
     ensure!(actions.len() > plan.change.steps.len(), "no step exchanges the triggers");
     for (name, action) in actions {
         for connection in &writers.connections {
+            // What a statement leaves behind when it is killed in one of Lockstep's triggers.
+            connection.batch("SET @lockstep_copies = UTC_TIMESTAMP(6) + 0").await?;
             connection.batch(LateWriters::BEGIN).await?;
         }
         // The batches of a stand have one row each, and would never catch up with the writers.

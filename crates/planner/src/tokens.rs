@@ -71,7 +71,7 @@ impl Token {
     /// What stands between `$tag$` and `$tag$`.
     pub(crate) fn dollar_body(&self) -> Option<&str> {
         let tag = self.text.strip_prefix('$').filter(|_| self.kind == Kind::Text)?.find('$')? + 2;
-        self.text.get(tag..self.text.len() - tag)
+        self.text[tag..].strip_suffix(&self.text[..tag])
     }
 }
 
@@ -91,12 +91,16 @@ pub(crate) fn plain_words(engine: Engine, sql: &str) -> Vec<String> {
 
 /// The tokens of a text. Each string is followed by its own tokens, since it may be executed.
 pub(crate) fn opened(engine: Engine, sql: &str) -> Vec<Token> {
-    let open = |token: Token| {
+    let (mut all, mut pending) = (Vec::new(), Vec::from_iter(tokens(engine, sql).into_iter().rev()));
+    while let Some(token) = pending.pop() {
         let quoted = || lockstep_sql::unquoted(token.text.trim_start_matches(['e', 'E'])).replace("\\n", " ");
         let inner = (token.kind == Kind::Text).then(|| token.dollar_body().map_or_else(quoted, String::from));
-        [token].into_iter().chain(inner.map_or_else(Vec::new, |inner| opened(engine, &inner)))
-    };
-    tokens(engine, sql).into_iter().flat_map(open).collect()
+        // What is not closed has no inside.
+        let inner = inner.filter(|inner| inner.len() < token.text.len()).unwrap_or_default();
+        pending.extend(tokens(engine, &inner).into_iter().rev());
+        all.push(token);
+    }
+    all
 }
 
 /// True when the token at this position is a bare word that is no column there: a call, or a keyword as in `AT TIME ZONE`,

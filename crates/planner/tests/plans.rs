@@ -132,6 +132,7 @@ fn what_reaches_rows_or_rights_in_use_is_never_called_safe() {
         (PLAIN, "DELETE FROM n", true),
         (PLAIN, "GRANT SELECT ON users TO shop", true),
         (PLAIN, "CREATE VIEW v WITH (security_barrier) AS SELECT id FROM users WITH CHECK OPTION", true),
+        (PLAIN, "DO $$ BEGIN RAISE NOTICE 'costs $a$'; END $$", false),
         (PARENT, "TRUNCATE n", false),
         (PARENT, "DROP TABLE n", false),
         (PART, "DELETE FROM n", false),

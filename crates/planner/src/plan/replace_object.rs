@@ -1,7 +1,7 @@
 //! A file that drops an object and makes it again means to change it. Both happen together: in between, requests would fail, and what a
 //! trigger or a constraint does would not be done.
 
-use crate::draft::{Draft, Drafts, Effect, Object, add_missing, one_by_one};
+use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one};
 use crate::name;
 use crate::plan::arrange::merge;
 use crate::script::Statement;
@@ -93,7 +93,9 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
             return None;
         }
         if owed.is_empty() {
-            return Some(position);
+            // Without the rights that the file grants next, requests would fail.
+            let grants = steps[position + 1..].iter().take_while(|(_, draft)| draft.role == Some(Role::Grant));
+            return Some(position + grants.count());
         }
     }
     None
@@ -196,6 +198,12 @@ fn keep_beside(object: &Object, drop: &Action, add: &Action) -> Option<Action> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_view_is_never_without_its_rights() {
+        let change = "DROP VIEW v; CREATE VIEW v AS SELECT 2 AS a; GRANT SELECT ON v TO shop";
+        assert_eq!(crate::plan::postgres_steps("CREATE VIEW v AS SELECT 1 AS a", change).unwrap().len(), 1);
+    }
+
     #[test]
     fn an_exchange_that_nothing_undoes_waits_for_approval() {
         let schema = "CREATE TABLE users (id bigint PRIMARY KEY); CREATE POLICY own ON users USING (id > 0);";

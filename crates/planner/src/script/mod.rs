@@ -83,6 +83,16 @@ mod tests {
     }
 
     #[test]
+    fn a_directive_cannot_reach_into_its_statement() {
+        let read =
+            |value| parse(Engine::Sqlite, &format!("-- lockstep: backfill a = {value}\nALTER TABLE t ADD a"));
+        assert!(read("coalesce(b, ', )')").is_ok());
+        for value in ["1, b = NULL", "1), b = (NULL", "1 --", "'", "1; DELETE FROM t"] {
+            assert!(read(value).unwrap_err().problem.contains("is not one expression"), "{value}");
+        }
+    }
+
+    #[test]
     fn text_that_is_no_text_is_named() {
         let error = parse(Engine::Postgres, "SELECT\n 1\0").unwrap_err().to_string();
         assert!(error.starts_with("line 2: a NUL character"), "{error}");

@@ -2,6 +2,7 @@
 
 use super::cut::Piece;
 use super::{Directive, Error};
+use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
@@ -40,6 +41,11 @@ impl Statement {
         if let Some(column) = directives.iter().find_map(|directive| column_not_named(directive, &piece.sql)) {
             let problem =
                 format!("the directive is about column {column}, which the statement below it does not name");
+            return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
+        }
+        if let Some(text) = directives.iter().flat_map(expressions).find(|text| !is_one_expression(engine, text)) {
+            let problem =
+                format!("`{text}` is not one expression: check its brackets, quotes, commas and comments");
             return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
         }
         Ok(Self { kind: parse(engine, &piece.sql), sql: piece.sql.to_string(), line: piece.line, directives })
@@ -111,6 +117,22 @@ fn column_not_named<'a>(directive: &'a Directive, sql: &str) -> Option<&'a str> 
     let Directive::Backfill { column, .. } = directive else { return None };
     let bare = column.trim_matches(['"', '`']);
     (!sql.to_lowercase().contains(&bare.to_lowercase())).then_some(column)
+}
+
+fn expressions(directive: &Directive) -> Vec<&String> {
+    match directive {
+        Directive::Backfill { expression, .. } => vec![expression],
+        Directive::As { using, back, .. } => vec![using, back],
+        _ => Vec::new(),
+    }
+}
+
+/// False for a text that would reach into the statement that it is pasted into, such as `1, password = NULL`.
+fn is_one_expression(engine: Engine, text: &str) -> bool {
+    let tokens = tokens(engine, &format!("({text})"));
+    let mut reader = Reader::new(&tokens);
+    reader.group().is_some_and(|inside| inside.items().len() == 1 && reader.is_empty())
+        && !tokens.iter().any(|token| token.is_symbol(";") || token.gap.contains("/*"))
 }
 
 fn parse(engine: Engine, sql: &str) -> Kind {

@@ -115,6 +115,7 @@ messages! {
          read the whole table under a lock to prove NOT NULL",
         "use a check instead: `CHECK ({quoted} IS DISTINCT FROM NULL)`";
     ConstraintExists(name, table): "constraint {name} of {table} already exists", "choose another name";
+    CreateTableWrites: "the query of this CREATE TABLE writes another table", "write that as a statement of its own";
     DateNeedsZone(column, to, name, quoted):
         "what a value of {column} becomes as {to} depends on the settings of the session that writes it",
         "say the time zone with a line above the statement: `-- lockstep: as {name} using ({quoted}::timestamp AT TIME \

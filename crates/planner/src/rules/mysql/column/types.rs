@@ -35,7 +35,16 @@ fn argument(item: Reader<'_>) -> String {
 }
 
 fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, zerofill: bool) -> String {
+    let size = arguments.as_ref().and_then(|size| size.parse::<u64>().ok()).filter(|size| *size > 0);
     let name = match name {
+        "float" | "float4" if size.is_some_and(|bits| bits > 24) => "double",
+        // A length only chooses among the kinds. No character set has more than four bytes a character.
+        "text" | "blob" => {
+            let bytes = size.map(|size| size.saturating_mul(if name == "text" { 4 } else { 1 }));
+            let fits = |(most, _): &(u64, &str)| bytes.unwrap_or(0xFFFF) <= *most;
+            let kinds = [(0xFF, "tiny"), (0xFFFF, ""), (0xFF_FFFF, "medium")];
+            return format!("{}{name}", kinds.into_iter().find(fits).map_or("long", |(_, kind)| kind));
+        }
         "integer" | "int4" => "int",
         "bool" | "boolean" => return "tinyint(1)".to_owned(),
         "int1" => "tinyint",
@@ -64,8 +73,6 @@ fn base(engine: Engine, name: &str, arguments: Option<String>, unsigned: bool, z
         ("year", _) => (engine == Engine::Mariadb).then(|| "4".to_owned()),
         ("float" | "double", Some(one)) if !one.contains(',') => None,
         ("datetime" | "timestamp" | "time", Some(one)) if one == "0" => None,
-        // A length of text only chooses among the kinds of text.
-        ("text" | "blob", Some(_)) => None,
         (_, given) => given,
     };
     arguments.map_or_else(|| name.to_owned(), |arguments| format!("{name}({arguments})"))

@@ -11,8 +11,11 @@ use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::executable;
 use std::collections::BTreeMap;
 
-/// Not NULL while a session brings rows over. The executor sets it for batches.
+/// While a session brings rows over: 1 for the executor's batches, and [`STATEMENT`] in a trigger.
 const COPIES: &str = "@lockstep_copies";
+
+/// When the client's statement began. A statement that is killed leaves [`COPIES`] set, and that must not count for the next one.
+const STATEMENT: &str = "UTC_TIMESTAMP(6) + 0";
 
 /// A trigger as the catalog has it.
 struct Trigger<'a> {
@@ -81,7 +84,7 @@ impl<'a> Trigger<'a> {
     fn create_on_copy(&self, engine: Engine, on: &str, place: &str) -> Vec<String> {
         let definers = [self.name, &self.name_of_bridge()].map(same_definer).join(" ");
         let head = format!("{definers} TRIGGER {}", q(&self.name_on_copy()));
-        self.create_like(engine, &head, on, place, &format!("{COPIES} IS NULL"))
+        self.create_like(engine, &head, on, place, &format!("COALESCE({COPIES}, 0) NOT IN (1, {STATEMENT})"))
     }
 
     /// Replaces `from`, which is this trigger or its stand-in, with the other of the two. After every statement one fires, in the same place.
@@ -188,7 +191,7 @@ pub(crate) fn drop_probe(table: &Table, name: &str) -> Option<String> {
 /// What a trigger does to bring a row over, while those on the copy do nothing.
 pub(crate) fn quietly(body: &str) -> String {
     format!(
-        "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET {COPIES} = NULL; RESIGNAL; END; SET {COPIES} = 1; {body}; \
+        "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SET {COPIES} = NULL; RESIGNAL; END; SET {COPIES} = {STATEMENT}; {body}; \
          SET {COPIES} = NULL; END"
     )
 }

@@ -85,6 +85,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     steps.extend(last);
     let mut hazards = vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name))];
     hazards.push(hazard!(CopyIsIrreversible(name)));
+    hazards.extend(rule.is_mysql().then(|| hazard!(CopyFailsOldTransactions(name))));
     hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers(name))));
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
     hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore(key.name, table))));
@@ -295,7 +296,8 @@ impl Names {
         let violations_query = format!(
             "SELECT CONCAT(p.USER, '@', p.HOST, ' has a transaction open since ', t.trx_started) AS problem, \
              CONCAT('end it, or: KILL ', p.ID) AS remedy FROM information_schema.INNODB_TRX AS t JOIN information_schema.PROCESSLIST AS \
-             p ON p.ID = t.trx_mysql_thread_id WHERE p.DB = DATABASE() AND p.ID <> CONNECTION_ID() AND t.trx_started <= (SELECT \
+             p ON p.ID = t.trx_mysql_thread_id WHERE COALESCE(p.DB, DATABASE()) = DATABASE() AND p.ID <> CONNECTION_ID() \
+             AND t.trx_started <= (SELECT \
              CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );

@@ -11,7 +11,8 @@ pub(crate) fn grant(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let why = "More is allowed from here on: nobody fails.";
     let for_all =
         words.rest.iter().any(|role| role.names("public")).then(|| hazard!(GrantedToAll(rights, objects)));
-    Ok(object::one_step(format!("rights of {}", roles(words)?), forward, revert, why)?.with_hazards(for_all))
+    let step = object::expand(format!("rights of {}", roles(words)?), forward, revert, why).role(Role::Grant);
+    Ok(anywhere(vec![step]).with_hazards(for_all))
 }
 
 pub(crate) fn revoke(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {

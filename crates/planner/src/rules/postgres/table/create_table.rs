@@ -17,6 +17,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         Known::Unknown if if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
         Known::Absent | Known::Unknown => {}
     }
+    let is_write = |near: &[Token]| {
+        near[0].is_symbol("(") && name::is_listed("delete insert merge update", &near[1].text.to_lowercase())
+    };
+    if words.find(&["AS"]).is_some() && words.rest.windows(2).any(is_write) {
+        return Err(Refused::CreateTableWrites);
+    }
     let is_tied = words.rest.iter().any(|word| word.is_word("REFERENCES") || word.is_word("INHERITS"));
     let create = &match syntax::tree(rule.statement)? {
         Some(Ast::CreateTable(create)) if create.query.is_none() && create.like.is_none() => create,
