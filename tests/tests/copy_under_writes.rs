@@ -272,7 +272,7 @@ async fn triggers_fire_once_and_in_order_for_older_transactions() -> Result<()> 
     let (mut stand, plan) = golden.stand(&ground, "firing").await?;
     let mut writers = LateWriters { connections: Vec::new(), written: 0 };
     for _ in 0..4 {
-        writers.connections.push(stand.client(&ground, "firing").await?);
+        writers.connections.push(stand.application().await?);
     }
     let mut actions = Vec::new();
     for step in &plan.change.steps {

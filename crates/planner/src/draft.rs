@@ -387,7 +387,7 @@ impl Draft {
     }
 
     /// Says that it makes something for later steps only. What follows belongs to it, until clients are told to use it.
-    pub(crate) fn as_scaffolding(mut self) -> Self {
+    pub(crate) fn scaffolding(mut self) -> Self {
         self.step.is_scaffolding = true;
         self
     }

@@ -55,7 +55,7 @@ impl<D: Dialect> Triggers<'_, D> {
         let create = D::ddl(name, Phase::Expand, self.create.clone(), self.drop.clone())
             .holds(self.found, lock)
             .why("Clients that leave the column out get its value from the directive.");
-        steps.extend([create.as_scaffolding(), fill]);
+        steps.extend([create.scaffolding(), fill]);
         steps
     }
 

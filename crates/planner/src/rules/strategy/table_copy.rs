@@ -16,6 +16,6 @@ pub(crate) struct TableCopy {
 impl TableCopy {
     /// In order.
     pub(crate) fn steps(self) -> Vec<Draft> {
-        [vec![self.make.as_scaffolding(), self.fill], self.attach, vec![self.compare]].concat()
+        [vec![self.make.scaffolding(), self.fill], self.attach, vec![self.compare]].concat()
     }
 }

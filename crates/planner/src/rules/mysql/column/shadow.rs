@@ -36,7 +36,7 @@ impl Shadow<'_> {
         let unmake = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
         let why = "The new form beside the old one; triggers write each when a client writes the other.";
         let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why);
-        let add = rule.with_room_for_versions(add.as_scaffolding().unmerged(), &found.name);
+        let add = rule.with_room_for_versions(add.scaffolding().unmerged(), &found.name);
         let write = RowWrite::Set(fill::set(found, &new.name, using, moving));
         let fill = backfill::fill(found, &shown, found.batches(found.batch_key()?, write, Some(only_where)));
         let index = |key: &Key| {

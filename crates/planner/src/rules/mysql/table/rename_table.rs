@@ -58,7 +58,7 @@ fn both_names(found: &Found, to: &str) -> Planned {
     let introduced = step(format!("the name {to} for {from}"), Phase::Expand, view(to, from, &columns), drop(to))
         .holds(from, EXCLUSIVE)
         .why("Whoever says the new name reads and writes the same rows through a view.")
-        .as_scaffolding();
+        .scaffolding();
     // The exchange is a step of its own: the revert of half a step must not run it.
     let prepared = found
         .ddl(format!("view for the name {from}"), Phase::Contract, view(&aside, to, &columns), drop(&aside))

@@ -243,7 +243,7 @@ pub(crate) fn build(
     let add = found
         .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
         .why("The new form beside the old one; a trigger writes each when a client writes the other.")
-        .as_scaffolding();
+        .scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
     let not_null = (!there.nullable).then_some(not_null);

@@ -170,7 +170,7 @@ fn by_swap(found: &Found, new: &New, outgoing: &[Key]) -> (Draft, Option<Draft>)
     let [create, add] = over(index);
     let mut built = build::build(&found.name, create, &found.name.beside(index))
         .scans(found.rows)
-        .as_scaffolding()
+        .scaffolding()
         .why("The index of the new key is built concurrently, while the old key is in force.");
     built.step.phase = Phase::Validate;
     let incoming = Incoming { name: &new.name, index, build: &|other| over(other)[0].clone(), add };

@@ -42,7 +42,7 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     let mut renamed = step(format!("rename {from}, and keep the old name"), Phase::Expand, forward, back)
         .holds(from, ACCESS_EXCLUSIVE)
         .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
-        .as_scaffolding();
+        .scaffolding();
     renamed.step.needs_approval = true;
     renamed.step.approval_reason =
         format!("{from} becomes a view, and not every statement of a running release works on a view");
