@@ -24,6 +24,9 @@ const SHARE_UPDATE_EXCLUSIVE: usize = 3;
 /// What a rollback does that is announced as a hazard and not as a lock.
 const REWRITES: &str = "a rollback rewrites";
 
+/// The hazard of a statement that runs as written, and so announces no locks.
+const UNKNOWN: &str = "does not know what this statement locks";
+
 /// Runs the steps of a plan forward and, where all have a way back, back again, and compares.
 ///
 /// # Errors
@@ -31,6 +34,9 @@ const REWRITES: &str = "a rollback rewrites";
 /// A table that is locked more than announced, or locked by a revert and no target of its step; one whose rows are read, or that is
 /// rewritten, while it blocks writes.
 pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
+    if plan.statements.iter().flat_map(|statement| &statement.hazards).any(|hazard| hazard.contains(UNKNOWN)) {
+        return Ok(());
+    }
     let mut seen = Seen::default();
     for (step, note) in plan.change.steps.iter().zip(&plan.notes) {
         let blocks = note.impact.locks.iter().any(|lock| rank(lock.mode) > SHARE_UPDATE_EXCLUSIVE);

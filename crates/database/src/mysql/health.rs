@@ -48,7 +48,7 @@ async fn ask(database: &Mysql) -> Result<Health, Error> {
         connection.query_first(&sql).await.map_err(|error| meaning(&database.server.place, &sql, &error))?;
     let row_waits: Option<u32> = optional(open_transactions::read(connection.query_first(ROW_WAITS)).await);
     let oldest: Option<Option<u64>> =
-        optional(open_transactions::read(connection.query_first(open_transactions::OLDEST)).await);
+        optional(open_transactions::read(connection.query_first(open_transactions::oldest())).await);
     let (lag_ms, replication_problem) = replication(&database.server, &mut connection).await;
     let volume = volume(database, &mut connection).await;
     *kept = Some(connection);

@@ -5,6 +5,7 @@
 
 use super::connect::meaning;
 use super::open_transactions;
+use super::open_transactions::AGE_MS;
 use super::preflight::{holds, not_seen};
 use super::transaction::Run;
 use crate::error::Error;
@@ -50,7 +51,7 @@ impl<'a> TableHolders<'a> {
         };
         format!(
             "SELECT p.ID, p.USER, p.HOST, CAST(GREATEST({age},
-                TIMESTAMPDIFF(MICROSECOND, t.trx_started, NOW(6)) DIV 1000 - 1000) AS SIGNED) AS age_ms, p.INFO
+                {AGE_MS} - 1000) AS SIGNED) AS age_ms, p.INFO
              FROM information_schema.INNODB_TRX t
              JOIN information_schema.PROCESSLIST p ON p.ID = t.trx_mysql_thread_id {more}
              WHERE p.ID <> CONNECTION_ID() AND p.DB = DATABASE() AND {} ORDER BY age_ms DESC",

@@ -6,10 +6,17 @@ use tokio::time::Instant;
 
 pub(super) const UNREAD: Duration = Duration::from_millis(110);
 
-/// The age of the oldest transaction of others in this database, in milliseconds.
-pub(super) const OLDEST: &str = "SELECT TIMESTAMPDIFF(MICROSECOND, MIN(t.trx_started), NOW(6)) DIV 1000
-    FROM information_schema.INNODB_TRX t JOIN information_schema.PROCESSLIST p ON p.ID = t.trx_mysql_thread_id
-    WHERE p.DB = DATABASE() AND p.ID <> CONNECTION_ID()";
+/// The age of transaction `t` in milliseconds. The server notes its start in the zone of its machine, whatever that of the session.
+pub(super) const AGE_MS: &str = "GREATEST(0, TIMESTAMPDIFF(MICROSECOND, t.trx_started, CONVERT_TZ(UTC_TIMESTAMP(6), '+00:00', 'SYSTEM')) DIV 1000)";
+
+/// The query for the age of the oldest transaction of others in this database, in milliseconds.
+pub(super) fn oldest() -> String {
+    format!(
+        "SELECT MAX({AGE_MS})
+         FROM information_schema.INNODB_TRX t JOIN information_schema.PROCESSLIST p ON p.ID = t.trx_mysql_thread_id
+         WHERE p.DB = DATABASE() AND p.ID <> CONNECTION_ID()"
+    )
+}
 
 /// Of the whole process: its databases may all be on one server.
 static READS: Mutex<Reads> = Mutex::new(Reads { ended: None, refreshed: None });

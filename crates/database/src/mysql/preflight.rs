@@ -95,13 +95,14 @@ async fn old_transactions(
     let holds = holds(engine, connection, targets).await;
     let certainly = if holds.is_some() { "holds" } else { "may hold" };
     let sql = format!(
-        "SELECT p.ID, p.USER, p.HOST, TIMESTAMPDIFF(MICROSECOND, t.trx_started, NOW(6)) DIV 1000, p.INFO
+        "SELECT p.ID, p.USER, p.HOST, {age_ms}, p.INFO
          FROM information_schema.INNODB_TRX t JOIN information_schema.PROCESSLIST p ON p.ID = t.trx_mysql_thread_id
          WHERE p.ID <> CONNECTION_ID() AND p.DB = DATABASE() AND {}
-            AND TIMESTAMPDIFF(MICROSECOND, t.trx_started, NOW(6)) >= {}
+            AND {age_ms} >= {}
          ORDER BY t.trx_started",
         holds.as_deref().unwrap_or("TRUE"),
-        milliseconds(limits.transaction_age_max).saturating_mul(1_000)
+        milliseconds(limits.transaction_age_max),
+        age_ms = open_transactions::AGE_MS,
     );
     let rows: Vec<(u64, String, String, i64, Option<String>)> =
         open_transactions::read_within(began.elapsed(), connection.query(&sql))
@@ -128,7 +129,7 @@ async fn are_all_young(server: &Server, connection: &mut Conn, age: Duration) ->
         return Ok(true);
     }
     let at = Instant::now();
-    let query = connection.query_first(open_transactions::OLDEST);
+    let query = connection.query_first(open_transactions::oldest());
     let age_ms = open_transactions::read_within(open_transactions::UNREAD, query).await;
     let age_ms: Option<Option<i64>> = age_ms.map_err(|error| not_seen(server, &error))?;
     // A transaction that began a moment ago may be missing from the list.

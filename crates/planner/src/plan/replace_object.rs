@@ -65,6 +65,13 @@ fn created(draft: &Draft) -> Option<&Object> {
     }
 }
 
+/// True when a step creates the object. A function may come back with other parameters, and still serve the same calls.
+fn recreates(draft: &Draft, old: &Object) -> bool {
+    let called =
+        |object: &Object| (object.kind == "function").then(|| object.name.split('(').next().map(str::to_owned));
+    created(draft).is_some_and(|new| new == old || (called(old).is_some() && called(new) == called(old)))
+}
+
 /// True when a step creates what `drop` drops, or another foreign key between the same tables.
 fn succeeds(draft: &Draft, drop: &Draft) -> bool {
     created(draft).zip(dropped(drop)).is_some_and(|(new, old)| {
@@ -78,10 +85,10 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
     let mut is_transactional = None;
     for (position, (_, draft)) in steps.iter().enumerate() {
         if let Some(object) = dropped(draft) {
-            steps[position..].iter().find(|(_, draft)| created(draft) == Some(object))?;
+            steps[position..].iter().find(|(_, draft)| recreates(draft, object))?;
             owed.push(object);
         }
-        owed.retain(|object| Some(*object) != created(draft));
+        owed.retain(|object| !recreates(draft, object));
         let fits = match &draft.step.forward {
             Action::Nothing => true,
             Action::Statements { transactional, .. } => {
@@ -198,6 +205,14 @@ fn keep_beside(object: &Object, drop: &Action, add: &Action) -> Option<Action> {
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_function_gets_another_parameter_in_one_step() {
+        let create =
+            |more| format!("CREATE FUNCTION pay(a int{more}) RETURNS int LANGUAGE sql AS $$ SELECT a $$;");
+        let change = format!("DROP FUNCTION pay(int); {}", create(", b int DEFAULT 0"));
+        assert_eq!(crate::plan::postgres_steps(&create(""), &change).unwrap().len(), 1);
+    }
+
     #[test]
     fn a_view_is_never_without_its_rights() {
         let change = "DROP VIEW v; CREATE VIEW v AS SELECT 2 AS a; GRANT SELECT ON v TO shop";

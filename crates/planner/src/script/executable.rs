@@ -26,7 +26,7 @@ pub(super) fn unwrapped(engine: Engine, sql: &str) -> String {
     }
     let mut text = String::with_capacity(sql.len());
     let (mut rest, mut is_open) = (sql, false);
-    while let Some(first) = rest.chars().next() {
+    while let Some(piece) = lockstep_sql::first(engine, rest) {
         let opening = inside(engine, rest);
         if let Some(mark) = opening.or((is_open && rest.starts_with("*/")).then_some(2)) {
             is_open = opening.is_some();
@@ -34,12 +34,8 @@ pub(super) fn unwrapped(engine: Engine, sql: &str) -> String {
             rest = &rest[mark..];
             continue;
         }
-        let length = match first {
-            '\'' | '"' | '`' => lockstep_sql::first(engine, rest).map_or(rest.len(), |piece| piece.text.len()),
-            _ => first.len_utf8(),
-        };
-        text.push_str(&rest[..length]);
-        rest = &rest[length..];
+        text.push_str(piece.text);
+        rest = &rest[piece.text.len()..];
     }
     text.trim().to_owned()
 }
@@ -62,6 +58,7 @@ mod tests {
             ("a /*!80000 b */ c", "a /*!80000 b */ c", "a b c"),
             ("a /*M!100100 b */", "a b", "a /*M!100100 b */"),
             ("a '/*! b */'", "a '/*! b */'", "a '/*! b */'"),
+            ("a /* ' */ /*! b */ /* ' */", "a /* ' */ b /* ' */", "a /* ' */ b /* ' */"),
             ("a /* b */", "a /* b */", "a /* b */"),
         ] {
             assert_eq!(squeezed(Engine::Mariadb, sql), mariadb, "{sql}");

@@ -62,7 +62,8 @@ messages! {
 
     // PostgreSQL.
     Already(name, state): "{name} is {state} already: nothing is done";
-    ArrayNeedsCast(name, after): "a client that gives an array of {name} to a column of {after} has to cast it";
+    ArrayNeedsCast(name, after): "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
+         {name}, fails: leave the cast out";
     CheckedAtOtherTime(constraint):
         "a client meets what breaks {constraint} earlier or later in its transaction from here on";
     DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";

@@ -7,6 +7,7 @@
 use crate::plan::Finding;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::procedural;
+use crate::tokens::verbatim;
 
 /// The failures that a block ignores.
 #[derive(Clone)]
@@ -98,20 +99,36 @@ fn passes_over_duplicates(handlers: Reader<'_>) -> bool {
     handlers.rest.iter().all(is_known)
 }
 
-/// The names in `[NOT] EXISTS (query)`, if it asks the server's catalog for one that the statement says.
-fn asked(condition: Reader<'_>, statement: &str) -> Option<Vec<String>> {
-    condition
-        .rest
-        .iter()
-        .find(|token| !token.is_symbol("(") && !token.is_word("NOT"))
-        .filter(|first| first.is_word("EXISTS"))?;
-    let lower = condition.on_one_line().to_lowercase();
-    let asks_catalog = lower.contains("pg_") || lower.contains("information_schema.");
-    let is_one_question = [" and not ", " or ", " join "].iter().all(|word| !lower.contains(word));
-    let names: Vec<String> = lex(&lower).iter().filter_map(syntax::string).collect();
-    let is_asked =
-        |token: &Token| names.contains(&syntax::string(token).as_ref().unwrap_or(&token.value).to_lowercase());
-    (asks_catalog && is_one_question && lex(statement).iter().any(is_asked)).then_some(names)
+/// Columns of the server's catalog that hold the name of an object or its schema.
+const NAMES: &str = "attname attrelid column_name conname conrelid constraint_name enumlabel enumtypid extname index_name \
+    indexname policyname polname proname pubname relname schema_name sequence_name stxname table_name tablename tgname tgrelid \
+    trigger_name typname viewname constraint_schema nspname schemaname table_schema";
+
+/// The names in `[NOT] EXISTS (query)`, if it only asks the server's catalog for objects that the statement names.
+fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Vec<String>> {
+    let mut condition = condition.group().filter(|_| condition.is_empty()).unwrap_or(condition);
+    condition.one_of(&["NOT EXISTS", "EXISTS"])?;
+    let mut query = condition.group().filter(|_| condition.is_empty())?;
+    query.skip_past("FROM").then_some(())?;
+    let source = query.take_until(&["WHERE"]);
+    let is_catalog = source.rest.first()?.value.starts_with("pg_") || source.is_word("information_schema");
+    (is_catalog && source.rest.len() <= 5 && source.items().len() == 1 && query.word("WHERE")).then_some(())?;
+    let said = name::words_in(&format!("{statement} public").to_lowercase()).join(" ");
+    let name_in = |test: &[Token]| {
+        let (left, right) = test.split_at(test.iter().position(|token| token.is_symbol("="))?);
+        let column =
+            &left.last().filter(|_| left.len() == 1 || (left.len() == 3 && left[1].is_symbol(".")))?.value;
+        let name = match verbatim(&right[1..]).to_lowercase().as_str() {
+            "current_schema" | "current_schema()" => "public".to_owned(),
+            _ => syntax::string(
+                right.get(1).filter(|_| right.len() == 2 || (right.len() == 5 && right[2].is_symbol(":")))?,
+            )?
+            .to_lowercase(),
+        };
+        let is_said = name::words_in(&name).iter().all(|word| name::is_listed(&said, word));
+        (is_said && name::is_listed(NAMES, column)).then_some(name)
+    };
+    query.rest.split(|token| token.is_word("AND")).map(name_in).collect()
 }
 
 /// True for what means in a block what it means in a file.
@@ -170,6 +187,9 @@ mod tests {
             "DO $$ BEGIN IF EXISTS (SELECT FROM pg_class WHERE relname = 'a') THEN DROP TABLE a; ELSE DROP TABLE b; END IF; END $$",
             "DO $$ BEGIN DROP TABLE a; EXCEPTION WHEN others THEN NULL; END $$",
             "DO $$ BEGIN DROP TABLE a; DROP TABLE b; EXCEPTION WHEN duplicate_table THEN NULL; END $$",
+            "DO $$ BEGIN IF EXISTS (SELECT FROM information_schema.columns WHERE column_name = 'a' AND data_type = 'integer') \
+             THEN ALTER TABLE t DROP a; END IF; END $$",
+            "DO $$ BEGIN IF EXISTS (SELECT FROM pg_class WHERE relname = 'a' AND reltuples = 0) THEN DROP TABLE a; END IF; END $$",
             "DO $$ BEGIN PERFORM f(); END $$",
             "DO $$ BEGIN EXECUTE 'DROP TABLE a; DROP TABLE b'; END $$",
             "DO $$ BEGIN EXECUTE 'DROP TABLE ' || a; END $$",

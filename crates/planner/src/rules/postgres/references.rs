@@ -18,6 +18,16 @@ pub(crate) fn mentions(sql: &str, column: &str) -> bool {
     (0..tokens.len()).any(|at| is_column(&tokens, at, column)) || is_unreadable(sql)
 }
 
+/// True when `sql` may mean this table or view, and not only one of the same name in another schema.
+pub(crate) fn mentions_relation(sql: &str, relation: &Name) -> bool {
+    let tokens = lex(sql);
+    let is_in_schema = |at: usize| match &tokens[..at] {
+        [.., schema, dot] if dot.is_symbol(".") => schema.names(&relation.schema),
+        _ => relation.schema == "public",
+    };
+    (0..tokens.len()).any(|at| is_column(&tokens, at, &relation.name) && is_in_schema(at)) || is_unreadable(sql)
+}
+
 /// True when `sql` may name the type somewhere.
 pub(crate) fn mentions_type(sql: &str, name: &str) -> bool {
     lex(sql).iter().any(|token| token.names(name)) || is_unreadable(sql)

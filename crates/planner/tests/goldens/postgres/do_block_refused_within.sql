@@ -3,7 +3,7 @@ INSERT INTO notes VALUES (1, 'a');
 -- change
 DO $$
 BEGIN
-    IF EXISTS (SELECT 1 FROM information_schema.columns WHERE table_name = 'notes' AND column_name = 'kind') THEN
+    IF NOT EXISTS (SELECT 1 FROM information_schema.columns WHERE table_name = 'notes' AND column_name = 'code') THEN
         ALTER TABLE notes ADD COLUMN code int NOT NULL;
     END IF;
 END $$;

@@ -298,7 +298,7 @@ impl Names {
              CONCAT('end it, or: KILL ', p.ID) AS remedy FROM information_schema.INNODB_TRX AS t JOIN information_schema.PROCESSLIST AS \
              p ON p.ID = t.trx_mysql_thread_id WHERE COALESCE(p.DB, DATABASE()) = DATABASE() AND p.ID <> CONNECTION_ID() \
              AND t.trx_started <= (SELECT \
-             CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
+             CONVERT_TZ(CREATE_TIME, @@session.time_zone, 'SYSTEM') FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );
         let name = format!("no transaction is open since before the copy of {} was whole", self.table);

@@ -213,7 +213,7 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
         references::may_read(text, &table.name, column, &|name| relations.contains(name))
     };
     let uses =
-        |text: &str| references::mentions(text, &table.name) && column.is_none_or(|column| reads(text, column));
+        |text: &str| references::mentions_relation(text, table) && column.is_none_or(|column| reads(text, column));
     view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
 }
 

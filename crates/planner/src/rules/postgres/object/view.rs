@@ -107,7 +107,8 @@ fn users_of(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
     let mut found: Vec<Name> = Vec::new();
     let mut reached = vec![name.clone()];
     while let Some(read) = reached.pop() {
-        for (user, _) in all.iter().filter(|(user, text)| *user != read && references::mentions(text, &read.name))
+        for (user, _) in
+            all.iter().filter(|(user, text)| *user != read && references::mentions_relation(text, &read))
         {
             // Found once more: it reads what was found meanwhile.
             found.retain(|known| known != user);

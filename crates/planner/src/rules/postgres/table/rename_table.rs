@@ -71,7 +71,11 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
          SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
          CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
          FROM pg_catalog.pg_class AS known, pg_catalog.aclexplode(known.relacl) AS one\n    \
-         WHERE known.oid = {table}::pg_catalog.regclass AND one.grantee <> known.relowner\n  LOOP\n    \
+         WHERE known.oid = {table}::pg_catalog.regclass AND one.grantee <> known.relowner\n    \
+         UNION ALL SELECT pg_catalog.format('%s (%I)', one.privilege_type, part.attname), one.is_grantable,\n      \
+         CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END\n    \
+         FROM pg_catalog.pg_attribute AS part JOIN pg_catalog.pg_attribute AS shown USING (attname), pg_catalog.aclexplode(part.attacl) AS one\n    \
+         WHERE part.attrelid = {table}::pg_catalog.regclass AND shown.attrelid = {view}::pg_catalog.regclass\n  LOOP\n    \
          EXECUTE pg_catalog.format('GRANT %s ON %s TO %s%s', given.what, {view}, given.whom,\n      \
          CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\nEND "
     ))

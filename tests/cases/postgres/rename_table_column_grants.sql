@@ -1,0 +1,11 @@
+-- A role with rights on some columns keeps them under the old name of a table, and gets no others.
+
+-- administrator: CREATE ROLE clerk;
+CREATE TABLE staff (id int PRIMARY KEY, name text, wage int);
+GRANT SELECT (id, name) ON staff TO clerk;
+
+-- change
+ALTER TABLE staff RENAME TO people;
+
+-- meanwhile
+SELECT 1 / (has_column_privilege('clerk', 'staff', 'name', 'SELECT') AND NOT has_column_privilege('clerk', 'staff', 'wage', 'SELECT'))::int;
