@@ -74,6 +74,15 @@ pub(super) async fn run(stand: &mut Stand, connection: &Connection, name: &str, 
         {
             connection.batch(&format!("{SILENCE}; {}", backfill.statement(None))).await?;
         }
+        Action::Backfill(backfill @ Backfill { write: RowWrite::Insert { .. }, .. })
+            if stand.engine != Engine::Postgres =>
+        {
+            // As the adapter does: the triggers of the copy must not fire.
+            let statement = backfill.statement(None);
+            connection
+                .batch(&format!("SET @lockstep_copies = 1; {statement}; SET @lockstep_copies = NULL"))
+                .await?;
+        }
         Action::Backfill(backfill) => {
             connection.execute(&backfill.statement(None), &[]).await?;
         }
