@@ -137,6 +137,7 @@ impl OneTransaction<'_> {
     async fn run_all(&self, here: &mut Here<'_>, undoes_unfinished_work: bool) -> Result<u64, Error> {
         let mut rows = 0;
         for statement in self.statements {
+            super::transaction::refuse_several(here.place, here.connection, statement).await?;
             rows += doubt::run(here, statement, undoes_unfinished_work).await?;
         }
         Ok(rows)

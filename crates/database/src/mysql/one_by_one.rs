@@ -7,14 +7,13 @@
 //! a comment, a column's place) or refused ([`super::statement::check`]). A [`Section`] counts as one statement, and finds out by itself what is
 //! left of it.
 
-use super::connect::{code, meaning};
 use super::definer;
 use super::doubt;
 use super::execute::{ClaimRow, Confirm};
 use super::introspect;
 use super::ledger;
 use super::statement;
-use super::transaction::{Here, Run, Work};
+use super::transaction::{Here, Run, Work, refuse_several};
 use super::under_lock::Section;
 use super::zero_dates;
 use crate::decision::Begin;
@@ -143,7 +142,7 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
     if undoes_unfinished_work && definer::is_created(run.server, &mut run.connection, sql).await? {
         return Ok(());
     }
-    refuse_several(run, sql).await?;
+    refuse_several(&run.server.place, &mut run.connection, sql).await?;
     definer::note(run.server, &mut run.connection, sql).await?;
     let sql = &definer::put_in(run.server, &mut run.connection, sql).await?;
     loop {
@@ -157,21 +156,6 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
             }
             result => return result.map(drop),
         }
-    }
-}
-
-/// Only the server knows where a routine's body ends. It runs all statements of a text, but prepares no more than one.
-async fn refuse_several(run: &mut Run<'_>, sql: &str) -> Result<(), Error> {
-    const SYNTAX_ERROR: u16 = 1064;
-    if !sql.contains(';') {
-        return Ok(());
-    }
-    let failed = |error| meaning(&run.server.place, sql, &error);
-    run.connection.exec_drop("SET @lockstep_text = ?", (sql,)).await.map_err(failed)?;
-    match run.connection.query_drop("PREPARE lockstep_one FROM @lockstep_text").await {
-        Err(error) if code(&error) == Some(SYNTAX_ERROR) => Err(failed(error)),
-        // Some statements cannot be prepared, but that is found after they have been read.
-        _ => Ok(()),
     }
 }
 

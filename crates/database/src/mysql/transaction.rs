@@ -79,6 +79,21 @@ pub(super) async fn run(place: &str, connection: &mut Conn, sql: &str) -> Result
     Ok(connection.affected_rows())
 }
 
+/// Only the server knows where a statement ends. It runs all statements of a text, but prepares no more than one.
+pub(super) async fn refuse_several(place: &str, connection: &mut Conn, sql: &str) -> Result<(), Error> {
+    const SYNTAX_ERROR: u16 = 1064;
+    if !sql.contains(';') {
+        return Ok(());
+    }
+    let failed = |error| meaning(place, sql, &error);
+    connection.exec_drop("SET @lockstep_text = ?", (sql,)).await.map_err(failed)?;
+    match connection.query_drop("PREPARE lockstep_one FROM @lockstep_text").await {
+        Err(error) if super::connect::code(&error) == Some(SYNTAX_ERROR) => Err(failed(error)),
+        // Some statements cannot be prepared, but that is found after they have been read.
+        _ => Ok(()),
+    }
+}
+
 /// Work that one transaction does. It may be done several times, and counts once.
 #[async_trait::async_trait]
 pub(super) trait Work: Sync {

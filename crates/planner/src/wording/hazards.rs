@@ -170,6 +170,7 @@ messages! {
     CopyReusesNumbers(name): "numbers of rows of {name} that were deleted last may be given again";
     CopyTakesRoom(name): "a second {name} takes as much room again until the old form is gone, and each write is done \
          in both until the copy takes the name";
+    EventRuns(name): "event {name} runs by itself on every node, and a rollback does not revert what it writes";
     ExplicitNullLost(old, new): "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
          default instead: set NULL by an UPDATE";
     FilledValueGoesStale(column): "an UPDATE by a running release that changes what {column} is made of does not \

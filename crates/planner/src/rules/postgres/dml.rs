@@ -3,8 +3,7 @@
 use crate::rules::batchable;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::procedural;
-use crate::rules::postgres::{dialect, volatility};
+use crate::rules::postgres::{dialect, procedural, volatility};
 use sqlparser::ast::{
     Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, SelectItem, SetExpr, TableFactor,
     TableObject, TableWithJoins, Update, UpdateTableFromKind, Value,

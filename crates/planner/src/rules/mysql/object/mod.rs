@@ -69,7 +69,11 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
         .makes(kind, name, None)
         .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
     let had_definer = made.names_definer || old.is_some();
-    Ok(anywhere(vec![draft]).with_hazards(had_definer.then(|| hazard!(AgentIsDefiner(kind, name)))))
+    let hazards = [
+        had_definer.then(|| hazard!(AgentIsDefiner(kind, name))),
+        (kind == "event").then(|| hazard!(EventRuns(name))),
+    ];
+    Ok(anywhere(vec![draft]).with_hazards(hazards.into_iter().flatten()))
 }
 
 /// The statement that puts the catalog's object in the place of what is there.

@@ -1,8 +1,7 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
-use crate::rules::postgres::object;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::undo_log;
+use crate::rules::postgres::{object, undo_log};
 
 pub(crate) fn grant(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (rights, objects) = rights_and_objects(&mut words, "TO")?;

@@ -1,8 +1,8 @@
 //! ANALYZE and extended statistics, also as they are carried over to a second column.
 
-use crate::rules::postgres::object::Object;
+use crate::rules::postgres::object::{self, Object};
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{object, undo_log};
+use crate::rules::postgres::undo_log;
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]

@@ -2,8 +2,8 @@
 
 use crate::name::meant;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
-use crate::rules::postgres::constraint::add_constraint::Place;
-use crate::rules::postgres::constraint::{add_constraint, drop_constraint};
+use crate::rules::postgres::constraint::add_constraint::{self, Place};
+use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::kept;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::{table_option, unknown_columns};
