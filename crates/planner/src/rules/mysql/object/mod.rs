@@ -71,7 +71,7 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
     let had_definer = made.names_definer || old.is_some();
     let hazards = [
         had_definer.then(|| hazard!(AgentIsDefiner(kind, name))),
-        (kind == "event").then(|| hazard!(EventRuns(name))),
+        (*kind == "event").then(|| hazard!(EventRuns(name))),
     ];
     Ok(anywhere(vec![draft]).with_hazards(hazards.into_iter().flatten()))
 }
