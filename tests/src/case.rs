@@ -9,7 +9,7 @@
 //! * `-- nowhere`: queries that return no row in the end. `-- back`: the same after a rollback.
 //!
 //! Lines before the first part say what else is expected: `-- refused: TEXT` of the planner, `-- blocked: TEXT` of the first step on every node,
-//! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile,
+//! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile, `-- fails anyway: TEXT` of its statements if they run all the same,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
 //!
@@ -21,6 +21,7 @@ use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::drift::Ignored;
+use lockstep_core::step::Action;
 use lockstep_database::Limits;
 use lockstep_database::plain::Connection;
 use lockstep_planner::{Catalog, Target};
@@ -114,7 +115,16 @@ impl Case {
             if let Some(blocked) = self.expected("blocked later").next() {
                 let mut steps = plan.change.steps.iter();
                 let step = steps.rfind(|step| step.preconditions.iter().any(|one| one.name.contains(blocked)));
-                return is_blocked(&stand, step.context("no step has that precondition")?, blocked).await;
+                let step = step.context("no step has that precondition")?;
+                is_blocked(&stand, step, blocked).await?;
+                if let (Some(reason), Action::Statements { statements, .. }) =
+                    (self.expected("fails anyway").next(), &step.forward)
+                {
+                    let error =
+                        stand.owner().await?.batch(&statements.join(";\n")).await.err().context("it runs")?;
+                    ensure!(error.to_string().contains(reason), "it fails for another reason: {error}");
+                }
+                return Ok(());
             }
             desk.settle(&name).await?;
         } else if let Some(kept) = part(&self.text, "kept") {

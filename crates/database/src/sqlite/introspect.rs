@@ -6,7 +6,7 @@ use super::session::Here;
 use crate::blueprint::{Blueprint, Object};
 use crate::error::Error;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Mutex, PoisonError};
 
 /// One row of the file's own list of definitions.
@@ -30,8 +30,15 @@ pub(super) fn schema(here: &Here<'_>) -> Result<Schema, Error> {
         return Ok(schema.clone());
     }
     let mut schema = Schema::default();
-    for definition in &definitions {
-        add(here, definition, &mut schema)?;
+    let (tables, others): (Vec<_>, Vec<_>) = definitions.iter().partition(|one| one.kind == "table");
+    for Definition { name, sql, .. } in tables {
+        schema.tables.insert(name.clone(), read_table(here, name, sql)?);
+    }
+    let columns = schema.tables.values().flat_map(|table| &table.columns).map(|column| &column.name);
+    let names = columns.chain(definitions.iter().map(|one| &one.name));
+    let names = names.map(|name| name.to_ascii_lowercase()).collect();
+    for definition in others {
+        add(definition, &names, &mut schema);
     }
     let mut recent = recent();
     recent.push_front((definitions, schema.clone()));
@@ -50,31 +57,25 @@ pub(super) fn is_own(table: &str) -> bool {
     ledger::OBJECTS.contains(&table)
 }
 
-fn add(here: &Here<'_>, definition: &Definition, schema: &mut Schema) -> Result<(), Error> {
+/// Adds an index, a trigger or a view to a schema that has its tables. `names`: of all objects and columns, in lower case.
+fn add(definition: &Definition, names: &BTreeSet<String>, schema: &mut Schema) {
     let Definition { kind, name, table, sql } = definition;
-    match kind.as_str() {
-        "table" => {
-            let owned = read_table(here, name, sql)?;
-            let slot = schema.tables.entry(name.clone()).or_default();
-            let (indexes, triggers) = (std::mem::take(&mut slot.indexes), std::mem::take(&mut slot.triggers));
-            *slot = Table { indexes, triggers, ..owned };
-        }
-        "index" => {
-            let definition = normalise::canonical(sql);
+    // A trigger spells its table as its author did. One on a view belongs to no table.
+    let owner = schema.tables.iter_mut().find(|(known, _)| known.eq_ignore_ascii_case(table));
+    match owner {
+        Some((_, table)) if kind == "index" => {
+            let columns: Vec<String> = table.columns.iter().map(|column| column.name.clone()).collect();
+            let definition = normalise::index(sql, &columns);
             let unique = definition.starts_with("create unique");
-            let slot = schema.tables.entry(table.clone()).or_default();
-            slot.indexes.insert(name.clone(), Index { unique, valid: true, definition });
+            table.indexes.insert(name.clone(), Index { unique, valid: true, definition });
         }
-        // A trigger on a view belongs to no table.
-        "trigger" if is_table(here, table)? => {
-            let slot = schema.tables.entry(table.clone()).or_default();
-            slot.triggers.insert(name.clone(), normalise::canonical(sql));
+        Some((_, table)) => {
+            table.triggers.insert(name.clone(), normalise::program(sql, names));
         }
-        _ => {
-            schema.objects.entry(kind.clone()).or_default().insert(name.clone(), normalise::canonical(sql));
+        None => {
+            schema.objects.entry(kind.clone()).or_default().insert(name.clone(), normalise::program(sql, names));
         }
     }
-    Ok(())
 }
 
 /// Without Lockstep's own objects, the engine's, and the indexes that only carry a constraint, which have no text.
@@ -94,11 +95,6 @@ fn definitions(here: &Here<'_>) -> Result<Vec<Definition>, Error> {
 /// Tables that a virtual table keeps for itself.
 fn shadow_tables(here: &Here<'_>) -> Result<Vec<String>, Error> {
     list(here, "SELECT name FROM pragma_table_list WHERE type = 'shadow'", (), |row| row.get(0))
-}
-
-fn is_table(here: &Here<'_>, name: &str) -> Result<bool, Error> {
-    let sql = "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = ?1 COLLATE NOCASE";
-    Ok(!list(here, sql, [name], |_| Ok(()))?.is_empty())
 }
 
 fn read_table(here: &Here<'_>, name: &str, sql: &str) -> Result<Table, Error> {
@@ -126,9 +122,8 @@ fn columns(here: &Here<'_>, table: &str, extras: &Extras) -> Result<Vec<Column>,
     let sql = "SELECT name, type, \"notnull\", dflt_value, hidden FROM pragma_table_xinfo(?1) ORDER BY cid";
     list(here, sql, [table], |row| {
         let name: String = row.get(0)?;
-        // Quoted, so that the name reads as one piece, whatever it holds.
-        let quoted = normalise::canonical(&crate::statement::quote(&name));
-        let ColumnExtras { generated, options } = extras.columns.get(&quoted).cloned().unwrap_or_default();
+        let ColumnExtras { generated, options } =
+            extras.columns.get(&name.to_ascii_lowercase()).cloned().unwrap_or_default();
         Ok(Column {
             name,
             data_type: normalise::canonical(&row.get::<_, String>(1)?),

@@ -2,13 +2,30 @@
 
 use crate::statement::{Token, literal, quote, tokens};
 use lockstep_core::Engine;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The statement with one space between its pieces, comments gone, names in lower case and quoted only where they must be.
 ///
 /// SQLite compares names without regard to case, and rewrites texts with its own quotes when something is renamed.
 pub(super) fn canonical(sql: &str) -> String {
     text(&tokens(Engine::Sqlite, sql))
+}
+
+/// As [`canonical`], for a trigger or a view. What is quoted and none of the `names` (in lower case) may be a text, and stays as it is.
+pub(super) fn program(sql: &str, names: &BTreeSet<String>) -> String {
+    let piece = |token: &Token| match token {
+        Token::Quoted(name) if !names.contains(&name.to_ascii_lowercase()) => quote(name),
+        token => word(token),
+    };
+    tokens(Engine::Sqlite, sql).iter().map(piece).collect::<Vec<_>>().join(" ")
+}
+
+/// As [`canonical`], for an index on a table with these columns.
+pub(super) fn index(sql: &str, columns: &[String]) -> String {
+    let mut tokens = tokens(Engine::Sqlite, sql);
+    let open = tokens.iter().position(|token| token.is_symbol('(')).unwrap_or(tokens.len());
+    texts(&mut tokens[open..], columns);
+    text(&tokens)
 }
 
 /// A default. There are no columns in one: a name, with quotes or without, is a text, and stays as it is.
@@ -25,13 +42,21 @@ pub(super) fn default(sql: &str) -> String {
     text(&tokens)
 }
 
+/// The names of the column that no definition lists.
+const ROWID: [&str; 3] = ["rowid", "oid", "_rowid_"];
+
 /// Makes texts of quoted names that are none of the columns: SQLite reads them so.
 fn texts(tokens: &mut [Token], columns: &[String]) {
-    for token in tokens {
-        if let Token::Quoted(name) = token
-            && !columns.iter().any(|column| column.eq_ignore_ascii_case(name))
+    let known = columns.iter().map(String::as_str).chain(ROWID.into_iter().filter(|_| !columns.is_empty()));
+    for at in 0..tokens.len() {
+        // A function, a table, a collation or a type.
+        let is_other_name = tokens.get(at + 1).is_some_and(|next| next.is_symbol('(') || next.is_symbol('.'))
+            || tokens[..at].last().is_some_and(|last| last.is_word("collate") || last.is_word("as"));
+        if let Token::Quoted(name) = &tokens[at]
+            && !is_other_name
+            && !known.clone().any(|column| column.eq_ignore_ascii_case(name))
         {
-            *token = Token::Literal(literal(name));
+            tokens[at] = Token::Literal(literal(name));
         }
     }
 }
@@ -54,8 +79,8 @@ fn word(token: &Token) -> String {
     }
 }
 
-/// Words that are never names unless they are quoted.
-const RESERVED: [&str; 58] = [
+/// Words that mean something else unless they are quoted.
+const RESERVED: [&str; 63] = [
     "add",
     "all",
     "alter",
@@ -69,6 +94,9 @@ const RESERVED: [&str; 58] = [
     "commit",
     "constraint",
     "create",
+    "current_date",
+    "current_time",
+    "current_timestamp",
     "default",
     "deferrable",
     "delete",
@@ -78,6 +106,7 @@ const RESERVED: [&str; 58] = [
     "escape",
     "except",
     "exists",
+    "false",
     "foreign",
     "from",
     "group",
@@ -107,6 +136,7 @@ const RESERVED: [&str; 58] = [
     "then",
     "to",
     "transaction",
+    "true",
     "union",
     "unique",
     "update",
@@ -128,9 +158,9 @@ fn is_plain(name: &str) -> bool {
 pub(super) struct Extras {
     /// Conditions of CHECK constraints, wherever they stand.
     pub(super) checks: Vec<String>,
-    /// By column, in lower case: collation, expression of a generated column, and the like.
+    /// By column, with its ASCII letters in lower case: collation, expression of a generated column, and the like.
     pub(super) columns: BTreeMap<String, ColumnExtras>,
-    /// ON CONFLICT and DEFERRABLE clauses of table constraints.
+    /// Constraints that say more than their kind and columns: ON CONFLICT, DEFERRABLE, and COLLATE or DESC in a key.
     pub(super) clauses: Vec<String>,
 }
 
@@ -149,17 +179,32 @@ pub(super) fn extras(sql: &str) -> Extras {
         return extras;
     };
     let items = items(&tokens[open + 1..]);
-    let name = |item: &&[Token]| match item.first() {
-        Some(Token::Word(name) | Token::Quoted(name)) => Some(name.clone()),
-        _ => None,
-    };
-    let columns: Vec<String> = items.iter().filter_map(name).collect();
+    let columns: Vec<String> = items.iter().filter_map(|item| column_name(item.first()?)).collect();
     for item in items {
         read_item(item, &columns, &mut extras);
     }
     extras.checks.sort();
     extras.clauses.sort();
     extras
+}
+
+/// Where only a name can stand, SQLite takes a string for one.
+fn column_name(token: &Token) -> Option<String> {
+    match token {
+        Token::Word(name) | Token::Quoted(name) => Some(name.to_ascii_lowercase()),
+        Token::Literal(text) => Some(lockstep_sql::unquoted(text).to_ascii_lowercase()),
+        Token::Symbol(_) => None,
+    }
+}
+
+/// The terms of the primary and unique keys that a table constraint lists.
+fn key_terms(item: &[Token]) -> Vec<&[Token]> {
+    let is_key = |at: &usize| {
+        let is_primary =
+            item[*at].is_word("key") && item[..*at].last().is_some_and(|last| last.is_word("primary"));
+        (is_primary || item[*at].is_word("unique")) && item.get(at + 1).is_some_and(|next| next.is_symbol('('))
+    };
+    (0..item.len()).filter(is_key).flat_map(|at| items(&item[at + 2..])).collect()
 }
 
 /// The parts between commas, up to the bracket that closes the list.
@@ -191,12 +236,24 @@ fn read_item(item: &[Token], columns: &[String], extras: &mut Extras) {
         position += read_clause(&item[position..], columns, &mut column, &mut extras.checks);
     }
     if is_constraint {
-        if !column.options.is_empty() {
-            extras.clauses.push(text(item));
+        let mut says_more = !column.options.is_empty();
+        for term in key_terms(item) {
+            let Some((name, rest)) = term.split_first() else { continue };
+            says_more |= rest.iter().any(|token| !token.is_word("asc") && !token.is_word("autoincrement"));
+            if rest.last().is_some_and(|last| last.is_word("autoincrement"))
+                && let Some(column) = column_name(name).and_then(|name| extras.columns.get_mut(&name))
+            {
+                column.options.push("autoincrement".to_owned());
+                column.options.sort();
+            }
         }
+        extras.clauses.extend(says_more.then(|| text(item)));
     } else {
+        // With DESC, an `INTEGER PRIMARY KEY` is not the rowid.
+        let is_descending = item.windows(2).any(|pair| pair[0].is_word("key") && pair[1].is_word("desc"));
+        extras.clauses.extend(is_descending.then(|| format!("{} primary key desc", word(first))));
         column.options.sort();
-        extras.columns.insert(word(first), column);
+        extras.columns.extend(column_name(first).map(|name| (name, column)));
     }
 }
 
@@ -303,7 +360,7 @@ mod tests {
         assert_eq!(extras.columns["id"].options, ["autoincrement"]);
         assert_eq!(extras.columns["a"].options, ["collate nocase"]);
         assert_eq!(extras.columns["b"].generated.as_deref(), Some("( lower ( a ) ) stored"));
-        assert_eq!(extras.columns["\"c, d\""], ColumnExtras::default());
+        assert_eq!(extras.columns["c, d"], ColumnExtras::default());
         assert_eq!(extras.clauses, ["unique ( a , b ) on conflict ignore"]);
     }
 }

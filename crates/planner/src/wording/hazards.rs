@@ -220,6 +220,9 @@ messages! {
     QueriesScan: "queries that used the index read the table";
     ConflictClausesDiffer(column): "meanwhile OR IGNORE and OR REPLACE mishandle a value that breaks NOT NULL or a CHECK of \
          {column}";
+    Rebuilt(table): "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
+    ReplaceActsAsUpdate(table):
+        "meanwhile a REPLACE of an existing key in `{table}` acts as an UPDATE: no ON DELETE action or INSERT trigger runs";
     StaleReturning(name):
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
     TakenTogether(count): "the {count} statements from here on are taken together";

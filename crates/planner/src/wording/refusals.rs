@@ -447,6 +447,8 @@ messages! {
         "add it without, and then `CREATE UNIQUE INDEX ... ON {table} ({quoted})`";
     CopyChangesKey(table, columns): "the key of `{table}` ({columns}) would not be the key of its copy",
         "make a new table with the other key, move clients to it, and drop this one later";
+    CopyWithWindow(expression): "rows are copied one by one, so `{expression}` would see only one row",
+        "fill the column in a later change, or do it {IN_A_WINDOW}";
     DanglingForeignKey(child, name): "a foreign key of table `{child}` names `{name}`, which is not there: on the way \
          back it would follow the rename",
         "drop `{child}` before and make it again after; to give `{name}` another form write all of it in one file: \
@@ -471,6 +473,9 @@ messages! {
         "keep the name, or make a new table with the other key and move to that";
     RenameShownByView(view, name): "{view} shows {name}: its own column would change its name in one moment for all",
         "drop the view before it and create it after it, each in a change of its own";
+    RenameWithColumnTrigger(trigger, name):
+        "trigger `{trigger}` is for UPDATE OF some columns, but would fire for every update of `{name}` meanwhile",
+        "replace its OF with a WHEN that compares OLD and NEW first, or do it {IN_A_WINDOW}";
     RenameWithTrigger(trigger, table):
         "trigger `{trigger}` would fire for the copy that stands in for `{table}` meanwhile",
         "drop the triggers of the table before it and create them after it, each in a change of its own";
@@ -483,8 +488,9 @@ messages! {
     TableNamed(user, name): "{user} names `{name}`: its users would fail once `{name}` is gone",
         "drop that one first, in the same file or in an earlier change; to give `{name}` another form write all of it \
          in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
-    Unwritable(what, why): "`{what}` would have to be rewritten, and the planner cannot write {why}",
-        "write the steps by hand in a plan file";
+    Unwritable(what): "the table would have to be written again, and the planner cannot carry `{what}` over",
+        "write the rebuild yourself (CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO), \
+         or do it {IN_A_WINDOW}";
     ValueCount(table, values, columns): "the copy of `{table}` gives {values} values to {columns} columns",
         "name the columns in INSERT INTO and in SELECT";
 }

@@ -1,7 +1,7 @@
 //! ALTER TABLE ADD COLUMN.
 
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::copy::{Value, plain_values, whole_key};
+use crate::rules::sqlite::table::copy::{Value, values_with_rowid, whole_key};
 use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, write_column};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::strategy::backfill;
@@ -69,7 +69,8 @@ fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refus
 /// must be filled.
 fn through_a_copy(rule: &mut Rule<'_>, mut found: Found, column: &Column, becomes: Table) -> Planned {
     let (name, shown, directed) = (&column.name, found.shown(&column.name), rule.backfill_of(&column.name));
-    let (mut values, mut steps) = (plain_values(&found.table), Vec::new());
+    let (mut values, mut steps) = (values_with_rowid(&becomes), Vec::new());
+    values.retain(|value| value.column != *name);
     let expression = if is_mandatory(column) {
         let filled = directed.ok_or_else(|| refusal!(NeedsBackfill(shown, quote(name))))?;
         // Releases that know the column must be able to write it before all others are gone.
@@ -87,5 +88,5 @@ fn through_a_copy(rule: &mut Rule<'_>, mut found: Found, column: &Column, become
     let (create, purpose) = (write_table(&copy_name(&found.name), &becomes)?, format!("add {shown}"));
     steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps(create)?);
     *rule.table_mut(&found) = becomes;
-    Ok(on(&found, steps).instead_of(LOCK.rewriting(&found, found.rows)))
+    Ok(on(&found, steps).instead_of(LOCK.rewriting(&found, found.rows)).with_hazard(hazard!(Rebuilt(found))))
 }

@@ -22,6 +22,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
     table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     let drafts = on(&found, steps).instead_of((!found.is_new).then(|| LOCK.rewriting(&found, found.rows)));
     let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts);
+    let drafts = drafts.with_hazards((!found.is_new && is_mandatory(&known)).then(|| hazard!(Rebuilt(found))));
     Ok(if found.is_new || is_mandatory(&known) { drafts } else { drafts.of_columns(&[&known.name]) })
 }
 

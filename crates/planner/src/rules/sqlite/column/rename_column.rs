@@ -6,7 +6,7 @@
 
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{self, Copy, copied_indexes, rename_silently, same_sequence};
-use crate::rules::sqlite::table::definition::{default_of, is_clock, is_constant};
+use crate::rules::sqlite::table::definition::{Affinity, default_of, is_clock, is_constant};
 
 /// The steps of the renames of one table that begin here, and how many they are. `None`: none begins here.
 pub(crate) fn plan(rule: &mut Rule<'_>, statements: &[Statement]) -> Option<(usize, Planned)> {
@@ -127,7 +127,7 @@ impl Rename<'_> {
         let revert = [back, go_aside, make.clone(), fill, take_name, keep];
         let why = "The original table, which was kept in sync, comes back with the new name. The old column cannot be \
             hidden: a rollback copies the table again.";
-        let come_back = found.contract(title, forward.concat(), revert.concat()).why(why);
+        let come_back = keeping.last_step(found, title, [Vec::new(), forward.concat()], revert.concat()).why(why);
 
         let offers = copy::offers(&joined(names, ", ", |(_, new)| found.shown(new)));
         Ok([filling.steps(found, make).steps(), vec![stand_in], offers, vec![come_back]].concat())
@@ -198,7 +198,12 @@ impl Rename<'_> {
 /// The one of the two that a client gave: the one that is not the default.
 fn given(column: &Column, to: &str, row: &str) -> String {
     let (old, new) = (format!("{row}{}", quote(&column.name)), format!("{row}{}", quote(to)));
-    format!("CASE WHEN {old} COLLATE BINARY IS NOT {} THEN {old} ELSE {new} END", default_of(column))
+    let is_given = match (Affinity::of(column), default_of(column)) {
+        (Affinity::Blob, default) => text::differ(&old, &default),
+        // The column may have converted its default to another type.
+        (_, default) => format!("{old} COLLATE BINARY IS NOT {default}"),
+    };
+    format!("CASE WHEN {is_given} THEN {old} ELSE {new} END")
 }
 
 /// The catalog after one rename.

@@ -4,6 +4,7 @@
 //! own triggers notice.
 
 use crate::catalog::trigger::Event;
+use crate::draft::Revert;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::{IndexKey, is_row_id, keys};
 use crate::rules::strategy::shadow_column;
@@ -191,10 +192,24 @@ impl Copy {
         let fill = Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
             .goes_through(found.rows)
             .why("Rows that are there are copied in small batches, between which others write.");
-        TableCopy { make, fill, attach: Vec::new(), compare: self.proof(&found.name) }
+        let compare = Draft::proof(format!("check the copy of {found}"), self.equality(&found.name))
+            .why("Nothing goes on unless the copy holds exactly the same rows.");
+        TableCopy { make, fill, attach: Vec::new(), compare }
     }
 
-    fn proof(&self, name: &str) -> Draft {
+    /// The step that drops the first table. A write with OR IGNORE, OR REPLACE or OR FAIL can have left a row out of the second:
+    /// the two are compared again before it, and counted in its transaction, between the two parts of `run`.
+    pub(crate) fn last_step(&self, found: &Found, name: &str, run: [Vec<String>; 2], back: impl Revert) -> Draft {
+        let ([stop, rest], count, from, to) = (run, self.helper("count"), quote(&self.from), quote(&self.to));
+        let check = quote(&format!("{} and its copy have the same number of rows", self.from));
+        let differ = format!("(SELECT count(*) FROM {from}) <> (SELECT count(*) FROM {to})");
+        let create = format!("CREATE TABLE {count} (differs CONSTRAINT {check} CHECK (NOT differs))");
+        let insert = format!("INSERT INTO {count} SELECT 1 WHERE {differ}");
+        let forward = [stop, vec![create, insert, format!("DROP TABLE {count}")], rest].concat();
+        self.equality(&self.from).into_iter().fold(found.contract(name, forward, back), Draft::with_precondition)
+    }
+
+    fn equality(&self, name: &str) -> Vec<Assertion> {
         let (key, from, to) = (quoted_list(&self.key), quote(&self.from), quote(&self.to));
         let is_row = for_all(&self.key, |column| format!("other.{column} IS one.{column}"));
         let missing = |of: &str, other: &str, equal: &str| {
@@ -205,13 +220,11 @@ impl Copy {
         let equal = joined(self.values.iter().filter(is_plain), "", |Value { column, expression }| {
             let (copied, original) = (format!("other.{}", quote(column)), format!("one.{expression}"));
             // The signs take the types of the columns away, by which '007' would equal 7. A number may have become text.
-            let as_text = format!("CAST({copied} AS TEXT) IS CAST({original} AS TEXT)");
+            let as_text = format!("CAST({copied} AS TEXT) COLLATE BINARY IS CAST({original} AS TEXT)");
             format!(" AND ((+{copied}) COLLATE BINARY IS +{original} OR {as_text})")
         });
         let complete = assertion(format!("every row of {name} is in its copy"), missing(&from, &to, &equal));
-        let exact = assertion(format!("the copy has no other row than {name}"), missing(&to, &from, ""));
-        Draft::proof(format!("check the copy of {name}"), vec![complete, exact])
-            .why("Nothing goes on unless the copy holds exactly the same rows.")
+        vec![complete, assertion(format!("the copy has no other row than {name}"), missing(&to, &from, ""))]
     }
 }
 
@@ -264,7 +277,7 @@ pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> 
     }
     let [from, to] = [from, to].map(|name| lockstep_sql::literal(Engine::Sqlite, name));
     let select = format!("SELECT {to}, seq FROM sqlite_sequence WHERE name = {from}");
-    let delete = format!("DELETE FROM sqlite_sequence WHERE name = {to}");
+    let delete = format!("DELETE FROM sqlite_sequence WHERE name = {to} AND EXISTS ({select})");
     vec![delete, format!("INSERT INTO sqlite_sequence (name, seq) {select}")]
 }
 

@@ -5,6 +5,7 @@ use crate::rules::prelude::*;
 use crate::rules::sqlite::text::{self, includes, names_of, quoted_list, render};
 use crate::tokens::{Reader, Token};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
+use lockstep_sql::Kind;
 
 /// Words that end the type of a column.
 const AFTER_TYPE: &str = "constraint primary not null unique check default collate references generated as on";
@@ -63,6 +64,7 @@ pub(crate) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<C
 
 /// Adds a constraint to the table, or skips the name before one. `own` is the column in whose definition it stands.
 fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
+    let start = reader.rest;
     let columns =
         |reader: &mut Reader<'_>| own.map(|own| vec![own.clone()]).or_else(|| reader.group().map(names_of));
     let (kind, columns, definition) =
@@ -74,6 +76,14 @@ fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Ta
             _ => (ForeignKey, columns(reader)?, References::read(reader)?.definition()),
         };
     reader.one_of(&["asc", "desc"]);
+    let written = &start[..start.len() - reader.rest.len()];
+    let says = |word| written.windows(2).any(|pair| pair[0].kind != Kind::Symbol && pair[1].is_word(word));
+    if matches!(kind, PrimaryKey | Unique) && (says("collate") || says("desc")) {
+        table.options.insert("clauses".to_owned(), render(written));
+    }
+    for column in table.columns.iter_mut().filter(|one| says("autoincrement") && includes(&columns, &one.name)) {
+        column.options.push("autoincrement".to_owned());
+    }
     let constraint = Constraint { kind, columns, definition };
     table.constraints.insert(constraint.describe(), constraint);
     Some(())
@@ -145,8 +155,8 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
     let (inline, others): (Vec<_>, Vec<_>) = table.constraints.values().partition(is_inline);
     let columns = table.columns.iter().map(|column| write_column(column, &inline));
     let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
-    if table.options.contains_key("clauses") || Options::of(table).is_virtual {
-        return Err(refusal!(Unwritable(name, "clauses of its constraints")));
+    if let Some(text) = table.options.get("clauses").or_else(|| table.options.get("virtual")) {
+        return Err(refusal!(Unwritable(text::executable(text))));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
     Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
@@ -176,7 +186,7 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
     parts.extend(column.generated.as_ref().map(|text| format!("GENERATED ALWAYS AS {}", text::executable(text))));
     for option in others.into_iter().filter(|option| option != "autoincrement" && option != "null") {
         if !option.starts_with("collate ") {
-            return Err(refusal!(Unwritable(column.name, format!("`{option}`"))));
+            return Err(refusal!(Unwritable(format!("{} {option}", column.name))));
         }
         parts.push(option);
     }
@@ -260,7 +270,7 @@ impl References {
 }
 
 fn write_references(constraint: &Constraint) -> Result<String, Refused> {
-    let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable(constraint.definition, "it")))?;
+    let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable(constraint.definition)))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
     let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
     Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))

@@ -118,6 +118,9 @@ impl Sequence {
         if columns.len() != expressions.len() {
             return Err(refusal!(ValueCount(self.name, expressions.len(), columns.len())));
         }
+        if let Some(window) = expressions.iter().find(|one| tokens(one).windows(2).any(is_window)) {
+            return Err(refusal!(CopyWithWindow(window)));
+        }
         let is_number = |column: &Column| Affinity::of(column).is_number();
         let value = |(column, expression): (String, String)| match column_of(old, expression.trim_matches('"')) {
             None => Ok(Value { column, expression }),
@@ -128,6 +131,11 @@ impl Sequence {
         };
         columns.into_iter().zip(expressions).map(value).collect()
     }
+}
+
+/// True for the two tokens that make a call one of a window function.
+fn is_window(pair: &[Token]) -> bool {
+    pair[0].is_symbol(")") && pair[1].is_word("over")
 }
 
 /// Without the name that SELECT gives it, and without the name of the one table before a column.

@@ -55,8 +55,8 @@ impl Redefinition<'_> {
     }
 
     fn swap(&self, copy: &Copy, create: String) -> Draft {
-        let forward = [copy.stop(), replace(copy, self.becomes)].concat();
-        let mut draft = self.found.contract(&self.purpose, forward, self.back(copy, create));
+        let forward = [copy.stop(), replace(copy, self.becomes)];
+        let mut draft = copy.last_step(self.found, &self.purpose, forward, self.back(copy, create));
         if self.is_harmless() {
             draft.step.needs_approval = draft.step.revert.is_none();
             draft.step.requires = ClientRequirement::Nothing;

@@ -3,7 +3,7 @@
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::copy::{Copy, copied_indexes, offers, plain_values, same_sequence};
+use crate::rules::sqlite::table::copy::{Copy, copied_indexes, offers, same_sequence, values_with_rowid};
 use crate::rules::sqlite::text::renaming;
 use crate::tokens::is_syntax;
 
@@ -22,7 +22,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
         let draft = found.step(format!("rename {found}"), Phase::Expand, forward, revert);
         on(&found, vec![draft.why("Only the definition is written.")])
     } else {
-        removal::of_name(&found, &found, with_both_names(&found, name)?)
+        let reacts =
+            !found.table.triggers.is_empty() || References::to(rule.catalog, &found.name).next().is_some();
+        let hazard = reacts.then(|| hazard!(ReplaceActsAsUpdate(name)));
+        removal::of_name(&found, &found, with_both_names(&found, name)?).with_hazards(hazard)
     };
     move_on(rule.catalog, &found.name, name);
     Ok(drafts.touching([name]))
@@ -30,8 +33,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
 
 /// A copy gets the new name, and each table brings its writes to the other. In the end the copy goes, and the table is renamed.
 fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
+    let is_of_columns = |sql: &str| Reader::new(&tokens(sql)).take_until(&["on"]).skip_past("update of");
+    if let Some((trigger, _)) = found.table.triggers.iter().find(|(_, sql)| is_of_columns(sql)) {
+        return Err(refusal!(RenameWithColumnTrigger(trigger, to)));
+    }
     let (name, key, copy) = (&found.name, found.batch_key()?, own("copy", &[&found.name, to]));
-    let between = |from: &str, to: &str, purpose| Copy::new(from, to, &key, plain_values(&found.table), purpose);
+    let between =
+        |from: &str, to: &str, purpose| Copy::new(from, to, &key, values_with_rowid(&found.table), purpose);
     let filling = between(name, &copy, "forth");
     let (of_table, of_copy) = (between(name, to, "mirror"), between(to, name, "mirror"));
     let make = [vec![write_table(&copy, &found.table)?], copied_indexes(found, &copy, &[])].concat();
@@ -46,7 +54,7 @@ fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
     let forward = [of_table.drop_triggers(), vec![format!("DROP TABLE {}", quote(to)), renaming(name, to)]];
     let revert = [vec![renaming(to, name)], make.clone(), vec![filling.insert("")], show];
     let why = "Nobody uses the old name any more: the copy goes, and the table itself is renamed.";
-    let rename = found.contract(format!("rename {name}"), forward.concat(), revert.concat()).why(why);
+    let rename = of_copy.last_step(found, &format!("rename {name}"), forward, revert.concat()).why(why);
     Ok([filling.steps(found, make).steps(), vec![both], offers(to), vec![rename]].concat())
 }
 
