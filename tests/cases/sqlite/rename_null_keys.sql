@@ -1,4 +1,4 @@
--- Triggers cannot tell rows without a key apart.
+-- A DELETE takes all rows without a key from the table that waits aside.
 -- blocked later: every row of t is in its copy
 -- fails anyway: the same number of rows
 CREATE TABLE t (k TEXT PRIMARY KEY, a TEXT);

@@ -1,5 +1,5 @@
 -- Both names show the same rowids.
--- hazard: acts as an UPDATE
+-- hazard: can act as an UPDATE
 CREATE TABLE t (k TEXT PRIMARY KEY, place INTEGER);
 CREATE TABLE child (k TEXT REFERENCES t ON DELETE CASCADE);
 INSERT INTO t (rowid, k) VALUES (5, 'z'), (9, 'b');

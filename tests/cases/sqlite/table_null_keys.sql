@@ -1,9 +1,11 @@
--- Triggers cannot tell rows without a key apart.
--- blocked later: every row of u is in its copy
--- fails anyway: the same number of rows
+-- Rows without a key keep apart.
 CREATE TABLE t (k TEXT PRIMARY KEY, a TEXT);
-INSERT INTO t VALUES ('k', 'x');
+INSERT INTO t VALUES ('k', 'w');
 -- change
 ALTER TABLE t RENAME TO u;
 -- meanwhile
-INSERT INTO u VALUES (NULL, 'y'), (NULL, 'z');
+INSERT INTO u VALUES (NULL, 'x'), (NULL, 'y');
+INSERT INTO t VALUES (NULL, 'z');
+DELETE FROM u WHERE a = 'y';
+-- nowhere
+SELECT 1 WHERE (SELECT group_concat(a) FROM (SELECT a FROM u ORDER BY a)) IS NOT 'w,x,z';

@@ -222,7 +222,7 @@ messages! {
          {column}";
     Rebuilt(table): "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
     ReplaceActsAsUpdate(table):
-        "meanwhile a REPLACE of an existing key in `{table}` acts as an UPDATE: no ON DELETE action or INSERT trigger runs";
+        "meanwhile a REPLACE of an existing key in `{table}` can act as an UPDATE, without ON DELETE actions or INSERT triggers";
     StaleReturning(name):
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
     TakenTogether(count): "the {count} statements from here on are taken together";

@@ -173,7 +173,7 @@ impl Rename<'_> {
 
     /// The statements that create and drop the triggers that keep two columns equal.
     fn equalizers(&self, aside: &str) -> (Vec<String>, Vec<String>) {
-        let (table, row) = (self.found.sql(), copy::is_row(&self.key, "NEW"));
+        let (table, row) = (self.found.sql(), copy::is_row(&copy::identity(self.found, &self.key), "NEW"));
         // The row may have had another key: the table aside must not have it twice, whichever trigger comes first.
         let gone = format!("DELETE FROM {} WHERE {}; ", quote(aside), copy::is_row(&self.key, "OLD"));
         let of_one = |(column, to): &(&Column, &str)| {

@@ -239,6 +239,11 @@ pub(crate) fn whole_key(found: &Found) -> Option<Assertion> {
     (!open.is_empty()).then(|| assertion(name, format!("SELECT rowid FROM {} WHERE {is_null}", found.sql())))
 }
 
+/// The columns that tell rows apart: with the rowid where clients can write NULL into the key.
+pub(crate) fn identity(found: &Found, key: &[String]) -> Vec<String> {
+    key.iter().cloned().chain(whole_key(found).map(|_| "rowid".to_owned())).collect()
+}
+
 /// Clients may write and read a new name from here on; none has to yet.
 pub(crate) fn offers(name: &str) -> Vec<Draft> {
     let mut steps =

@@ -118,6 +118,7 @@ impl Sequence {
         if columns.len() != expressions.len() {
             return Err(refusal!(ValueCount(self.name, expressions.len(), columns.len())));
         }
+        let is_window = |pair: &[Token]| pair[0].is_symbol(")") && pair[1].is_word("over");
         if let Some(window) = expressions.iter().find(|one| tokens(one).windows(2).any(is_window)) {
             return Err(refusal!(CopyWithWindow(window)));
         }
@@ -131,11 +132,6 @@ impl Sequence {
         };
         columns.into_iter().zip(expressions).map(value).collect()
     }
-}
-
-/// True for the two tokens that make a call one of a window function.
-fn is_window(pair: &[Token]) -> bool {
-    pair[0].is_symbol(")") && pair[1].is_word("over")
 }
 
 /// Without the name that SELECT gives it, and without the name of the one table before a column.

@@ -3,7 +3,9 @@
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::copy::{Copy, copied_indexes, offers, same_sequence, values_with_rowid};
+use crate::rules::sqlite::table::copy::{
+    Copy, copied_indexes, identity, offers, same_sequence, values_with_rowid,
+};
 use crate::rules::sqlite::text::renaming;
 use crate::tokens::is_syntax;
 
@@ -41,7 +43,8 @@ fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
     let between =
         |from: &str, to: &str, purpose| Copy::new(from, to, &key, values_with_rowid(&found.table), purpose);
     let filling = between(name, &copy, "forth");
-    let (of_table, of_copy) = (between(name, to, "mirror"), between(to, name, "mirror"));
+    let mirror = |from: &str, to: &str| Copy { key: identity(found, &key), ..between(from, to, "mirror") };
+    let (of_table, of_copy) = (mirror(name, to), mirror(to, name));
     let make = [vec![write_table(&copy, &found.table)?], copied_indexes(found, &copy, &[])].concat();
     let mut show = same_sequence(&found.table, name, &copy);
     show.extend([vec![renaming(&copy, to)], of_table.mutual_triggers(), of_copy.mutual_triggers()].concat());
