@@ -118,6 +118,10 @@ impl Sequence {
         if columns.len() != expressions.len() {
             return Err(refusal!(ValueCount(self.name, expressions.len(), columns.len())));
         }
+        let is_window = |pair: &[Token]| pair[0].is_symbol(")") && pair[1].is_word("over");
+        if let Some(window) = expressions.iter().find(|one| tokens(one).windows(2).any(is_window)) {
+            return Err(refusal!(CopyWithWindow(window)));
+        }
         let is_number = |column: &Column| Affinity::of(column).is_number();
         let value = |(column, expression): (String, String)| match column_of(old, expression.trim_matches('"')) {
             None => Ok(Value { column, expression }),
