@@ -112,7 +112,7 @@ async fn the_server_finishes_an_exchange_before_any_client_writes() {
     const BRIDGES: &str = "SELECT count(*) FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME = 'bridge'";
     let stand = stand().await;
     let plain = stand.users(1).await;
-    plain.batch(&trigger("t0", "users", "")).await.unwrap();
+    stand.agent().await.batch(&trigger("t0", "users", "")).await.unwrap();
     let database = stand.claimed().await;
     // Until an execution is abandoned in the middle.
     for version in 1.. {
@@ -134,7 +134,7 @@ async fn an_exchange_that_failed_under_its_lock_frees_the_table_and_goes_on() {
     let plain = stand.users(1).await;
     plain.batch("CREATE TABLE other LIKE users").await.unwrap();
     for sql in [trigger("one", "users", ""), trigger("two", "other", "")] {
-        plain.batch(&sql).await.unwrap();
+        stand.agent().await.batch(&sql).await.unwrap();
     }
     let (database, step) = (stand.claimed().await, exchange("one", "two"));
     let error = execute(&database, &forward(1, step.clone())).await.unwrap_err().to_string();
@@ -175,4 +175,23 @@ async fn a_failed_batch_does_not_show_its_keys() {
     let error =
         execute(&stand.claimed().await, &forward(1, Action::Backfill(touch(7)))).await.unwrap_err().to_string();
     assert!(error.contains("touched + 1") && !error.contains("SECRET"), "{error}");
+}
+
+#[tokio::test]
+async fn the_age_of_a_transaction_does_not_depend_on_the_time_zone() {
+    let server = tokio::task::spawn_blocking(super::start_server).await.unwrap();
+    let stand = super::stand_on(&server, "shop").await;
+    let plain = stand.users(1).await;
+    plain.batch("BEGIN; UPDATE users SET touched = 1").await.unwrap();
+    for zone in ["-11:00", "+12:00"] {
+        stand.administrator().await.batch(&format!("SET GLOBAL time_zone = '{zone}'")).await.unwrap();
+        let database = stand.claimed().await;
+        let age_ms = loop {
+            // Until the server lists the transaction.
+            if let Some(age_ms) = database.health().await.oldest_transaction_ms {
+                break age_ms;
+            }
+        };
+        assert!(age_ms < 3_600_000, "{zone}: {age_ms}");
+    }
 }
