@@ -12,21 +12,6 @@ pub(crate) fn refuse_identity(found: &Found, index: &str) -> Result<(), Refused>
     if is_identity { Err(refusal!(ReplicaIdentity(index, found))) } else { Ok(()) }
 }
 
-/// Refuses a second form of the type `to`.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
-    refuse_domain(rule, found, there, to)?;
-    if !there.nullable {
-        refuse_composite(rule, found, there)?;
-    }
-    let shown = found.shown(&there.name);
-    if kind(&there.data_type) != kind(to)
-        && let Some(name) = comparing(&found.table, &there.name)
-    {
-        return Err(refusal!(ComparedAsOldType(name, shown, there.data_type, to)));
-    }
-    refuse_whole_rows(rule, found)
-}
-
 /// Refuses a second column whose domain would give it a constraint or a default.
 pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     for data_type in [&*there.data_type, to] {
@@ -49,7 +34,7 @@ pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) 
 }
 
 /// An index or check in whose expressions the column stands.
-fn comparing(table: &Table, column: &str) -> Option<String> {
+pub(crate) fn comparing(table: &Table, column: &str) -> Option<String> {
     let compares = |index: IndexDefinition| index.expressions().any(|text| references::mentions(text, column));
     let index = table.indexes.iter().find(|(_, index)| IndexDefinition::of(index).is_some_and(compares));
     let check = table.constraints.iter().find(|(_, constraint)| {
@@ -86,28 +71,30 @@ fn row_helpers<'a>(rule: &'a Rule<'_>, found: &'a Found) -> Vec<(&'a String, &'a
     };
     let (mut callers, mut helpers) = (Vec::from_iter(trigger_functions(rule, &found.table)), Vec::new());
     while let Some((_, caller)) = callers.pop() {
-        let called =
-            rule.catalog.objects("function").filter(|one| !helpers.contains(one) && is_called(one.0, caller));
-        let called: Vec<_> = called.collect();
+        let is_new = |one: &(&'a String, &'a String)| !helpers.contains(one) && is_called(one.0, caller);
+        let called: Vec<_> = rule.catalog.objects("function").filter(is_new).collect();
         callers.extend(&called);
         helpers.extend(called);
     }
     helpers
 }
 
+fn is_of_word(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
 /// True when the text says `NEW.column` or `OLD.column`.
 fn is_of_row(text: &str, column: &str) -> bool {
-    let plain: String =
-        text.to_lowercase().chars().filter(|character| !character.is_whitespace() && *character != '"').collect();
-    let is_part = |character: char| character.is_alphanumeric() || character == '_';
+    let plain = text.to_lowercase().replace(|one: char| one.is_whitespace() || one == '"', "");
     ["new.", "old."].iter().any(|row| {
         let field = format!("{row}{}", column.to_lowercase());
-        plain.match_indices(&field).any(|(at, _)| !plain[at + field.len()..].starts_with(is_part))
+        plain.match_indices(&field).any(|(at, _)| !plain[at + field.len()..].starts_with(is_of_word))
     })
 }
 
 /// Fails on a node where a trigger still uses a column that goes. What a cancelled change left behind is in no catalog.
 pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
+    let escaped = joined(column.chars(), "", |one| if is_of_word(one) { one.into() } else { format!("\\{one}") });
     let query = format!(
         "SELECT pg_catalog.format('trigger %I calls %s, which uses the column', one.tgname, one.tgfoid::pg_catalog.regprocedure) AS problem, \
          CASE WHEN one.tgname LIKE '~lockstep%' THEN pg_catalog.format('a cancelled or running change made it: roll that change back, or: \
@@ -116,7 +103,7 @@ pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
          WHERE one.tgrelid = {}::pg_catalog.regclass AND NOT one.tgisinternal AND one.tgenabled <> 'D' \
          AND called.prosrc ~* {}",
         literal(&found.sql()),
-        literal(&format!("\\m(new|old)\\s*\\.\\s*\"?{}\\M", escaped(column)))
+        literal(&format!("\\m(new|old)\\s*\\.\\s*\"?{escaped}\\M"))
     );
     catalog_assertion(format!("no trigger uses {}", found.shown(column)), query)
 }
@@ -135,12 +122,6 @@ pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<As
         sync::differs(&was, &format!("({default})::{to}"))
     );
     Some(catalog_assertion(format!("the default of {} fits {}", found.shown(&there.name), there.data_type), query))
-}
-
-/// For a regular expression.
-fn escaped(name: &str) -> String {
-    let is_plain = |character: char| character.is_alphanumeric() || character == '_';
-    joined(name.chars(), "", |one| if is_plain(one) { one.to_string() } else { format!("\\{one}") })
 }
 
 /// What stands between the quotes around a function's body.
@@ -371,11 +352,8 @@ pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
         let targets = draft.step.targets.iter().filter_map(|table| Name::from_key(table));
         tables.extend(targets.filter(|table| draft.role == Some(Role::RowWrite) || reads_rows(draft, table)));
     }
-    tables.retain(|table| {
-        let found = rule.assumed(table.clone());
-        !found.is_new && Options::of(&found.table).has_row_security
-    });
-    for table in tables {
+    let in_use = tables.into_iter().map(|table| rule.assumed(table)).filter(|found| !found.is_new);
+    for table in in_use.filter(|found| Options::of(&found.table).has_row_security) {
         let query = format!(
             "SELECT 'row policies apply to ' || current_user AS problem, pg_catalog.format('ALTER ROLE %I BYPASSRLS', current_user) AS remedy \
          WHERE pg_catalog.row_security_active({}::pg_catalog.regclass)",

@@ -82,6 +82,12 @@ impl Found {
         assertion(format!("table {self} is empty"), format!("SELECT * FROM {}", self.sql()))
     }
 
+    /// Lets a step that would rewrite the table run only where it has no row.
+    pub(crate) fn while_empty(&self, step: Draft) -> Draft {
+        let why = "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.";
+        step.with_precondition(self.without_rows()).why(why)
+    }
+
     /// As [`Self::batch_key`], for rows that show whether they still need it: where they lie is key enough, from PostgreSQL 14 on.
     pub(crate) fn key_or_place(&self, target: Target) -> Result<Vec<String>, Refused> {
         match self.batch_key() {

@@ -31,13 +31,10 @@ pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, operation: &Operat
 
 /// The same for the drop of an index. One that keeps its name is rebuilt, which may be the purpose of the file.
 pub(crate) fn dropped_index(rule: &mut Rule<'_>, found: &Found, old: &str) -> Option<Drafts> {
-    keep(
-        rule,
-        found,
-        old,
-        &found.name,
-        |catalog, parsed| matches!(parsed, Ast::CreateIndex(new) if same_index(catalog, &found.name, old, new).is_some()),
-    )
+    keep(rule, found, old, &found.name, |catalog, parsed| match parsed {
+        Ast::CreateIndex(new) => same_index(catalog, &found.name, old, new).is_some(),
+        _ => false,
+    })
 }
 
 /// The same for the index that takes its place.
@@ -55,16 +52,12 @@ fn renaming(found: &Found, step: Draft) -> Drafts {
 
 /// The name of the foreign key that the operation adds, if that equals `old`.
 fn same_key(catalog: &Catalog, table: &Name, old: &str, operation: &Operation) -> Option<String> {
-    let Operation::AddConstraint { constraint: added @ TableConstraint::ForeignKey(_), not_valid: false } =
-        operation
-    else {
-        return None;
-    };
+    let Operation::AddConstraint { constraint: added, not_valid: false } = operation else { return None };
     let mut without = catalog.schema.tables.get(&table.key())?.clone();
     let old = without.constraints.remove(old)?;
     let new = constraint::read(catalog, table, &without, added, None).ok()?;
-    (are_equal(&old.definition, &new.definition) && !without.constraints.contains_key(&new.name))
-        .then_some(new.name)
+    let is_same = new.kind == ConstraintKind::ForeignKey && are_equal(&old.definition, &new.definition);
+    (is_same && !without.constraints.contains_key(&new.name)).then_some(new.name)
 }
 
 /// The name of the index that the statement creates, if that equals `old` and the name is free.

@@ -108,12 +108,20 @@ impl Name {
         self.alter_column(column, format!("SET DEFAULT {default}"))
     }
 
+    pub(crate) fn drop_default(&self, column: &str) -> String {
+        self.alter_column(column, "DROP DEFAULT")
+    }
+
     pub(crate) fn rename_column(&self, from: &str, to: &str) -> String {
         self.alter(format!("RENAME COLUMN {} TO {}", q(from), q(to)))
     }
 
     pub(crate) fn add_constraint(&self, name: &str, definition: impl Display) -> String {
         self.alter(format!("ADD CONSTRAINT {} {definition}", q(name)))
+    }
+
+    pub(crate) fn drop_constraint(&self, name: &str) -> String {
+        self.alter_part("DROP CONSTRAINT", name)
     }
 
     pub(crate) fn rename_constraint(&self, from: &str, to: &str) -> String {

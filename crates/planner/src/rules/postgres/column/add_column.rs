@@ -12,10 +12,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     let new = column::read(rule.target, rule.catalog, written)?;
     let shown = found.shown(&new.name);
     if found.column(&new.name).is_ok() {
-        if if_not_exists {
-            return Ok(nothing(found, hazard!(ColumnExists(shown))));
-        }
-        return Err(refusal!(ColumnExists(shown, new.name)));
+        let skipped = if_not_exists.then(|| nothing(found, hazard!(ColumnExists(shown))));
+        return skipped.ok_or_else(|| refusal!(ColumnExists(shown, new.name)));
     }
     if found.is_new {
         return at_once(rule, found, &new, written);
@@ -47,10 +45,9 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
     let is_proven = rule.catalog.domain(&new.data_type).is_some_and(|domain| domain.is_checked);
-    if found.is_empty_here()
-        && (is_stored || is_proven || (found.batch_key().is_err() && (new.has_sequence() || is_volatile)))
-    {
-        return Ok(vec![while_empty(found, new)]);
+    let cannot_be_filled = found.batch_key().is_err() && (new.has_sequence() || is_volatile);
+    if found.is_empty_here() && (is_stored || is_proven || cannot_be_filled) {
+        return Ok(vec![found.while_empty(rewriting(found, new))]);
     }
     match &new.identity {
         _ if is_stored => Err(refusal!(StoredColumnRewrites(found.shown(&new.name)))),
@@ -61,8 +58,8 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
     }
 }
 
-/// What would rewrite the whole table writes nothing when there is no row.
-fn while_empty(found: &Found, new: &New) -> Draft {
+/// The column with its values in one step, which rewrites the table.
+fn rewriting(found: &Found, new: &New) -> Draft {
     let statements = match &new.identity {
         _ if new.is_serial => {
             let Numbering { create, next, own } = serial(found, new);
@@ -72,8 +69,6 @@ fn while_empty(found: &Found, new: &New) -> Draft {
         None => vec![add_complete(found, new, new.default.as_ref())],
     };
     expand(found, new, statements)
-        .with_precondition(found.without_rows())
-        .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.")
 }
 
 /// Nobody uses the table: the statement is run just so.
@@ -185,9 +180,7 @@ fn add_complete(found: &Found, new: &New, default: Option<&Expr>) -> String {
 
 /// What the statement would have cost as written; `None` when it runs unchanged.
 fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
-    let is_volatile =
-        new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default));
-    if is_volatile {
+    if new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default)) {
         return Some(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     }
     let fills = rule.statement.backfill_of(&new.name).is_some();

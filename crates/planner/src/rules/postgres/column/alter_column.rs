@@ -38,7 +38,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     rule.edit_column(found, column, |mine| mine.default = after);
     let change = |default: Option<String>| match default {
         Some(default) => found.name.set_default(column, &default),
-        None => found.name.alter_column(column, "DROP DEFAULT"),
+        None => found.name.drop_default(column),
     };
     let shown = found.shown(column);
     let verb = if value.is_some() { "default" } else { "no default" };
@@ -56,30 +56,27 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
 }
 
 fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
-    let known = found.column(column)?.clone();
+    let (known, shown) = (found.column(column)?, found.shown(column));
     if !known.nullable {
-        return Ok(nothing(found, hazard!(Already(found.shown(column), "NOT NULL"))));
+        return Ok(nothing(found, hazard!(Already(shown, "NOT NULL"))));
     }
     rule.edit_column(found, column, |mine| mine.nullable = false);
     if found.is_new {
         let [set, drop] = ["SET NOT NULL", "DROP NOT NULL"].map(|change| found.name.alter_column(column, change));
-        let step = found.ddl(format!("not null {}", found.shown(column)), Phase::Expand, set, drop);
+        let step = found.ddl(format!("not null {shown}"), Phase::Expand, set, drop);
         return Ok(on(found, vec![step.why("The table is new: nobody waits for it.")]));
     }
-    dependents::refuse_composite(rule, found, &known)?;
+    dependents::refuse_composite(rule, found, known)?;
     let directive = rule.statement.backfill_of(column);
     time_zone::check(rule.catalog, &found.table.columns, directive, &known.data_type)?;
-    let steps = match directive {
-        // A rollback drops the column with its values.
-        Some(expression) if rule.catalog.is_column_created_here(&found.name.key(), column) => {
-            fill::steps(rule, found, column, expression, Some(Action::Nothing))?
-        }
-        Some(expression) => fill::steps(rule, found, column, expression, backfill::directed_revert(rule)?)?,
-        None => vec![backfill::forbid_null(&found.shown(column)), not_null::step(found, column)],
-    };
-    let unfilled = match directive {
-        Some(expression) => backfill::gaps(&found.shown(column), expression),
-        None => Some(hazard!(NullStopsChange(found.shown(column), as_printed(column)))),
+    let (steps, unfilled) = if let Some(expression) = directive {
+        // A rollback drops a new column with its values.
+        let is_new = rule.catalog.is_column_created_here(&found.name.key(), column);
+        let revert = if is_new { Some(Action::Nothing) } else { backfill::directed_revert(rule)? };
+        (fill::steps(rule, found, column, expression, revert)?, backfill::gaps(&shown, expression))
+    } else {
+        let steps = vec![backfill::forbid_null(&shown), not_null::step(found, column)];
+        (steps, Some(hazard!(NullStopsChange(shown, as_printed(column)))))
     };
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }

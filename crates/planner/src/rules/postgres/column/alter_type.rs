@@ -149,14 +149,11 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let forward = [using.and(drop_default.clone()), Some(change.forward()), set_default];
     let back = change.alter(format!("TYPE {0} USING {1}::text::{0}", there.data_type, q(&there.name)));
     let child = foreign_key::pointing_at_column(rule.catalog, &found.name, &there.name).into_iter().next();
-    let step = change.step(rule, &forward, &[drop_default, Some(back), change.old_default()])
-        .holds_all(foreign_key::targets(&found.table), ACCESS_EXCLUSIVE)
-        .holds_all(child.map(|key| key.of), ACCESS_EXCLUSIVE)
-        .with_precondition(found.without_rows())
-        // A release that knows the old type only may begin to write at any moment.
-        .requires_understanding()
-        .why("It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.");
-    on(found, vec![step]).with_hazard(hazard!(RollbackRewrites(found)))
+    let related = foreign_key::targets(&found.table).into_iter().chain(child.map(|key| key.of));
+    let revert = [drop_default, Some(back), change.old_default()];
+    let step = change.step(rule, &forward, &revert).holds_all(related, ACCESS_EXCLUSIVE);
+    // A release that knows the old type only may begin to write at any moment.
+    on(found, vec![found.while_empty(step.requires_understanding())]).with_hazard(hazard!(RollbackRewrites(found)))
 }
 
 fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
@@ -240,8 +237,7 @@ fn is_cast(there: &Column, using: &Expr) -> bool {
 
 /// Both ways, where USING is a plain cast or a change of the time zone.
 fn evident(rule: &Rule<'_>, there: &Column, to: &str, using: &Expr) -> Option<(String, String)> {
-    let is_column =
-        |expression: &Expr| matches!(expression, Expr::Identifier(ident) if name::meant(ident) == there.name);
+    let is_column = |one: &Expr| matches!(one, Expr::Identifier(ident) if name::meant(ident) == there.name);
     let plain = q(&there.name);
     let both_casts = |by: &str| (format!("{plain}{by}::{to}"), format!("{plain}{by}::{}", there.data_type));
     match using {

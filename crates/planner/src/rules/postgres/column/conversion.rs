@@ -51,11 +51,15 @@ pub(crate) fn is_zoned(data_type: &str) -> bool {
     data_type.ends_with(" with time zone")
 }
 
+/// True between a time with a zone and one without.
+pub(crate) fn changes_zone(from: &str, to: &str) -> bool {
+    is_of_time(from) && is_of_time(to) && is_zoned(from) != is_zoned(to)
+}
+
 /// True when the time zone, or how a session prints times and bytes, decides about the new value.
 fn depends_on_session(from: &str, to: &str) -> bool {
-    let between_times = is_of_time(from) && is_of_time(to) && is_zoned(from) != is_zoned(to);
     let is_printed_by_setting = ["bytea", "money", "real", "double precision"].contains(&from) || is_of_time(from);
-    between_times || (is_text(to) && is_printed_by_setting)
+    changes_zone(from, to) || (is_text(to) && is_printed_by_setting)
 }
 
 /// True when every value of `from` is one of `to`, and can be told from all others there.
@@ -149,8 +153,8 @@ pub(crate) fn is_citext(data_type: &str) -> bool {
 
 /// `numeric(10,2)`: `numeric` and its numbers; `timestamp(3) with time zone`: `timestamp with time zone` and 3.
 pub(crate) fn parts(data_type: &str) -> (String, Vec<u32>) {
-    let Some((head, rest)) = data_type.split_once('(') else { return (data_type.to_owned(), Vec::new()) };
-    let Some((numbers, tail)) = rest.split_once(')') else { return (data_type.to_owned(), Vec::new()) };
+    let pieces = data_type.split_once('(').and_then(|(head, rest)| Some((head, rest.split_once(')')?)));
+    let (head, (numbers, tail)) = pieces.unwrap_or((data_type, ("", "")));
     let numbers = numbers.split(',').filter_map(|number| number.trim().parse().ok()).collect();
     (format!("{head}{tail}"), numbers)
 }

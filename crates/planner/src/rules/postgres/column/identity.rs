@@ -34,18 +34,12 @@ fn note(rule: &mut Rule<'_>, found: &Found, column: &Column, generation: Generat
 
 /// SET GENERATED.
 pub(crate) fn set(rule: &mut Rule<'_>, found: &Found, column: &str, to: Generation) -> Planned {
-    let known = found.column(column)?;
     let shown = found.shown(column);
-    match Attributes::of(known).identity {
-        None => Err(refusal!(NoIdentity(shown))),
-        Some(kind) if kind == to => {
-            Ok(nothing(found, hazard!(Already(shown, format!("generated {}", to.words())))))
-        }
-        Some(_) => {
-            rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
-            Ok(on(found, kind(found, column, to)))
-        }
+    if Attributes::of(found.column(column)?).identity.ok_or_else(|| refusal!(NoIdentity(shown)))? == to {
+        return Ok(nothing(found, hazard!(Already(shown, format!("generated {}", to.words())))));
     }
+    rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
+    Ok(on(found, kind(found, column, to)))
 }
 
 /// ADD GENERATED.

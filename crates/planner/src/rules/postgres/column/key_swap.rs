@@ -61,8 +61,7 @@ pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mu
 
     // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.
     let (is_coming, is_going) = (regclass(found, &coming), regclass(found, &going));
-    let dropped: Vec<String> =
-        key.pointing.iter().map(|key| key.of.alter_part("DROP CONSTRAINT", &key.name)).collect();
+    let dropped: Vec<String> = key.pointing.iter().map(|key| key.of.drop_constraint(&key.name)).collect();
     let renamed = key.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)).collect();
     let [note, restore] = attributes(found, key).map(|statement| vec![statement]);
     let exchange = vec![taken_over(found, key, &coming)];

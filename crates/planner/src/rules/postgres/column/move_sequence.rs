@@ -94,14 +94,12 @@ fn said_of_sequence(statement: &str) -> String {
 /// Sequences that belong to a column go when it is dropped, even those that number nothing; later statements may name them. `adding`
 /// adds the column `going`, and its revert is what drops it: these sequences go over to `staying` before, and come back with it.
 pub(crate) fn hand_over(rule: &Rule<'_>, table: &Name, (going, staying): (&str, &str), adding: &mut Draft) {
-    if !may_have_one(rule) {
-        return;
-    }
-    if let Action::Statements { statements, .. } = &mut adding.step.forward {
-        statements.push(owned_moved(table, staying, going));
-    }
-    if let Some(Action::Statements { statements, .. }) = &mut adding.step.revert {
-        statements.insert(0, owned_moved(table, going, staying));
+    if may_have_one(rule)
+        && let Action::Statements { statements: forward, .. } = &mut adding.step.forward
+        && let Some(Action::Statements { statements: revert, .. }) = &mut adding.step.revert
+    {
+        forward.push(owned_moved(table, staying, going));
+        revert.insert(0, owned_moved(table, going, staying));
     }
 }
 

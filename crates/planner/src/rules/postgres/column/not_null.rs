@@ -10,7 +10,7 @@ fn statements(table: &Name, column: &str) -> Action {
         table.add_constraint(&check, format!("CHECK ({} IS NOT NULL) NOT VALID", q(column))),
         table.alter_part("VALIDATE CONSTRAINT", &check),
         table.alter_column(column, "SET NOT NULL"),
-        table.alter_part("DROP CONSTRAINT", &check),
+        table.drop_constraint(&check),
     ])
 }
 

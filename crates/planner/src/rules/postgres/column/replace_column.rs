@@ -43,7 +43,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
 
 /// The new column has a name of its own, and keeps it.
 fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
-    let Replacement { there, wanted, ways, .. } = change;
+    let Replacement { there, wanted, ways: Ways { using, back, .. }, .. } = change;
     let (from, to, shown) = (&*there.name, &*wanted.name, found.shown(&wanted.name));
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     shadow::check(rule, found, there, &wanted.data_type)?;
@@ -54,18 +54,17 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let after = Column { default: shared(wanted), ..wanted.clone() };
     let new = Column { nullable: true, ..after.clone() };
     let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
-    let both_ways = shadow::trigger(found, [there, &new], [&ways.using, &ways.back], from, Flow::Both);
-    let (back, forth) = (with_column(&ways.back, from, hidden), with_column(&ways.using, from, hidden));
+    let both_ways = shadow::trigger(found, [there, &new], [using, back], from, Flow::Both);
+    let (back, forth) = (with_column(back, from, hidden), with_column(using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
     let [carried, kept] = shadow::both(rule, found, [from, to, hidden])?;
 
-    let come =
-        Shadow { original: from, there, new: &new, using: &ways.using, trigger: &both_ways, carried: &carried };
+    let come = Shadow { original: from, there, new: &new, using, trigger: &both_ways, carried: &carried };
     let mut built = shadow::build(rule, found, &shown, come)?;
     built.add.require([dependents::column_is_free(found, from), dependents::no_trigger_uses(found, from)]);
     built.add.require(dependents::partitions_are_plain(found, from));
     built.add.require(dependents::default_fits(found, there, &new.data_type));
-    let differs = sync::differs(&q(to), &format!("({})::{}", ways.using, new.data_type));
+    let differs = sync::differs(&q(to), &format!("({using})::{}", new.data_type));
     let mut steps = built.introduce(shadow::proof(found, &shown, [to, from], &differs), &shown);
     let moving_default = there.default.as_deref().filter(|_| new.default.is_none());
     let mut moved = moved_default(found, from, to, moving_default);
@@ -100,8 +99,7 @@ fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> 
         return step("key and numbers", Vec::new(), Vec::new()).why(why);
     };
     let set = |column: &str| found.name.set_default(column, default);
-    let drop = |column: &str| found.name.alter_column(column, "DROP DEFAULT");
-    step("default", vec![set(to), drop(from)], vec![drop(to), set(from)])
+    step("default", vec![set(to), found.name.drop_default(from)], vec![found.name.drop_default(to), set(from)])
         .why("The default is another for every row: it can stand on one of the two columns only.")
 }
 
@@ -118,8 +116,8 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let after = Column { default: shared(wanted), options: Vec::new(), ..wanted.clone() };
     let new = Column { name: coming.clone(), nullable: true, ..after.clone() };
     let old = Column { name: going.clone(), default: shared(there), ..there.clone() };
-    let (back_from_new, forth_from_old) =
-        (with_column(&ways.back, name, coming), with_column(&ways.using, name, going));
+    let back_from_new = with_column(&ways.back, name, coming);
+    let forth_from_old = with_column(&ways.using, name, going);
     let forward =
         |misfit| shadow::trigger(found, [there, &new], [&ways.using, &back_from_new], name, Flow::Forward(misfit));
     let back =
@@ -213,9 +211,8 @@ fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, trigg
     let mut revert = vec![table.rename_column(name, coming), table.rename_column(going, name)];
     if let Some([old, new]) = moved {
         let set = |default: &str| table.set_default(name, default);
-        let drop = |column: &str| table.alter_column(column, "DROP DEFAULT");
-        forward.extend(new.map(set).into_iter().chain([drop(going)]));
-        revert.extend([drop(coming)].into_iter().chain(old.map(set)));
+        forward.extend(new.map(set).into_iter().chain([table.drop_default(going)]));
+        revert.extend([table.drop_default(coming)].into_iter().chain(old.map(set)));
     }
     // Rights may have been granted while the change waited.
     forward.extend([after.replace(), shadow::copy_of_grants(table, going, name)]);

@@ -1,6 +1,7 @@
 //! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
 use crate::catalog::table::{Identity, REPLICA_IDENTITY};
+use crate::rules::postgres::column::conversion::kind;
 use crate::rules::postgres::column::{key_swap, not_null};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
@@ -69,11 +70,8 @@ pub(crate) fn carried(found: &Found, column: &str, other: &str, as_twins: bool) 
 }
 
 /// What the column `new` gets under names of our own, and what the old column keeps once it is called `old`.
-pub(crate) fn both(
-    rule: &Rule<'_>,
-    found: &Found,
-    [column, new, old]: [&str; 3],
-) -> Result<[Carried; 2], Refused> {
+pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[Carried; 2], Refused> {
+    let [column, new, old] = names;
     let key = key_swap::key(rule, found, column);
     let mut come = carried(found, column, new, true)?;
     let mut kept = carried(found, column, old, false)?;
@@ -115,14 +113,9 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
 
 /// The backfill writes every row, so the server applies these checks to rows that were exempt.
 pub(crate) fn unvalidated_checks(found: &Found) -> impl Iterator<Item = Hazard> {
-    let is_exempt =
-        |known: &Constraint| known.kind == ConstraintKind::Check && !Checking::of(&known.definition).is_valid;
-    found
-        .table
-        .constraints
-        .iter()
-        .filter(move |(_, known)| is_exempt(known))
-        .map(|(name, _)| hazard!(FillMeetsCheck(name)))
+    let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
+    let unvalidated = checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid);
+    unvalidated.map(|(name, _)| hazard!(FillMeetsCheck(name)))
 }
 
 /// Refuses what cannot have a shadow of the type `to`.
@@ -134,7 +127,16 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
     refuse_within_partitions(rule, found, &column.name)?;
     refuse_own_of_partitions(rule, &found.name.key(), &found.table, column)?;
     refuse_used(rule, found, &column.name)?;
-    dependents::check(rule, found, column, to)
+    dependents::refuse_domain(rule, found, column, to)?;
+    if !column.nullable {
+        dependents::refuse_composite(rule, found, column)?;
+    }
+    if kind(&column.data_type) != kind(to)
+        && let Some(name) = dependents::comparing(&found.table, &column.name)
+    {
+        return Err(refusal!(ComparedAsOldType(name, found.shown(&column.name), column.data_type, to)));
+    }
+    dependents::refuse_whole_rows(rule, found)
 }
 
 /// What a partition has on a column, and its parent has not, would be dropped with the old column.
@@ -160,9 +162,7 @@ fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: 
 /// Refuses a column that something else is made of.
 pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
-    let is_made_of_it =
-        |known: &&Column| known.generated.as_deref().is_some_and(|text| references::mentions(text, column));
-    if let Some(computed) = found.table.columns.iter().find(is_made_of_it) {
+    if let Some(computed) = computed_from(found, column) {
         let (table, name) = (found.sql(), q(&computed.name));
         return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
     }
@@ -190,17 +190,18 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
     Ok(())
 }
 
+fn computed_from<'a>(found: &'a Found, column: &str) -> Option<&'a Column> {
+    let mentions = |text: &str| references::mentions(text, column);
+    found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions))
+}
+
 /// A view, trigger, policy or computed column that uses the column.
 pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
-    let mentions = |text: &str| references::mentions(text, column);
-    let computed = found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions));
-    let trigger = dependents::trigger_using(&found.table, column);
-    let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && mentions(text);
-    let option = found.table.options.iter().find(uses);
-    computed
+    let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && references::mentions(text, column);
+    computed_from(found, column)
         .map(|known| found.shown(&known.name))
-        .or_else(|| trigger.map(|name| format!("trigger {name}")))
-        .or_else(|| option.map(|(name, _)| name.clone()))
+        .or_else(|| dependents::trigger_using(&found.table, column).map(|name| format!("trigger {name}")))
+        .or_else(|| found.table.options.iter().find(uses).map(|(name, _)| name.clone()))
         .or_else(|| view_on(rule, &found.name, Some(column)))
 }
 
@@ -218,13 +219,8 @@ pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Op
 }
 
 /// The steps that add the second column, fill it, and build everything on it. `shown` stands for it in messages.
-pub(crate) fn build(
-    rule: &Rule<'_>,
-    found: &Found,
-    shown: &str,
-    shadow: Shadow<'_>,
-) -> Result<ShadowColumn, Refused> {
-    let Shadow { original, there, new, using, trigger, carried } = shadow;
+pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>) -> Result<ShadowColumn, Refused> {
+    let Shadow { original, there, new, using, trigger, carried } = of;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
         return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
@@ -258,9 +254,8 @@ pub(crate) fn build(
             .why("What holds of the old form holds of the new one; proven online.")
     };
     attach.extend(constraints.iter().map(|(name, constraint)| constrained(found, name, constraint)));
-    attach.extend(
-        pointing.iter().map(|key| constrained(&Found::unknown(key.of.clone()), &key.name, &key.constraint)),
-    );
+    let incoming = |key: &IncomingKey| constrained(&Found::unknown(key.of.clone()), &key.name, &key.constraint);
+    attach.extend(pointing.iter().map(incoming));
     // The key is on the existing column.
     let in_force = |column: String| if column == original { there.name.clone() } else { column };
     let key = found.key_or_place(rule.target)?.into_iter().map(in_force).collect();

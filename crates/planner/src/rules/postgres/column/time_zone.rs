@@ -1,7 +1,7 @@
 //! Triggers evaluate the expression of a directive in the session of whoever writes the row. So its value must not depend on the
 //! session's time zone.
 
-use crate::rules::postgres::column::conversion::{is_of_time, is_text, is_zoned};
+use crate::rules::postgres::column::conversion::{changes_zone, is_of_time, is_text, is_zoned};
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility;
@@ -35,8 +35,7 @@ struct Row<'a> {
 impl Row<'_> {
     fn converted(&self, expression: &Expr, to: &str) -> Typed {
         match self.type_of(expression)? {
-            Some(from) if is_of_time(&from) && is_of_time(to) && is_zoned(&from) != is_zoned(to) => Err(NeedsZone),
-            Some(from) if is_zoned(&from) && is_text(to) => Err(NeedsZone),
+            Some(from) if changes_zone(&from, to) || (is_zoned(&from) && is_text(to)) => Err(NeedsZone),
             _ => Ok(Some(to.to_owned())),
         }
     }
@@ -100,10 +99,10 @@ impl Row<'_> {
 
     /// Of values that are compared, added, or stand in for each other.
     fn common<'e>(&self, values: impl IntoIterator<Item = &'e Expr>) -> Typed {
-        let known: Vec<Option<String>> =
-            values.into_iter().map(|value| self.type_of(value)).collect::<Result<_, _>>()?;
-        let times: Vec<String> =
-            known.into_iter().flatten().filter(|of| is_of_time(of) && of != "interval").collect();
+        let mut times = Vec::new();
+        for value in values {
+            times.extend(self.type_of(value)?.filter(|of| is_of_time(of) && of != "interval"));
+        }
         let is_mixed = times.windows(2).any(|pair| is_zoned(&pair[0]) != is_zoned(&pair[1]));
         if is_mixed { Err(NeedsZone) } else { Ok(times.into_iter().next()) }
     }

@@ -32,7 +32,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint
     }
     let mut drafts = match new.kind {
         _ if found.is_new => on(found, vec![at_once(found, &new)]),
-        ConstraintKind::Check => check(found, &new),
+        ConstraintKind::Check => {
+            let broken = format!("NOT ({})", new.condition.as_deref().unwrap_or("true"));
+            let holds = found.no_row(format!("every row of {found} fulfils {}", new.name), broken);
+            validated_later(found, &new, ACCESS_EXCLUSIVE, holds)
+        }
         ConstraintKind::ForeignKey => foreign_key(found, &new)?,
         ConstraintKind::Unique | ConstraintKind::PrimaryKey => key(rule, found, &new, outgoing)?,
         ConstraintKind::Exclusion if found.is_empty_here() => {
@@ -51,28 +55,20 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint
     Ok(drafts)
 }
 
-fn drop(found: &Found, new: &New) -> String {
-    found.name.alter_part("DROP CONSTRAINT", &new.name)
-}
-
 fn at_once(found: &Found, new: &New) -> Draft {
     let add = found.name.add_constraint(&new.name, &new.definition);
     let parent = new.refers_to.iter().map(|(target, _)| target).filter(|target| **target != found.name);
-    let step = found.ddl(format!("add {} of {found}", new.name), Phase::Expand, add, drop(found, new));
+    let drop = found.name.drop_constraint(&new.name);
+    let step = found.ddl(format!("add {} of {found}", new.name), Phase::Expand, add, drop);
     step.holds_all(parent, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.")
-}
-
-fn check(found: &Found, new: &New) -> Drafts {
-    let broken = format!("NOT ({})", new.condition.as_deref().unwrap_or("true"));
-    let holds = found.no_row(format!("every row of {found} fulfils {}", new.name), broken);
-    validated_later(found, new, ACCESS_EXCLUSIVE, holds)
 }
 
 /// Adds a check or foreign key as NOT VALID, and then validates it.
 fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Drafts {
     let parent = new.refers_to.as_ref().map(|(target, _)| target);
     let add = found.name.add_constraint(&new.name, format!("{} NOT VALID", new.definition));
-    let add = step(format!("check {} for new rows", new.name), Phase::Validate, add, drop(found, new))
+    let drop = found.name.drop_constraint(&new.name);
+    let add = step(format!("check {} for new rows", new.name), Phase::Validate, add, drop)
         .holds(found, lock)
         .holds_all(parent, lock)
         .with_precondition(holds)
@@ -102,7 +98,7 @@ fn foreign_key(found: &Found, new: &New) -> Planned {
 fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
     let forward = found.name.alter_part("VALIDATE CONSTRAINT", constraint);
     let not_valid = found.name.add_constraint(constraint, format!("{definition} NOT VALID"));
-    let revert = vec![found.name.alter_part("DROP CONSTRAINT", constraint), not_valid];
+    let revert = vec![found.name.drop_constraint(constraint), not_valid];
     let mut step = step(format!("validate {constraint}"), Phase::Validate, forward, revert)
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
@@ -144,7 +140,12 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
     let duplicates = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct);
     let (built, swap) = match outgoing {
         _ if found.table.is_partitioned() => (partition_index::key(found, &partitions, new), None),
-        [] => (by_index(found, new), None),
+        [] => {
+            // One step, so that its revert leaves what was there before: the constraint takes its index along.
+            let why = "The index is built concurrently; then the constraint takes it over, which looks at no row.";
+            let step = drop_constraint::added_online(found, &new.name, &new.in_catalog()).why(why);
+            (step.makes("constraint", &new.name, Some(&found.name.key())), None)
+        }
         _ => by_swap(found, new, outgoing),
     };
     steps.push(built.only_if(format!("no two rows are equal by {}", new.name), duplicates));
@@ -154,13 +155,6 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
         .of_index(found.building(&new.name, true).filter(|_| is_plain))
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
         .with_hazard(Hazard::DuplicatesFail))
-}
-
-/// One step, so that its revert leaves what was there before: the constraint takes its index along.
-fn by_index(found: &Found, new: &New) -> Draft {
-    drop_constraint::added_online(found, &new.name, &new.in_catalog())
-        .makes("constraint", &new.name, Some(&found.name.key()))
-        .why("The index is built concurrently; then the constraint takes it over, which looks at no row.")
 }
 
 /// The index is built while the old keys are in force.
@@ -196,7 +190,7 @@ fn using_index(
         columns.iter().filter(is_nullable).map(|column| not_null::step(found, column)).collect();
     let add = found.name.alter(format!("ADD {written}"));
     steps.push(if outgoing.is_empty() {
-        let revert = vec![found.name.alter_part("DROP CONSTRAINT", &name), build::concurrently(&known.definition)];
+        let revert = vec![found.name.drop_constraint(&name), build::concurrently(&known.definition)];
         Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert)
             .holds(found, ACCESS_EXCLUSIVE)
             .why("The constraint takes the index over, which looks at no row.")

@@ -36,7 +36,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: 
 
 /// The step that drops it.
 pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
-    let forward = vec![found.name.alter_part("DROP CONSTRAINT", name)];
+    let forward = vec![found.name.drop_constraint(name)];
     let phase = if is_key(known) { Phase::Contract } else { Phase::Expand };
     let mut step = found
         .ddl(format!("drop {name} of {found}"), phase, forward, None)
@@ -68,17 +68,12 @@ pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&
 
 /// The step that adds a constraint by [`back`].
 pub(crate) fn added_online(found: &Found, name: &str, constraint: &Constraint) -> Draft {
-    let mut revert = vec![found.name.alter_part("DROP CONSTRAINT", name)];
-    // Left by work that stopped half-way.
-    revert.extend(
-        is_key(constraint).then(|| format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql())),
-    );
-    let step = Draft::autocommit(
-        format!("add {name} of {found}"),
-        Phase::Validate,
-        back(found, name, constraint),
-        revert,
-    );
+    let (add, mut revert) = (back(found, name, constraint), vec![found.name.drop_constraint(name)]);
+    if is_key(constraint) {
+        // Left by work that stopped half-way.
+        revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
+    }
+    let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert);
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
     step.holds(found, ACCESS_EXCLUSIVE).holds_all(target_of(constraint), ACCESS_EXCLUSIVE)
 }

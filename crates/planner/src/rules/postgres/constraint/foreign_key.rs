@@ -1,6 +1,7 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
 use crate::catalog::postgres::outside_quotes;
+use crate::rules::postgres::constraint::list;
 use crate::rules::postgres::prelude::*;
 
 /// A foreign key, piece by piece.
@@ -85,15 +86,9 @@ pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&s
     keys
 }
 
-/// Refuses to drop `what`, which makes these columns unique, while a foreign key points at them.
-pub(crate) fn refuse_relying(
-    rule: &Rule<'_>,
-    found: &Found,
-    columns: &[String],
-    what: &str,
-) -> Result<(), Refused> {
-    let list = joined(columns, ", ", |column| as_printed(column));
-    let keys = pointing_at(rule.catalog, &found.name, |of_key| of_key == list);
+/// Refuses to drop `what`, which makes the columns `key` unique, while a foreign key points at them.
+pub(crate) fn refuse_relying(rule: &Rule<'_>, found: &Found, key: &[String], what: &str) -> Result<(), Refused> {
+    let keys = pointing_at(rule.catalog, &found.name, |columns| columns == list(key));
     keys.first().map_or(Ok(()), |key| Err(refusal!(DropReferenced(key.name, key.of, what))))
 }
 
@@ -104,12 +99,9 @@ pub(crate) fn pointing_at_column(catalog: &Catalog, target: &Name, column: &str)
 
 /// The definition of a constraint, pointing at `other` where it pointed at `column` of the target.
 pub(crate) fn with_target(constraint: &Constraint, target: &Name, column: &str, other: &str) -> String {
-    match ForeignKey::of(constraint).filter(|key| key.target == target.key()) {
-        Some(key) => {
-            ForeignKey { columns: &references::with_column(key.columns, column, other), ..key }.definition()
-        }
-        None => constraint.definition.clone(),
-    }
+    let key = ForeignKey::of(constraint).filter(|key| key.target == target.key());
+    let Some(key) = key else { return constraint.definition.clone() };
+    ForeignKey { columns: &references::with_column(key.columns, column, other), ..key }.definition()
 }
 
 /// The part of a definition that names columns of the constraint's own table.

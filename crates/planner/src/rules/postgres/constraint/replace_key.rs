@@ -106,7 +106,7 @@ pub(crate) struct Incoming<'a> {
 pub(crate) fn swap(found: &Found, outgoing: &[Key], new: Incoming<'_>) -> Draft {
     let spare = found.name.own("spare_key", new.name);
     let drop_index = |index: &str| format!("DROP INDEX IF EXISTS {}", found.name.beside(index).sql());
-    let (mut revert, mut back) = (Vec::new(), vec![found.name.alter_part("DROP CONSTRAINT", new.name)]);
+    let (mut revert, mut back) = (Vec::new(), vec![found.name.drop_constraint(new.name)]);
     // Left by a revert that stopped half-way.
     let mut forward = vec![drop_index(&spare)];
     let mut swap = Vec::new();
@@ -114,7 +114,7 @@ pub(crate) fn swap(found: &Found, outgoing: &[Key], new: Incoming<'_>) -> Draft 
         let index = found.name.own("old_key", name);
         let [build, add] = constraint::key_statements(found, name, &index, &old.definition);
         forward.push(drop_index(&index));
-        swap.push(found.name.alter_part("DROP CONSTRAINT", name));
+        swap.push(found.name.drop_constraint(name));
         revert.push(build);
         back.push(add);
     }

@@ -17,12 +17,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
     let found = rule.assumed(Name::of(&create.table_name)?);
     if found.is_new && !found.is_known {
         let index = found.name.beside(&build::name_of(create).ok_or(Refused::UnnamedIndex)?);
-        return Ok(unknown_columns::as_written(
-            rule,
-            &found,
-            Some(vec![format!("DROP INDEX {}", index.sql())]),
-            Vec::new(),
-        ));
+        let revert = vec![format!("DROP INDEX {}", index.sql())];
+        return Ok(unknown_columns::as_written(rule, &found, Some(revert), Vec::new()));
     }
     // A concurrent build suits any table; its name must be sure, for the way back.
     if rule.catalog.table(&found.name.key()) == Known::Unknown && create.name.is_some() {
@@ -113,9 +109,8 @@ pub(crate) fn drop(rule: &mut Rule<'_>, index: &Name, if_exists: bool, is_alone:
         return Ok(nothing(index, hazard!(Absent("index", index))));
     }
     let (forward, revert) = (format!("DROP INDEX CONCURRENTLY {}", index.sql()), rule.revert_of("index", index)?);
-    Ok(anywhere(vec![
-        Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, revert).why("Dropped online."),
-    ]))
+    let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, revert);
+    Ok(anywhere(vec![step.why("Dropped online.")]))
 }
 
 fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Planned {
@@ -143,7 +138,11 @@ fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -
         // Nobody says an index's name: no client has to know.
         step.step.requires = ClientRequirement::Nothing;
     }
-    partition_index::forget(rule, &partitions, known);
+    for partition in &partitions {
+        if let Some((own, _)) = partition_index::part_of(partition, known) {
+            rule.table_mut(partition).indexes.remove(own);
+        }
+    }
     Ok(on(found, vec![step])
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))
         .with_hazards(known.unique.then(|| hazard!(OnConflictFails(index))))

@@ -171,7 +171,7 @@ pub(crate) fn key(whole: &Found, partitions: &[Found], new: &constraint::New) ->
 }
 
 /// The index of a partition that belongs to an index of the whole: what follows the table's name is the same.
-fn part_of<'a>(partition: &'a Found, whole: &Index) -> Option<(&'a String, &'a Index)> {
+pub(crate) fn part_of<'a>(partition: &'a Found, whole: &Index) -> Option<(&'a String, &'a Index)> {
     partition.table.indexes.iter().find(|(_, index)| IndexDefinition::are_alike(index, whole))
 }
 
@@ -189,15 +189,6 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
     let step =
         whole.ddl(format!("drop index {index}"), Phase::Contract, format!("DROP INDEX {}", index.sql()), None);
     Ok(step.reverted_by(one_by_one(revert)).holds_all(partitions, ACCESS_EXCLUSIVE).why(why))
-}
-
-/// Forgets the indexes of the partitions.
-pub(crate) fn forget(rule: &mut Rule<'_>, partitions: &[Found], known: &Index) {
-    for partition in partitions {
-        if let Some((own, _)) = part_of(partition, known) {
-            rule.table_mut(&partition.name).indexes.remove(own);
-        }
-    }
 }
 
 /// Refuses an index of a partition that belongs to one of the whole.

@@ -44,7 +44,7 @@ fn undone(rule: &Rule<'_>, name: &Name, all: &[Operation]) -> Result<Option<Vec<
             }
             Operation::AddConstraint { constraint: written, .. } => {
                 let made = constraint::read(rule.catalog, name, &Table::default(), written, None)?;
-                reverts.push(name.alter_part("DROP CONSTRAINT", &made.name));
+                reverts.push(name.drop_constraint(&made.name));
                 let columns = made.columns.iter().filter(|_| made.kind == ConstraintKind::PrimaryKey);
                 reverts.extend(columns.map(|column| name.alter_column(column, "DROP NOT NULL")));
             }
