@@ -186,8 +186,13 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
             "change {name} has ended after {settled} of {} steps, which are still in effect",
             change.planned().count()
         );
+        let is_for_good =
+            |index| change.settled_version(index).is_some() && change.steps[index].step.revert.is_none();
         let remedy = match change.left_to_undo().next() {
             Some(_) => after_failed_rollback(name),
+            None if change.planned().any(is_for_good) => {
+                format!("one of them cannot be reverted, so finish it: lockstep change retry {name}")
+            }
             None => format!(
                 "lockstep change rollback {name} --reason ... removes them; lockstep change retry {name} goes on"
             ),

@@ -6,8 +6,9 @@
 //! The last `CREATE TRIGGER` must end its piece: MySQL would keep the semicolon in the body, and a dump with it cannot be restored. So the
 //! rest is a second piece, and a [`Deputy`] has it too.
 
-use super::connect::meaning;
+use super::connect::{code, meaning};
 use super::definer::{self, Statement};
+use super::lookout::GONE_ALREADY;
 use super::sql::{Token, literal, tokens};
 use super::statement::is_session_setting;
 use super::transaction::{self, Run};
@@ -132,8 +133,11 @@ impl<'a> Section<'a> {
         second.push(&end);
         deputy.is_next(run).await?;
         for piece in [first, second] {
-            let sent = run.connection.query_drop(piece.join("\n;")).await;
-            sent.map_err(|error| meaning(&run.server.place, self.lock, &error))?;
+            match run.connection.query_drop(piece.join("\n;")).await {
+                // After a long pause the deputy has given up. All before its KILL is done.
+                Err(error) if code(&error) == Some(GONE_ALREADY) => {}
+                sent => sent.map_err(|error| meaning(&run.server.place, self.lock, &error))?,
+            }
         }
         Ok(())
     }

@@ -160,7 +160,7 @@ messages! {
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
     CopyFailsIgnore(key, table): "while {key} of {table} points at the copy, an UPDATE IGNORE or DELETE IGNORE that would \
          break it fails instead of skipping the row";
-    CopyFailsOldTransactions(name): "a transaction that began before the copy gets error 1412 when it updates or deletes \
+    CopyFailsOldTransactions(name): "a transaction that began before the copy can fail when it updates or deletes \
          rows of {name}, and must be retried";
     CopyHasOtherType(what): "clients that understand the change read {what} in both forms; until the copy has the \
          name, only the old form's values fit";

@@ -41,7 +41,7 @@ pub(crate) enum Algorithm {
 }
 
 impl Algorithm {
-    /// As it stands at the end of the statement.
+    /// As written at the end of the statement.
     pub(crate) fn sql(self, engine: Engine) -> &'static str {
         match (self, engine) {
             (Self::Instant, _) => "ALGORITHM=INSTANT",

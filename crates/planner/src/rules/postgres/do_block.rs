@@ -37,17 +37,23 @@ impl Guard {
 /// The plan for what is in the block.
 pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
     let Some(inner) = statements(body(words).ok_or(Unreadable)?) else { return procedural::plan(rule) };
-    let one = |(sql, guard): (String, Guard)| {
+    let together = |(group, guard): (Vec<String>, Guard)| {
         let before = rule.catalog.clone();
-        match rule.plan_text(&sql) {
+        let parts: Result<Vec<Drafts>, Refused> = group.iter().map(|sql| rule.plan_text(sql)).collect();
+        let skipped = match parts {
             Err(refusal) if before.is_complete && guard.passes_over(refusal.finding()) => {
-                *rule.catalog = before;
-                Ok(nothing_at_all(hazard!(Skipped(refusal.sentences()[0]))))
+                nothing_at_all(hazard!(Skipped(refusal.sentences()[0])))
             }
-            planned => planned,
-        }
+            // One that says IF [NOT] EXISTS itself shows that the condition is false.
+            Ok(parts) if parts.iter().any(|part| part.steps.is_empty()) => {
+                parts.into_iter().filter(|part| part.steps.is_empty()).collect()
+            }
+            parts => return Ok(parts?.into_iter().collect()),
+        };
+        *rule.catalog = before;
+        Ok(skipped)
     };
-    inner.into_iter().map(one).collect()
+    inner.into_iter().map(together).collect()
 }
 
 /// What stands between the dollar quotes, if it is PL/pgSQL.
@@ -57,8 +63,8 @@ fn body(words: Reader<'_>) -> Option<&str> {
     rest.next().filter(|_| rest.next().is_none())?.dollar_body()
 }
 
-/// The statements between BEGIN and END, and what the block passes over of each. `None` when it is more than a wrapping.
-fn statements(body: &str) -> Option<Vec<(String, Guard)>> {
+/// The statements between BEGIN and END, in groups that run or are passed over together. `None` when it is more than a wrapping.
+fn statements(body: &str) -> Option<Vec<(Vec<String>, Guard)>> {
     let tokens = lex(body);
     let end = tokens.iter().rposition(|token| !token.is_symbol(";")).filter(|at| tokens[*at].is_word("END"))?;
     let mut handlers = Reader::new(&tokens[..end]).after("BEGIN")?;
@@ -67,11 +73,14 @@ fn statements(body: &str) -> Option<Vec<(String, Guard)>> {
         Some(handlers) => passes_over_duplicates(handlers).then_some(Guard::Duplicates)?,
         None => handlers.is_empty().then_some(Guard::None)?,
     };
-    let (mut found, mut query) = (Vec::new(), None);
+    let (mut found, mut query, mut group) = (Vec::new(), None, Vec::<String>::new());
     for mut words in inside.rest.split(|token| token.is_symbol(";")).map(Reader::new).filter(|one| !one.is_empty())
     {
         if words.is_word("END IF") {
-            query.take()?;
+            // Only DDL shows whether the condition holds.
+            let ddl = group.iter().filter(|sql| name::is_listed("alter create drop", &name::first_word(sql)));
+            let names = asked(query.take()?, &joined(ddl, " ", String::clone))?;
+            found.push((std::mem::take(&mut group), Guard::Asked(names)));
             continue;
         }
         if query.is_none() && words.word("IF") {
@@ -84,8 +93,10 @@ fn statements(body: &str) -> Option<Vec<(String, Guard)>> {
             _ => words.text(),
         };
         let sql = syntax::statement(&sql).filter(is_plain)?.sql;
-        let guard = query.map_or(Some(unasked.clone()), |query| asked(query, &sql).map(Guard::Asked))?;
-        found.push((sql, guard));
+        match query {
+            Some(_) => group.push(sql),
+            None => found.push((vec![sql], unasked.clone())),
+        }
     }
     // Of several, all would be undone by what goes wrong in one.
     (query.is_none() && (handlers.is_empty() || found.len() <= 1)).then_some(found)
@@ -147,7 +158,7 @@ mod tests {
     fn check(sql: &str, expected: &str) {
         let mark = |guard| if matches!(guard, Guard::None) { "" } else { " ?" };
         let inner = body(Reader::new(&lex(sql)[1..])).and_then(statements);
-        let shown = inner.map(|inner| joined(inner, "; ", |(sql, guard)| sql + mark(guard)));
+        let shown = inner.map(|inner| joined(inner, "; ", |(group, guard)| group.join(", ") + mark(guard)));
         assert_eq!(shown.as_deref().unwrap_or("opaque"), expected, "{sql}");
     }
 
@@ -190,6 +201,7 @@ mod tests {
             "DO $$ BEGIN IF EXISTS (SELECT FROM information_schema.columns WHERE column_name = 'a' AND data_type = 'integer') \
              THEN ALTER TABLE t DROP a; END IF; END $$",
             "DO $$ BEGIN IF EXISTS (SELECT FROM pg_class WHERE relname = 'a' AND reltuples = 0) THEN DROP TABLE a; END IF; END $$",
+            "DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_class WHERE relname = 'a') THEN DELETE FROM a; END IF; END $$",
             "DO $$ BEGIN PERFORM f(); END $$",
             "DO $$ BEGIN EXECUTE 'DROP TABLE a; DROP TABLE b'; END $$",
             "DO $$ BEGIN EXECUTE 'DROP TABLE ' || a; END $$",

@@ -84,8 +84,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     }
     steps.extend(last);
     let mut hazards = vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name))];
-    hazards.push(hazard!(CopyIsIrreversible(name)));
-    hazards.extend(rule.is_mysql().then(|| hazard!(CopyFailsOldTransactions(name))));
+    hazards.extend([hazard!(CopyIsIrreversible(name)), hazard!(CopyFailsOldTransactions(name))]);
     hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers(name))));
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
     hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore(key.name, table))));
