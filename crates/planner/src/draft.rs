@@ -134,6 +134,11 @@ pub(crate) fn one_by_one(sql: impl Sql) -> Action {
     Action::Statements { statements: sql.statements(), transactional: false }
 }
 
+/// The statements of an action. Batches and assertions have none.
+pub(crate) fn statements_of(action: &Action) -> &[String] {
+    if let Action::Statements { statements, .. } = action { statements } else { &[] }
+}
+
 /// A step whose statements run in one transaction.
 pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
     Draft::new(name, phase, together(forward), revert.if_any().map(together))
@@ -322,6 +327,16 @@ impl Draft {
         tables.into_iter().fold(self, |draft, table| draft.holds(table, mode))
     }
 
+    /// Adds the targets of a step whose statements it takes over.
+    pub(crate) fn add_targets(&mut self, targets: &[String]) {
+        self.step.targets = Vec::from_iter(BTreeSet::from_iter([&self.step.targets[..], targets].concat()));
+    }
+
+    /// The object that it makes.
+    pub(crate) fn made(&self) -> Option<&Object> {
+        if let Some(Effect::Makes(object)) = &self.effect { Some(object) } else { None }
+    }
+
     /// Says how many rows it goes through, under no lock that clients wait for.
     pub(crate) fn goes_through(mut self, rows_estimate: Option<u64>) -> Self {
         self.impact.rows_estimate = rows_estimate;
@@ -402,11 +417,10 @@ impl Draft {
         let step = &mut self.step;
         let forward = step.revert.take().unwrap_or(Action::Nothing);
         step.revert = Some(std::mem::replace(&mut step.forward, forward));
+        let added = step.name.trim_start_matches("add ").replacen("not null", "NOT NULL from", 1);
         step.name = match step.forward {
             Action::Nothing => format!("only in a rollback: {}", step.name),
-            _ => {
-                format!("remove {}", step.name.trim_start_matches("add ").replacen("not null", "NOT NULL from", 1))
-            }
+            _ => format!("remove {added}"),
         };
         step.phase = Phase::Contract;
         step.preconditions.clear();

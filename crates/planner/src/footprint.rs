@@ -6,7 +6,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
 use crate::draft::{Draft, Drafts, Role};
-use crate::name::{self, bare, first_word};
+use crate::name::{self, bare, first_word, is_listed};
 use crate::script::{Directive, Statement};
 use crate::tokens::{Reader, tokens};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
@@ -109,8 +109,8 @@ impl Claims<'_> {
             self.writes.extend(named(self.engine, touched));
             return Some(());
         }
-        if statement.says(&Directive::Opaque) || drafts.steps.iter().any(|draft| draft.role == Some(Role::Opaque))
-        {
+        let is_opaque = |draft: &Draft| draft.role == Some(Role::Opaque);
+        if statement.says(&Directive::Opaque) || drafts.steps.iter().any(is_opaque) {
             return None;
         }
         let mut words = Words::default();
@@ -120,28 +120,26 @@ impl Claims<'_> {
         if verb == "alter" {
             self.add_altered(&words)?;
         }
-        let writes_rows =
-            ["insert", "update", "delete", "replace", "truncate", "with", "copy"].contains(&verb.as_str());
+        let writes_rows = is_listed("insert update delete replace truncate with copy", &verb);
         let mut makes_table = false;
         for text in drafts.steps.iter().flat_map(texts) {
             makes_table |= first_word(&text) == "create" && text.to_lowercase().contains("create table");
             words.add_names(self.engine, &text);
         }
-        let keys = drafts.steps.iter().flat_map(|draft| match &draft.step.forward {
-            Action::Backfill(backfill) => &backfill.key[..],
-            _ => &[],
-        });
-        words.words.extend(keys.map(|key| key.to_lowercase()));
+        for draft in &drafts.steps {
+            if let Action::Backfill(backfill) = &draft.step.forward {
+                words.words.extend(backfill.key.iter().map(|key| key.to_lowercase()));
+            }
+        }
         self.name_triggered_tables(&mut words);
         let tables = self.mentioned_tables(&mut words);
         // A trigger or function needs a table even if it names none of its columns.
         self.reads.extend(tables.keys().map(|name| Object::side_effect(name)));
         self.add_helpers(&words, tables.keys());
-        // A copy holds the columns that the table had when it was planned.
-        let copies = makes_table && verb == "alter";
         // That includes the triggers by which other changes keep their copies in sync.
-        let switches_all_triggers =
-            verb == "alter" && words.has("trigger") && (words.has("user") || words.has("all"));
+        let switches_all_triggers = words.has("trigger") && (words.has("user") || words.has("all"));
+        // A copy holds the columns that the table had when it was planned.
+        let needs_whole = verb == "alter" && (makes_table || switches_all_triggers);
         let subject = self.subject(&statement.sql, &tables);
         if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
             self.add_consequences(table, verb == "update" || verb == "insert");
@@ -149,7 +147,7 @@ impl Claims<'_> {
         let assigned = assigned(self.engine, &statement.sql);
         for (name, columns) in &tables {
             let is_subject = subject.as_ref() == Some(name);
-            if (copies || switches_all_triggers) && is_subject {
+            if needs_whole && is_subject {
                 self.writes.insert(Object::whole("table", name));
             }
             if words.has_star || makes_table && verb == "create" && words.has("like") {
@@ -173,10 +171,8 @@ impl Claims<'_> {
             self.reads.extend(self.definitions_that_sqlite_checks());
         }
         // Changes that leave no trace in the schema, such as a new owner, still conflict: the last one wins.
-        let leaves_no_trace = |name: &String| {
-            verb == "alter" && !self.writes.iter().any(|object| object.table.as_ref() == Some(name))
-        };
-        if let Some(name) = subject.filter(leaves_no_trace) {
+        let leaves_trace = |name: &String| self.writes.iter().any(|object| object.table.as_ref() == Some(name));
+        if let Some(name) = subject.filter(|name| verb == "alter" && !leaves_trace(name)) {
             self.writes.insert(Object::part("options", &name, ""));
         }
         Some(())
@@ -395,20 +391,15 @@ impl Claims<'_> {
 
     /// Tables that inherit share their columns, and partitions their indexes.
     fn widen_to_families(&mut self) {
-        let mut pairs: Vec<(&str, &str)> = Vec::new();
-        for (name, table) in self.before.schema.tables.iter().chain(&self.after.schema.tables) {
-            pairs.extend(table.parents().map(|parent| (parent, name.as_str())));
-        }
+        let tables = self.before.schema.tables.iter().chain(&self.after.schema.tables);
+        let pairs = tables.flat_map(|(name, table)| table.parents().map(|parent| (parent, name.as_str())));
+        let pairs: Vec<(&str, &str)> = pairs.collect();
         let mut family: BTreeSet<&str> = self.writes.iter().filter_map(|object| object.table.as_deref()).collect();
         family.retain(|name| pairs.iter().any(|(parent, child)| parent == name || child == name));
-        let mut found = 0;
-        while found < family.len() {
-            found = family.len();
-            for (parent, child) in &pairs {
-                if family.contains(parent) || family.contains(child) {
-                    family.extend([parent, child]);
-                }
-            }
+        while let Some((parent, child)) =
+            pairs.iter().find(|(one, other)| family.contains(one) != family.contains(other))
+        {
+            family.extend([parent, child]);
         }
         let family: Vec<Object> = family.into_iter().map(|name| Object::whole("table", name)).collect();
         self.writes.extend(family);
@@ -462,9 +453,7 @@ impl Words {
         for token in tokens(engine, sql) {
             match token.kind {
                 Kind::Name => drop(self.words.insert(token.value.to_lowercase())),
-                Kind::Text => {
-                    self.add_names(engine, token.dollar_body().unwrap_or(token.text.get(1..).unwrap_or_default()))
-                }
+                Kind::Text => self.add_names(engine, token.dollar_body().or(token.text.get(1..)).unwrap_or("")),
                 _ => {}
             }
         }

@@ -130,10 +130,8 @@ impl Catalog {
             let has = |word| has_word(&key.definition, word);
             key.kind == ConstraintKind::ForeignKey && has(bare(name)) && (has("cascade") || has("set"))
         };
-        self.schema
-            .tables
-            .get(name)
-            .is_some_and(|table| table.parents().any(|parent| !self.is_created_here(parent)))
+        let mut parents = self.schema.tables.get(name).into_iter().flat_map(Table::parents);
+        parents.any(|parent| !self.is_created_here(parent))
             || in_use.any(|(_, other)| other.constraints.values().any(passes_on))
     }
 

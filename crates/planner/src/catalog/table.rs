@@ -75,9 +75,8 @@ impl<'a> Options<'a> {
             replica_identity: match option(REPLICA_IDENTITY) {
                 Some("full") => Identity::Full,
                 Some("nothing") => Identity::Nothing,
-                other => {
-                    other.and_then(|text| text.strip_prefix("index ")).map_or(Identity::Default, Identity::Index)
-                }
+                Some(other) => other.strip_prefix("index ").map_or(Identity::Default, Identity::Index),
+                None => Identity::Default,
             },
             engine: option(ENGINE),
             collation: option(COLLATION),

@@ -79,14 +79,9 @@ impl Firing {
             |words: &[&str], keyword: &str| words.iter().position(|word| word.eq_ignore_ascii_case(keyword));
         let head = words.get(find(&words, "trigger").map_or(0, |at| at + 2)..).unwrap_or_default();
         let events = Event::ALL.into_iter().filter(|event| find(head, event.keyword()).is_some()).collect();
-        let list = find(head, "update")
-            .filter(|at| find(&head[*at..], "of") == Some(1))
-            .map(|at| head[at + 2..].join(" "));
+        let of = find(head, "update").filter(|at| find(&head[*at..], "of") == Some(1));
         let bare = |column: &str| column.trim().trim_matches(['"', '`']).to_owned();
-        Self {
-            state: State::split(definition).1,
-            events,
-            columns: list.map(|list| list.split(',').map(bare).collect()),
-        }
+        let columns = of.map(|at| head[at + 2..].join(" ").split(',').map(bare).collect());
+        Self { state: State::split(definition).1, events, columns }
     }
 }

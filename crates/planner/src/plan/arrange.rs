@@ -1,6 +1,6 @@
 //! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
 
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing};
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
 use crate::script::Statement;
 use crate::wording::{Refused, refusal};
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
@@ -50,10 +50,7 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
 
 /// The function that a statement creates or replaces.
 fn function_of(drafts: &Drafts) -> Option<&String> {
-    drafts.steps.iter().find_map(|draft| match &draft.effect {
-        Some(Effect::Makes(object)) if object.kind == "function" => Some(&object.name),
-        _ => None,
-    })
+    drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function").map(|made| &made.name)
 }
 
 /// True when a step can run before the switch of the first segment: nothing after that makes what the step may need.
@@ -156,10 +153,8 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     let Draft { step, impact, why, lines, .. } = after;
     let keeps_name = is_switch(before) || step.name == before.step.name;
     let into = &mut before.step;
-    if let (Action::Statements { statements, .. }, Action::Statements { statements: more, .. }) =
-        (&mut into.forward, step.forward)
-    {
-        statements.extend(more);
+    if let Action::Statements { statements, .. } = &mut into.forward {
+        statements.extend_from_slice(statements_of(&step.forward));
     }
     if !into.approval_reason.contains(&step.approval_reason) {
         join_in_line(&mut into.approval_reason, "; ", &step.approval_reason);
@@ -178,9 +173,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
         join_in_line(&mut into.name, ", ", &step.name);
     }
     add_missing(&mut into.preconditions, step.preconditions);
-    into.targets.extend(step.targets);
-    into.targets.sort();
-    into.targets.dedup();
+    before.add_targets(&step.targets);
     before.lines.extend(lines);
     add_missing(&mut before.impact.locks, impact.locks);
     before.impact.rewrites |= impact.rewrites;

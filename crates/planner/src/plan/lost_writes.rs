@@ -44,13 +44,7 @@ impl Copies {
     }
 
     /// Adds a hazard if the statement drops what an earlier one has copied. `now` has the names of the tables that it touches.
-    pub(super) fn warn_of_lost_writes(
-        &self,
-        statement: &Statement,
-        before: &Names,
-        now: &Names,
-        drafts: &mut Drafts,
-    ) {
+    pub(super) fn warn(&self, statement: &Statement, before: &Names, now: &Names, drafts: &mut Drafts) {
         if !plain_words(self.engine, &statement.sql).iter().any(|word| word == "drop") {
             return;
         }

@@ -201,7 +201,7 @@ fn draft<'a>(
         let mut drafts = drafts.map_err(|refused| (statement.line, refused))?;
         after_each(catalog);
         let now = self::names(catalog, &drafts.touches);
-        copies.warn_of_lost_writes(statement, &names, &now, &mut drafts);
+        copies.warn(statement, &names, &now, &mut drafts);
         copies.note(statement, &names, catalog, &drafts);
         drafts.makes_names = !now.is_subset(&names);
         names.retain(|(table, _)| !drafts.touches.contains(table));
@@ -256,13 +256,8 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
         if creating_lines.contains(&line) && first_step.is_some_and(|first| first > first_switch) {
             drafts.warn(Hazard::AnnouncedTooEarly);
         }
-        Explained {
-            line,
-            sql: statement.sql.clone(),
-            as_written: drafts.as_written,
-            prevented: drafts.prevented,
-            hazards: drafts.hazards,
-        }
+        let Drafts { as_written, prevented, hazards, .. } = drafts;
+        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards }
     };
     drafted.into_iter().map(explain_one).collect()
 }

@@ -1,6 +1,6 @@
 //! When a change creates a table and drops it again, the statements that built the table revert the drop.
 
-use crate::draft::{Draft, Drafts, EVERYTHING};
+use crate::draft::{Draft, Drafts, EVERYTHING, statements_of};
 use crate::script::Statement;
 use lockstep_core::step::Action;
 
@@ -9,16 +9,10 @@ pub(super) fn bring_back(before: &[(&Statement, Drafts)], drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(|draft| draft.step.revert.is_none()) {
         let Some(history) = draft.drops.as_ref().and_then(|table| history(before, table)) else { continue };
         let Action::Statements { transactional, .. } = draft.step.forward else { continue };
-        let mut statements = Vec::new();
-        for Draft { step, .. } in history {
-            if let Action::Statements { statements: more, .. } = &step.forward {
-                statements.extend_from_slice(more);
-            }
-            draft.step.targets.extend_from_slice(&step.targets);
-        }
+        history.iter().for_each(|earlier| draft.add_targets(&earlier.step.targets));
+        let statements =
+            history.iter().flat_map(|earlier| statements_of(&earlier.step.forward)).cloned().collect();
         draft.step.revert = Some(Action::Statements { statements, transactional });
-        draft.step.targets.sort();
-        draft.step.targets.dedup();
     }
 }
 

@@ -11,14 +11,11 @@ pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
     for at in 0..drafted.len() {
         let (before, [(statement, build), ..]) = drafted.split_at_mut(at) else { continue };
         let Some(new) = unique(build, false).map(|work| work.name.clone()) else { continue };
-        let names: Option<Vec<&String>> = build
-            .steps
-            .iter()
-            .map(|draft| Some(&draft.index.as_ref().filter(|work| !work.is_drop)?.name))
-            .collect();
+        let built = build.steps.iter().map(|draft| draft.index.as_ref().filter(|work| !work.is_drop));
+        let built: Option<Vec<&IndexWork>> = built.collect();
         let can_overtake = |draft: &Draft| {
-            let both = draft.index.as_ref().zip(names.as_ref());
-            both.is_some_and(|(work, names)| !names.iter().any(|name| name.eq_ignore_ascii_case(&work.name)))
+            let both = draft.index.as_ref().zip(built.as_ref());
+            both.is_some_and(|(work, built)| !built.iter().any(|new| new.name.eq_ignore_ascii_case(&work.name)))
         };
         let free = before.iter().rposition(|(_, drafts)| !drafts.steps.iter().all(can_overtake));
         let (behind, ahead) = before.split_at_mut(free.map_or(0, |last| last + 1));
@@ -30,9 +27,8 @@ pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
             build.warn(hazard!(UniqueGap(old, new)));
         }
         if let Some((_, drop)) = ahead.iter_mut().find(|(_, drafts)| replaced(drafts).is_some()) {
-            let builds =
-                drop.steps.iter().take_while(|draft| draft.index.as_ref().is_some_and(|work| !work.is_drop));
-            let end = builds.count();
+            let builds = |draft: &&Draft| draft.index.as_ref().is_some_and(|work| !work.is_drop);
+            let end = drop.steps.iter().take_while(builds).count();
             let moved =
                 take(&mut build.steps).into_iter().map(|draft| Draft { lines: [statement.line].into(), ..draft });
             drop.steps.splice(end..end, moved);
@@ -41,9 +37,6 @@ pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
 }
 
 fn unique(drafts: &Drafts, is_drop: bool) -> Option<&IndexWork> {
-    drafts
-        .steps
-        .iter()
-        .filter_map(|draft| draft.index.as_ref())
-        .find(|work| work.is_unique && work.is_drop == is_drop)
+    let mut works = drafts.steps.iter().filter_map(|draft| draft.index.as_ref());
+    works.find(|work| work.is_unique && work.is_drop == is_drop)
 }

@@ -28,10 +28,8 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
         } else if let Some(object) = dropped(&steps[at].1)
             && let Some(gap) = steps[at..].iter().position(|(_, draft)| succeeds(draft, &steps[at].1))
         {
-            let is_long = steps[at..at + gap]
-                .iter()
-                .skip(1)
-                .any(|(_, draft)| draft.step.phase == Phase::Contract && draft.effect.is_none());
+            let waits = |draft: &Draft| draft.step.phase == Phase::Contract && draft.effect.is_none();
+            let is_long = steps[at..at + gap].iter().skip(1).any(|(_, draft)| waits(draft));
             if is_long && ["policy", "trigger"].contains(&object.kind) {
                 return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays(object))));
             }
@@ -58,23 +56,16 @@ fn dropped(draft: &Draft) -> Option<&Object> {
     }
 }
 
-fn created(draft: &Draft) -> Option<&Object> {
-    match &draft.effect {
-        Some(Effect::Makes(object)) => Some(object),
-        _ => None,
-    }
-}
-
 /// True when a step creates the object. A function may come back with other parameters, and still serve the same calls.
 fn recreates(draft: &Draft, old: &Object) -> bool {
     let called =
         |object: &Object| (object.kind == "function").then(|| object.name.split('(').next().map(str::to_owned));
-    created(draft).is_some_and(|new| new == old || (called(old).is_some() && called(new) == called(old)))
+    draft.made().is_some_and(|new| new == old || (called(old).is_some() && called(new) == called(old)))
 }
 
 /// True when a step creates what `drop` drops, or another foreign key between the same tables.
 fn succeeds(draft: &Draft, drop: &Draft) -> bool {
-    created(draft).zip(dropped(drop)).is_some_and(|(new, old)| {
+    draft.made().zip(dropped(drop)).is_some_and(|(new, old)| {
         new == old || (drop.parent.is_some() && draft.parent == drop.parent && new.table == old.table)
     })
 }
@@ -82,19 +73,17 @@ fn succeeds(draft: &Draft, drop: &Draft) -> bool {
 /// The last step of the exchange that begins here, if any. An exchange recreates all that it drops, and does nothing else.
 fn end(steps: &[(usize, Draft)]) -> Option<usize> {
     let mut owed = vec![dropped(&steps.first()?.1)?];
-    let mut is_transactional = None;
+    // All of its statements are transactional, or none.
+    let mut mode = None;
     for (position, (_, draft)) in steps.iter().enumerate() {
         if let Some(object) = dropped(draft) {
             steps[position..].iter().find(|(_, draft)| recreates(draft, object))?;
             owed.push(object);
         }
         owed.retain(|object| !recreates(draft, object));
-        let fits = match &draft.step.forward {
-            Action::Nothing => true,
-            Action::Statements { transactional, .. } => {
-                *is_transactional.get_or_insert(transactional) == transactional
-            }
-            _ => false,
+        let fits = match draft.step.forward {
+            Action::Statements { transactional, .. } => *mode.get_or_insert(transactional) == transactional,
+            _ => draft.step.forward == Action::Nothing,
         };
         if !fits || draft.effect.is_none() {
             return None;
@@ -110,7 +99,7 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
 
 fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
     group.retain(|draft| draft.step.forward != Action::Nothing);
-    let mut names: Vec<String> = group.iter().filter_map(created).map(Object::to_string).collect();
+    let mut names: Vec<String> = group.iter().filter_map(Draft::made).map(Object::to_string).collect();
     names.dedup();
     // Requests of running releases may name a column, or expect a type, that it had before.
     let asks = |draft: &Draft| dropped(draft).is_some_and(|object| ["view", "function"].contains(&object.kind));
@@ -160,7 +149,7 @@ fn exchange_by_statement(engine: Engine, group: &mut [Draft]) {
     let none = || one_by_one(Vec::new());
     for from in 0..group.len() {
         let Some(object) = dropped(&group[from]).cloned() else { continue };
-        let Some(to) = group.iter().position(|draft| created(draft) == Some(&object)) else { continue };
+        let Some(to) = group.iter().position(|draft| draft.made() == Some(&object)) else { continue };
         let (drop, add) = (group[from].step.clone(), group[to].step.clone());
         if object.kind == "constraint" {
             let beside = |dropping: &Action, adding: &Action| keep_beside(&object, dropping, adding);
@@ -188,12 +177,11 @@ fn replacing(action: Action) -> Action {
 }
 
 /// A twin of the new foreign key stays in force while the old key is dropped and the new one is added.
-fn keep_beside(object: &Object, drop: &Action, add: &Action) -> Option<Action> {
+fn keep_beside(Object { name, .. }: &Object, drop: &Action, add: &Action) -> Option<Action> {
     let (Action::Statements { statements: drop, .. }, Action::Statements { statements: add, .. }) = (drop, add)
     else {
         return None;
     };
-    let name = &object.name;
     let (own, beside) = (name::backquote(name), name::backquote(&format!("lockstep_{name}")));
     let renamed = |statements: &[String]| -> Vec<String> {
         statements.iter().map(|statement| statement.replacen(&own, &beside, 1)).collect()

@@ -96,9 +96,9 @@ impl Written<'_> {
         }
         let triggers = self.fired(|head| head.iter().any(|word| word == "before"));
         // A computed column may use those before it.
-        let (computed, plain): (Vec<&Column>, _) =
-            self.known.columns.iter().partition(|column| column.generated.is_some());
-        for column in plain.into_iter().chain(computed) {
+        let mut columns = Vec::from_iter(&self.known.columns);
+        columns.sort_by_key(|column| column.generated.is_some());
+        for column in columns {
             let name = column.name.to_lowercase();
             let sources = self.words(column.generated.as_deref().unwrap_or_default());
             if Attributes::of(column).on_update.is_some()
@@ -136,8 +136,7 @@ impl Written<'_> {
         }
         if values.iter().any(|word| word == "default") {
             let assigned = |column: &&Column| self.assigned.iter().any(|name| same(name, &column.name));
-            let defaults =
-                self.known.columns.iter().filter(assigned).filter_map(|column| column.default.as_deref());
+            let defaults = self.known.columns.iter().filter(assigned).flat_map(|column| &column.default);
             values.extend(defaults.flat_map(|default| self.words(default)));
         }
         values.extend(self.behind(&values));
@@ -198,25 +197,18 @@ impl Written<'_> {
             let body = head.split_off(begin.unwrap_or(0));
             if is_meant(&head) { body } else { Vec::new() }
         };
-        let fired = self
-            .known
-            .triggers
-            .values()
-            .filter(|definition| triggers::fires(definition, event, &self.statement.sql));
-        let mut words: Vec<String> = fired.flat_map(body).collect();
+        let fires = |definition: &&String| triggers::fires(definition, event, &self.statement.sql);
+        let mut words: Vec<String> = self.known.triggers.values().filter(fires).flat_map(body).collect();
         words.extend(self.behind(&words));
         words
     }
 
     /// True when rows of this table go or change with those that are deleted, or must go before them.
     fn follows(&self, known: &Table, is_own: bool) -> bool {
-        let foreign =
-            known.constraints.values().filter(|constraint| constraint.kind == ConstraintKind::ForeignKey);
+        let foreign = known.constraints.values().filter(|key| key.kind == ConstraintKind::ForeignKey);
         foreign.map(|constraint| self.words(&constraint.definition)).any(|words| {
-            let changes = words
-                .windows(3)
-                .any(|part| part[..2] == ["on", "delete"] && ["cascade", "set"].contains(&part[2].as_str()));
-            words.contains(&bare(self.table)) && (is_own || changes)
+            let changes = |near: &[String]| near[..2] == ["on", "delete"] && is_listed("cascade set", &near[2]);
+            words.contains(&bare(self.table)) && (is_own || words.windows(3).any(changes))
         })
     }
 }
@@ -243,13 +235,11 @@ fn values_and_subqueries(words: &[String]) -> (Vec<String>, Vec<String>) {
     // For each open bracket: whether a query has begun in it, or around it.
     let mut open: Vec<bool> = Vec::new();
     for (at, word) in words.iter().enumerate() {
+        let is_in_query = open.last() == Some(&true);
         match (word.as_str(), open.last_mut()) {
-            ("(", around) => {
-                let is_in_query = around.is_some_and(|around| *around);
-                open.push(is_in_query);
-            }
+            ("(", _) => open.push(is_in_query),
             (")", _) => drop(open.pop()),
-            ("select" | "values", Some(is_in_query)) => *is_in_query = true,
+            ("select" | "values", Some(has_begun)) => *has_begun = true,
             ("where", None) => end = end.min(at),
             _ => {}
         }

@@ -40,13 +40,9 @@ fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
     if is_inert || statement.says(&Directive::Opaque) {
         return Vec::new();
     }
-    for directive in &statement.directives {
-        match directive {
-            Directive::Backfill { expression, .. } => all.extend(words(engine, expression)),
-            Directive::As { using, back, .. } => all.extend(words(engine, &format!("{using}, {back}"))),
-            _ => {}
-        }
-    }
+    all.extend(
+        statement.directives.iter().flat_map(|directive| words(engine, &directive.expressions().join(", "))),
+    );
     all
 }
 

@@ -72,10 +72,8 @@ fn without_right(target: Target) -> String {
 /// True when a trigger fires under `session_replication_role = replica`, which silences the others.
 fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
     let known = tables.iter().filter_map(|table| catalog.schema.tables.get(table));
-    known
-        .flat_map(|table| &table.triggers)
-        .filter(|(trigger, _)| !name::is_helper(trigger))
-        .any(|(_, definition)| matches!(Firing::of(definition).state, State::Replica | State::Always))
+    let mut own = known.flat_map(|table| &table.triggers).filter(|(trigger, _)| !name::is_helper(trigger));
+    own.any(|(_, definition)| matches!(State::split(definition).1, State::Replica | State::Always))
 }
 
 /// Names the triggers that a written INSERT, UPDATE or DELETE fires. The author may intend that, so it needs no approval.
@@ -107,8 +105,7 @@ fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> V
             name.ends_with(&format!(" of {table}"))
                 && words.windows(3).any(|near| near == ["on", event.keyword(), "to"])
         };
-        let rules = catalog.objects("rule").filter(is_fired);
-        let rules = rules.map(|(name, _)| format!("rule {name}"));
+        let rules = catalog.objects("rule").filter(is_fired).map(|(name, _)| format!("rule {name}"));
         fired.map(|(trigger, _)| format!("trigger {trigger} of {table}")).chain(rules).collect::<Vec<_>>()
     };
     tables.iter().flat_map(of_table).collect()

@@ -99,9 +99,8 @@ impl<'a> Cutter<'a> {
             }
         }
         let sql = self.text[start..self.at].trim_end_matches(BLANK);
-        if words.first().is_some_and(|first| first == "copy")
-            && words.windows(2).any(|pair| pair == ["from", "stdin"])
-        {
+        let is_copy = words.first().is_some_and(|first| first == "copy");
+        if is_copy && words.windows(2).any(|pair| pair == ["from", "stdin"]) {
             let problem = "COPY ... FROM stdin reads rows that stand in the file: write them as INSERT";
             return Err(Error { line, problem: problem.to_owned() });
         }
@@ -155,23 +154,18 @@ impl<'a> Cutter<'a> {
 
     /// The length of the white space and stray delimiters that begin here.
     fn blank_or_delimiters(&self) -> usize {
-        let mut rest = self.rest();
-        loop {
-            let trimmed = rest.trim_start_matches(BLANK);
-            match trimmed.strip_prefix(self.delimiter) {
-                Some(after) => rest = after,
-                None => return self.rest().len() - trimmed.len(),
-            }
+        let mut rest = self.rest().trim_start_matches(BLANK);
+        while let Some(after) = rest.strip_prefix(self.delimiter) {
+            rest = after.trim_start_matches(BLANK);
         }
+        self.rest().len() - rest.len()
     }
 
     /// Takes a line `DELIMITER ...`, if one begins here.
     fn takes_delimiter(&mut self) -> Result<bool, Error> {
         let line = self.rest().lines().next().unwrap_or_default();
-        let Some((word, delimiter)) = line.split_once(BLANK) else { return Ok(false) };
-        if !word.eq_ignore_ascii_case("delimiter") {
-            return Ok(false);
-        }
+        let said = line.split_once(BLANK).filter(|(word, _)| word.eq_ignore_ascii_case("delimiter"));
+        let Some((_, delimiter)) = said else { return Ok(false) };
         let delimiter = delimiter.split(BLANK).find(|word| !word.is_empty());
         self.delimiter = delimiter.ok_or_else(|| self.error("`DELIMITER` names no delimiter".to_owned()))?;
         self.advance(line.len());

@@ -56,6 +56,15 @@ impl Directive {
         let error = || Error { line, problem: format!("`{text}` is no directive. Those that there are:{FORMS}") };
         Some(parse(text).ok_or_else(error))
     }
+
+    /// The expressions that it has evaluated for each row.
+    pub(crate) fn expressions(&self) -> Vec<&str> {
+        match self {
+            Self::Backfill { expression, .. } => vec![expression],
+            Self::As { using, back, .. } => vec![using, back],
+            _ => Vec::new(),
+        }
+    }
 }
 
 fn parse(text: &str) -> Option<Directive> {

@@ -7,12 +7,11 @@ const ONLY_MYSQL: std::ops::RangeInclusive<u32> = 50_700..=99_999;
 
 /// If the text begins with a comment that the engine runs: where the SQL in it begins.
 pub(super) fn inside(engine: Engine, text: &str) -> Option<usize> {
-    let head = match engine {
-        Engine::Mariadb => text.strip_prefix("/*M!").map(|_| 4),
-        Engine::Mysql => None,
-        Engine::Postgres | Engine::Sqlite => return None,
+    let start = match engine {
+        Engine::Mariadb if text.starts_with("/*M!") => 4,
+        Engine::Mariadb | Engine::Mysql if text.starts_with("/*!") => 3,
+        _ => return None,
     };
-    let start = head.or_else(|| text.strip_prefix("/*!").map(|_| 3))?;
     let digits = text[start..].find(|c: char| !c.is_ascii_digit()).unwrap_or(0);
     let version: u32 = text[start..start + digits].parse().unwrap_or(0);
     let is_run = engine == Engine::Mysql || start == 4 || !ONLY_MYSQL.contains(&version);

@@ -38,14 +38,11 @@ impl Statement {
     pub(super) fn of(engine: Engine, piece: &Piece<'_>) -> Result<Self, Error> {
         let directives = piece.comments.iter().filter_map(|(line, text)| Directive::read(*line, text));
         let directives: Vec<Directive> = directives.collect::<Result<_, _>>()?;
-        if let Some(column) = directives.iter().find_map(|directive| column_not_named(directive, &piece.sql)) {
-            let problem =
-                format!("the directive is about column {column}, which the statement below it does not name");
-            return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
-        }
-        if let Some(text) = directives.iter().flat_map(expressions).find(|text| !is_one_expression(engine, text)) {
-            let problem =
-                format!("`{text}` is not one expression: check its brackets, quotes, commas and comments");
+        let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
+        let expressions = directives.iter().flat_map(Directive::expressions);
+        if let Some(problem) =
+            problems.chain(expressions.filter_map(|text| not_one_expression(engine, text))).next()
+        {
             return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
         }
         Ok(Self { kind: parse(engine, &piece.sql), sql: piece.sql.to_string(), line: piece.line, directives })
@@ -112,27 +109,21 @@ impl Statement {
     }
 }
 
-/// The column of a backfill that the statement says nothing of: mistyped, or above the wrong statement.
-fn column_not_named<'a>(directive: &'a Directive, sql: &str) -> Option<&'a str> {
+/// The problem with a backfill of a column that the statement says nothing of: mistyped, or above the wrong statement.
+fn column_not_named(directive: &Directive, sql: &str) -> Option<String> {
     let Directive::Backfill { column, .. } = directive else { return None };
-    let bare = column.trim_matches(['"', '`']);
-    (!sql.to_lowercase().contains(&bare.to_lowercase())).then_some(column)
+    let is_named = sql.to_lowercase().contains(&column.trim_matches(['"', '`']).to_lowercase());
+    (!is_named)
+        .then(|| format!("the directive is about column {column}, which the statement below it does not name"))
 }
 
-fn expressions(directive: &Directive) -> Vec<&String> {
-    match directive {
-        Directive::Backfill { expression, .. } => vec![expression],
-        Directive::As { using, back, .. } => vec![using, back],
-        _ => Vec::new(),
-    }
-}
-
-/// False for a text that would reach into the statement that it is pasted into, such as `1, password = NULL`.
-fn is_one_expression(engine: Engine, text: &str) -> bool {
+/// The problem with a text that would reach into the statement that it is pasted into, such as `1, password = NULL`.
+fn not_one_expression(engine: Engine, text: &str) -> Option<String> {
     let tokens = tokens(engine, &format!("({text})"));
     let mut reader = Reader::new(&tokens);
-    reader.group().is_some_and(|inside| inside.items().len() == 1 && reader.is_empty())
-        && !tokens.iter().any(|token| token.is_symbol(";") || token.gap.contains("/*"))
+    let is_one = reader.group().is_some_and(|inside| inside.items().len() == 1 && reader.is_empty())
+        && !tokens.iter().any(|token| token.is_symbol(";") || token.gap.contains("/*"));
+    (!is_one).then(|| format!("`{text}` is not one expression: check its brackets, quotes, commas and comments"))
 }
 
 fn parse(engine: Engine, sql: &str) -> Kind {

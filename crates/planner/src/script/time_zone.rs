@@ -12,6 +12,8 @@ const OF_TIMES: &str = "age cast clock_timestamp current_date current_time curre
 /// Texts that are read as times.
 const MOMENTS: [&str; 5] = ["now", "today", "tomorrow", "yesterday", "allballs"];
 
+const MONTHS: [&str; 12] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+
 /// True when the statement may depend on the zone; what is not known may.
 pub(super) fn matters(engine: Engine, sql: &str) -> bool {
     let tokens = tokens(engine, sql);
@@ -36,19 +38,15 @@ pub(super) fn matters(engine: Engine, sql: &str) -> bool {
 /// True for a text that may be a time and does not say its zone.
 fn reads_as_local_time(text: &str) -> bool {
     let text = text.trim().to_lowercase();
-    let bytes = text.as_bytes();
-    let is_between_digits = |at: usize| {
-        let is_digit = |at: Option<usize>| at.and_then(|at| bytes.get(at)).is_some_and(u8::is_ascii_digit);
-        b"-/:.".contains(&bytes[at]) && is_digit(at.checked_sub(1)) && is_digit(Some(at + 1))
-    };
+    let joins_numbers = |near: &[u8]| matches!(near, [b'0'..=b'9', b'-' | b'/' | b':' | b'.', b'0'..=b'9']);
     let zone = text.rfind(['+', '-']).filter(|at| text[..*at].contains(':')).map(|at| &text[at + 1..]);
     let is_offset =
         |zone: &str| !zone.is_empty() && zone.bytes().all(|byte| byte.is_ascii_digit() || byte == b':');
     let says_zone = text.ends_with('z') || zone.is_some_and(is_offset);
-    let is_written_out = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
-        .iter()
-        .any(|month| text.contains(month) && text.bytes().any(|byte| byte.is_ascii_digit()));
-    MOMENTS.contains(&text.as_str()) || (!says_zone && (is_written_out || (0..bytes.len()).any(is_between_digits)))
+    let is_written_out =
+        text.contains(|c: char| c.is_ascii_digit()) && MONTHS.iter().any(|month| text.contains(month));
+    let is_time = is_written_out || text.as_bytes().windows(3).any(joins_numbers);
+    MOMENTS.contains(&text.as_str()) || (is_time && !says_zone)
 }
 
 #[cfg(test)]

@@ -42,12 +42,10 @@ impl Copy<'_> {
     fn alike(&self, (from, to): (&Column, &Column), row: &str) -> String {
         let value = format!("{row}.{}", q(&from.name));
         let (one, other) = (collation(&self.from.table, from), collation(self.becomes, to));
-        match other.filter(|_| types::is_text(&from.data_type) && types::is_text(&to.data_type)) {
-            Some(other) if one != Some(other) => {
-                format!("CONVERT({value} USING {}) COLLATE {other}", column::charset_of(other))
-            }
-            _ => value,
-        }
+        let other =
+            other.filter(|_| one != other && types::is_text(&from.data_type) && types::is_text(&to.data_type));
+        let Some(other) = other else { return value };
+        format!("CONVERT({value} USING {}) COLLATE {other}", column::charset_of(other))
     }
 
     fn can_shift(&self, (from, to): (&Column, &Column)) -> bool {
