@@ -73,8 +73,8 @@ pub(crate) enum Role {
     RowWrite,
     /// Nothing is known of what it does.
     Opaque,
-    /// It grants rights.
-    Grant,
+    /// It grants rights, or sets a comment.
+    Attribute,
     /// It checks existing rows against a constraint that an earlier step added.
     Validation,
     /// It only changes how applications see its own column or table, so the housekeeping of other statements can follow it.

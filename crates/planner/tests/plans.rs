@@ -82,6 +82,7 @@ fn a_call_that_may_write_needs_approval() {
         CREATE FUNCTION quoted() RETURNS int LANGUAGE sql AS 'DELETE FROM users; SELECT 1';
         CREATE FUNCTION wrapped() RETURNS int LANGUAGE sql STABLE AS $$ SELECT public.wipe() $$;
         CREATE FUNCTION hidden() RETURNS int LANGUAGE plpgsql STABLE AS 'BEGIN RETURN wipe(); END';
+        CREATE FUNCTION spelled() RETURNS int LANGUAGE sql STABLE AS E'SELECT w\\x69pe()';
         CREATE FUNCTION plain() RETURNS text LANGUAGE sql AS $$ SELECT replace('delete', 'd', '') $$;
         CREATE FUNCTION fixed() RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT 1';
         CREATE VIEW wiping AS SELECT wipe() AS id;";
@@ -101,6 +102,7 @@ fn a_call_that_may_write_needs_approval() {
         ("INSERT INTO n VALUES (quoted())", true),
         ("INSERT INTO n VALUES (wrapped())", true),
         ("INSERT INTO n VALUES (hidden())", true),
+        ("INSERT INTO n VALUES (spelled())", true),
         ("INSERT INTO n VALUES (length(query_to_xml('SELECT 1', true, true, '')::text))", true),
         ("INSERT INTO n SELECT id FROM wiping", true),
         ("ALTER TABLE users ADD COLUMN a int DEFAULT wipe()", true),

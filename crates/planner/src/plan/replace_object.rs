@@ -90,7 +90,7 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
         }
         if owed.is_empty() {
             // Without the rights that the file grants next, requests would fail.
-            let grants = steps[position + 1..].iter().take_while(|(_, draft)| draft.role == Some(Role::Grant));
+            let grants = steps[position + 1..].iter().take_while(|(_, draft)| draft.role == Some(Role::Attribute));
             return Some(position + grants.count());
         }
     }
@@ -203,7 +203,8 @@ mod tests {
 
     #[test]
     fn a_view_is_never_without_its_rights() {
-        let change = "DROP VIEW v; CREATE VIEW v AS SELECT 2 AS a; GRANT SELECT ON v TO shop";
+        let change =
+            "DROP VIEW v; CREATE VIEW v AS SELECT 2 AS a; COMMENT ON VIEW v IS 'x'; GRANT SELECT ON v TO shop";
         assert_eq!(crate::plan::postgres_steps("CREATE VIEW v AS SELECT 1 AS a", change).unwrap().len(), 1);
     }
 

@@ -87,7 +87,9 @@ fn may_write(engine: Engine, definition: &str) -> bool {
             "returns" => pair[1] == "trigger",
             before => is_listed("immutable stable", pair[1]) && !is_listed("= , . from set setof to", before),
         };
-        if options.windows(2).any(is_harmless) {
+        // Escapes can spell any call.
+        let is_escaped = |pair: &[&String]| pair[0] == "as" && (pair[1].starts_with("e'") || pair[1] == "u");
+        if options.windows(2).any(is_harmless) && !options.windows(2).any(is_escaped) {
             return false;
         } else if options.windows(2).any(is_unreadable) {
             return true;

@@ -101,7 +101,7 @@ messages! {
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
-         row type fail; Rails needs `self.primary_key` in the model";
+         row type fail, and so can a role with rights on only some columns; Rails needs `self.primary_key` in the model";
     OmittingFails(column): "from here on, a write that gives {column} no value fails";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";

@@ -256,6 +256,8 @@ messages! {
     TriggerWritesWholeRows(table, name):
         "a trigger of {table} calls {name}, which writes whole rows: one more column does not fit",
         "name the columns in the function, in a change before";
+    UnclearCondition: "the condition of this block seems false, but its statements would change the schema",
+        "write the statements without the condition, or accept the block {AS_OPAQUE}";
     UnknownAlterTrigger: "there is no rule for this form of ALTER TRIGGER", "drop the trigger, and make it again";
     UnknownColumnOption(option, column): "there is no rule for `{option}` of column `{column}`",
         "leave it out, or accept the statement {AS_OPAQUE}";

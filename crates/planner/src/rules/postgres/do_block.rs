@@ -8,6 +8,7 @@ use crate::plan::Finding;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::procedural;
 use crate::tokens::verbatim;
+use lockstep_core::footprint::Object;
 
 /// The failures that a block ignores.
 #[derive(Clone)]
@@ -15,8 +16,8 @@ enum Guard {
     None,
     /// `EXCEPTION WHEN duplicate_...`: what would be made exists.
     Duplicates,
-    /// `IF [NOT] EXISTS (...) THEN`: the objects that the query asks for, by name.
-    Asked(Vec<String>),
+    /// `IF [NOT] EXISTS (...) THEN`: the names that the query asks for, and true with NOT.
+    Asked(Vec<String>, bool),
 }
 
 impl Guard {
@@ -24,13 +25,24 @@ impl Guard {
     fn passes_over(&self, finding: Option<Finding>) -> bool {
         match (self, finding) {
             (Self::Duplicates, Some(Finding::Exists(_))) => true,
-            (Self::Asked(names), Some(Finding::Exists(found) | Finding::Missing(found))) => {
+            (Self::Asked(names, _), Some(Finding::Exists(found) | Finding::Missing(found))) => {
                 let found = Name::from_key(&found).map_or(found, |name| name.name);
                 let found = found.split('(').next().unwrap_or_default().to_lowercase();
-                names.contains(&found)
+                names.iter().any(|name| name.to_lowercase() == found)
             }
             _ => false,
         }
+    }
+
+    /// True when the condition seems false. Names of all kinds count alike, so this only ever keeps a block closed.
+    fn seems_false(&self, catalog: &Catalog) -> bool {
+        let Self::Asked(names, is_negated) = self else { return false };
+        let is_asked = |object: &Object| {
+            let own = [name::bare(&object.name), name::bare(object.owner())];
+            let is_schema = |name: &str| object.owner().split_once('.').is_some_and(|(schema, _)| schema == name);
+            names.iter().all(|name| own.contains(&name::bare(name)) || is_schema(name))
+        };
+        catalog.is_complete && catalog.schema.definitions().keys().any(is_asked) == *is_negated
     }
 }
 
@@ -48,6 +60,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
             Ok(parts) if parts.iter().any(|part| part.steps.is_empty()) => {
                 parts.into_iter().filter(|part| part.steps.is_empty()).collect()
             }
+            Ok(_) if guard.seems_false(&before) => return Err(Refused::UnclearCondition),
             parts => return Ok(parts?.into_iter().collect()),
         };
         *rule.catalog = before;
@@ -79,8 +92,8 @@ fn statements(body: &str) -> Option<Vec<(Vec<String>, Guard)>> {
         if words.is_word("END IF") {
             // Only DDL shows whether the condition holds.
             let ddl = group.iter().filter(|sql| name::is_listed("alter create drop", &name::first_word(sql)));
-            let names = asked(query.take()?, &joined(ddl, " ", String::clone))?;
-            found.push((std::mem::take(&mut group), Guard::Asked(names)));
+            let guard = asked(query.take()?, &joined(ddl, " ", String::clone))?;
+            found.push((std::mem::take(&mut group), guard));
             continue;
         }
         if query.is_none() && words.word("IF") {
@@ -115,10 +128,10 @@ const NAMES: &str = "attname attrelid column_name conname conrelid constraint_na
     indexname policyname polname proname pubname relname schema_name sequence_name stxname table_name tablename tgname tgrelid \
     trigger_name typname viewname constraint_schema nspname schemaname table_schema";
 
-/// The names in `[NOT] EXISTS (query)`, if it only asks the server's catalog for objects that the statement names.
-fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Vec<String>> {
+/// Reads `[NOT] EXISTS (query)`, if it only asks the server's catalog for objects that the statement names.
+fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Guard> {
     let mut condition = condition.group().filter(|_| condition.is_empty()).unwrap_or(condition);
-    condition.one_of(&["NOT EXISTS", "EXISTS"])?;
+    let is_negated = condition.one_of(&["NOT EXISTS", "EXISTS"])? != "EXISTS";
     let mut query = condition.group().filter(|_| condition.is_empty())?;
     query.skip_past("FROM").then_some(())?;
     let source = query.take_until(&["WHERE"]);
@@ -133,13 +146,13 @@ fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Vec<String>> {
             "current_schema" | "current_schema()" => "public".to_owned(),
             _ => syntax::string(
                 right.get(1).filter(|_| right.len() == 2 || (right.len() == 5 && right[2].is_symbol(":")))?,
-            )?
-            .to_lowercase(),
+            )?,
         };
-        let is_said = name::words_in(&name).iter().all(|word| name::is_listed(&said, word));
+        let is_said = name::words_in(&name).iter().all(|word| name::is_listed(&said, &word.to_lowercase()));
         (is_said && name::is_listed(NAMES, column)).then_some(name)
     };
-    query.rest.split(|token| token.is_word("AND")).map(name_in).collect()
+    let names = query.rest.split(|token| token.is_word("AND")).map(name_in).collect::<Option<_>>()?;
+    Some(Guard::Asked(names, is_negated))
 }
 
 /// True for what means in a block what it means in a file.
@@ -185,6 +198,21 @@ mod tests {
         check(
             "DO $$ BEGIN IF EXISTS (SELECT FROM pg_class WHERE relname = 'a') THEN EXECUTE 'DROP TABLE a'; END IF; END $$",
             "DROP TABLE a ?",
+        );
+    }
+
+    #[test]
+    fn nothing_is_planned_behind_a_false_condition() {
+        let planned = |exists: &str, column: &str| {
+            let query = format!(
+                "SELECT FROM information_schema.columns WHERE table_name = 't' AND column_name = '{column}'"
+            );
+            let block = format!("DO $$ BEGIN IF {exists} ({query}) THEN ALTER TABLE t DROP a; END IF; END $$");
+            crate::plan::postgres_steps("CREATE TABLE t (id int PRIMARY KEY, a int)", &block).is_ok()
+        };
+        assert_eq!(
+            [planned("EXISTS", "a"), planned("NOT EXISTS", "a"), planned("EXISTS", "A")],
+            [true, false, false]
         );
     }
 

@@ -21,7 +21,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         let (forward, revert) = undo_log::comment(rule, &rule.sql());
         step("comment", Phase::Expand, forward, revert)
     };
-    let step = step.why("A remark for people: it changes nothing else.").can_follow_release();
+    let step =
+        step.why("A remark for people: it changes nothing else.").can_follow_release().role(Role::Attribute);
     Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)])
         .with_hazards((is_kept && is_shared).then_some(Hazard::RollbackKeepsComment)))
 }

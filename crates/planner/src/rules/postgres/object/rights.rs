@@ -10,7 +10,7 @@ pub(crate) fn grant(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let why = "More is allowed from here on: nobody fails.";
     let for_all =
         words.rest.iter().any(|role| role.names("public")).then(|| hazard!(GrantedToAll(rights, objects)));
-    let step = object::expand(format!("rights of {}", roles(words)?), forward, revert, why).role(Role::Grant);
+    let step = object::expand(format!("rights of {}", roles(words)?), forward, revert, why).role(Role::Attribute);
     Ok(anywhere(vec![step]).with_hazards(for_all))
 }
 
