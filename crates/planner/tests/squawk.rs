@@ -95,7 +95,11 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
     ),
     ("ban-drop-constraint", MORE, &["drop_constraint", "foreign_key_gap"]),
     ("ban-drop-constraint", EXCHANGED, &["exchange"]),
-    ("ban-drop-view", EXCHANGED, &["exchange", "rename_table_under_view", "view_drop_cascade"]),
+    (
+        "ban-drop-view",
+        EXCHANGED,
+        &["exchange", "rename_table_under_view", "view_again_with_grant", "view_drop_cascade"],
+    ),
     ("ban-drop-function", EXCHANGED, &["exchange"]),
     ("ban-drop-not-null", MORE, &["drop_column", "drop_column_revert", "drop_not_null"]),
     ("ban-drop-default", OWN, &["add_column_identity", "add_column_identity_options"]),

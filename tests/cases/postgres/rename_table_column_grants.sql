@@ -1,4 +1,4 @@
--- A role with rights on some columns keeps them under the old name of a table, and gets no others.
+-- The view under the old name of a table gets its column grants, and no others.
 
 -- administrator: CREATE ROLE clerk;
 CREATE TABLE staff (id int PRIMARY KEY, name text, wage int);
