@@ -1,11 +1,11 @@
 -- The view under the old name of a table gets its column grants, and no others.
 
--- administrator: CREATE ROLE clerk;
+-- administrator: CREATE ROLE teller;
 CREATE TABLE staff (id int PRIMARY KEY, name text, wage int);
-GRANT SELECT (id, name) ON staff TO clerk;
+GRANT SELECT (id, name) ON staff TO teller;
 
 -- change
 ALTER TABLE staff RENAME TO people;
 
 -- meanwhile
-SELECT 1 / (has_column_privilege('clerk', 'staff', 'name', 'SELECT') AND NOT has_column_privilege('clerk', 'staff', 'wage', 'SELECT'))::int;
+SELECT 1 / (has_column_privilege('teller', 'staff', 'name', 'SELECT') AND NOT has_column_privilege('teller', 'staff', 'wage', 'SELECT'))::int;
