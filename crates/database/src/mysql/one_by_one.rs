@@ -26,7 +26,7 @@ use mysql_async::prelude::Queryable as _;
 use std::time::Duration;
 
 /// How often, and how far apart, a statement is tried without waiting before it queues for its tables.
-const GAP_TRIES: u32 = 200;
+const GAP_TRIES: u32 = 800;
 const GAP_PAUSE: Duration = Duration::from_millis(3);
 
 /// Where a list of statements stands, as the ledger keeps it: `2`, or `2 <fingerprint>` while the third is running.
