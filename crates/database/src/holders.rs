@@ -37,14 +37,15 @@ pub(crate) trait Lookout: Send {
     async fn end(&mut self, process: u64) -> Result<(), Error>;
 }
 
-/// Returns once nobody is in the way any more.
+/// Returns once nobody is in the way any more: true when there were blockers, and all have finished.
 pub(crate) async fn wait_out(
     attempts: &mut Attempts<'_>,
     patience: &Patience,
     database: &str,
     what: &str,
     lookout: &mut dyn Lookout,
-) -> Result<(), Error> {
+) -> Result<bool, Error> {
+    let mut had_blockers = false;
     let mut ages = Ages::default();
     let mut told = Told::default();
     let begun = Instant::now();
@@ -57,8 +58,9 @@ pub(crate) async fn wait_out(
         let is_over = |blocker: &LockHolder| !blocker.is_certain && begun.elapsed() >= SUSPICION;
         if blockers.iter().all(is_over) && !must_look_again {
             attempts.show_blockers(Vec::new());
-            return Ok(());
+            return Ok(had_blockers && blockers.is_empty());
         }
+        had_blockers |= !blockers.is_empty();
         if told.is_news(&blockers, Instant::now()) {
             attempts.show_blockers(blockers.clone());
         }

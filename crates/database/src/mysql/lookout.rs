@@ -106,17 +106,18 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
 }
 
 impl Run<'_> {
-    /// Waits until nobody has been holding a target for long.
-    pub(super) async fn wait_for_holders(&mut self) -> Result<(), Error> {
+    /// Waits until nobody has been holding a target for long. True when somebody had, and has finished.
+    pub(super) async fn wait_for_holders(&mut self) -> Result<bool, Error> {
         let is_known = self.free_at.is_some_and(|at| at.elapsed() < FREE_FOR);
         if is_known || self.job.targets.is_empty() {
-            return Ok(());
+            return Ok(false);
         }
         let (server, job) = (self.server, self.job);
         let mut lookout = TableHolders::new(server, &mut self.connection, job).await;
         let (place, what) = (server.place.as_str(), job.step_name.as_str());
-        crate::holders::wait_out(&mut self.attempts, &job.patience, place, what, &mut lookout).await?;
+        let has_ended =
+            crate::holders::wait_out(&mut self.attempts, &job.patience, place, what, &mut lookout).await?;
         self.free_at = Some(Instant::now());
-        Ok(())
+        Ok(has_ended)
     }
 }

@@ -24,6 +24,7 @@ mod definer;
 mod doubt;
 mod engines;
 mod execute;
+mod gap;
 mod health;
 mod introspect;
 mod key;

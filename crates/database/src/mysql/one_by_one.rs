@@ -10,6 +10,7 @@
 use super::definer;
 use super::doubt;
 use super::execute::{ClaimRow, Confirm};
+use super::gap;
 use super::introspect;
 use super::ledger;
 use super::statement;
@@ -23,11 +24,6 @@ use crate::ledger::{Reached, Row, State};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use mysql_async::prelude::Queryable as _;
-use std::time::Duration;
-
-/// How often, and how far apart, a statement is tried without waiting before it queues for its tables.
-const GAP_TRIES: u32 = 800;
-const GAP_PAUSE: Duration = Duration::from_millis(3);
 
 /// Where a list of statements stands, as the ledger keeps it: `2`, or `2 <fingerprint>` while the third is running.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -159,8 +155,6 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
     }
 }
 
-/// While a statement waits for a table, the server rolls back each transaction that has read the table and now wants to write it. So
-/// MariaDB is first asked not to wait, in the hope of a moment when nobody uses the table. MySQL waits for a second at least.
 async fn attempt(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
     if run.server.engine == Engine::Mysql
         && let Some(mode) = zero_dates::mode_for(sql)
@@ -171,24 +165,10 @@ async fn attempt(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
         let _ = run.connection.query_drop("SET SESSION sql_mode = @lockstep_dates").await;
         return result;
     }
-    if run.server.engine == Engine::Mariadb && statement::is_instant(sql) {
-        // A setting of the statement itself would reach the replicas.
-        run.alone("SET @lockstep_wait = @@lock_wait_timeout, SESSION lock_wait_timeout = 0").await?;
-        let result = find_gap(run, sql).await;
-        let restored = run.connection.query_drop("SET SESSION lock_wait_timeout = @lockstep_wait").await;
-        if restored.is_err() || !matches!(result, Err(Error::Busy { .. })) {
-            return result;
-        }
-    }
-    run.alone(sql).await
-}
-
-async fn find_gap(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
-    for _ in 1..GAP_TRIES {
-        match run.alone(sql).await {
-            Err(Error::Busy { .. }) => tokio::time::sleep(GAP_PAUSE).await,
-            result => return result,
-        }
+    if run.server.engine == Engine::Mariadb
+        && let Some(rows) = gap::run(run, sql).await?
+    {
+        return Ok(rows);
     }
     run.alone(sql).await
 }

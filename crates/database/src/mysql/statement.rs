@@ -141,14 +141,16 @@ pub(super) fn is_session_setting(sql: &str) -> bool {
     begins(&tokens, &["set"]) && is_transactional(sql) && !tokens.get(1).is_some_and(is_other)
 }
 
-/// True for a statement that has no work to lose when it does not get its locks.
-pub(super) fn is_instant(sql: &str) -> bool {
+/// True for a statement that may build an index or a table, and loses that work if it does not get its lock at the end.
+pub(super) fn may_build(sql: &str) -> bool {
     let tokens = tokens(sql);
-    let is_algorithm = |three: &[Token<'_>]| three[0].is_word("algorithm") && three[2].is_word("instant");
-    let creates_trigger = begins(&tokens, &["create"]) && has_words(&tokens, &["for", "each", "row"]);
-    creates_trigger
-        || tokens.first().is_some_and(|first| is_one_of(first, &["drop", "rename"]))
-        || tokens.windows(3).any(is_algorithm)
+    let tokens = behind_set_statement(&tokens);
+    let has_algorithm =
+        |name| tokens.windows(3).any(|three| three[0].is_word("algorithm") && three[2].is_word(name));
+    let is_instant = has_algorithm("instant") || has_algorithm("nocopy") && !has_words(tokens, &["add"]);
+    // Between the verb and the noun: ONLINE, IGNORE, OR REPLACE, UNIQUE.
+    let does = |verb, noun| begins(tokens, &[verb]) && tokens.iter().take(5).any(|token| token.is_word(noun));
+    !is_instant && (does("alter", "table") || does("create", "index") || does("optimize", "table"))
 }
 
 /// Why it could not be told after a crash whether the statement was done, where doing it twice would do harm.
@@ -250,6 +252,21 @@ pub(super) fn drop_what_is_left(sql: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_what_reads_a_table_may_build() {
+        for (sql, expected) in [
+            ("ALTER TABLE t ADD KEY k (a), ALGORITHM=NOCOPY, LOCK=NONE", true),
+            ("ALTER ONLINE TABLE t MODIFY a int NOT NULL", true),
+            ("SET STATEMENT sql_mode = '' FOR CREATE OR REPLACE UNIQUE INDEX k ON t (a)", true),
+            ("ALTER TABLE t DROP INDEX k, ALGORITHM=NOCOPY, LOCK=NONE", false),
+            ("ALTER TABLE t ADD a int, ALGORITHM=INSTANT", false),
+            ("CREATE OR REPLACE VIEW v AS SELECT 1", false),
+            ("RENAME TABLE a TO b", false),
+        ] {
+            assert_eq!(may_build(sql), expected, "{sql}");
+        }
+    }
 
     #[test]
     fn what_a_step_may_not_say_is_refused() {

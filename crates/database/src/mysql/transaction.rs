@@ -213,6 +213,11 @@ impl<'a> Run<'a> {
         cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, query).await
     }
 
+    /// True when the last statement was interrupted because it, or an application behind it, had waited too long.
+    pub(super) fn gave_way(&self) -> bool {
+        self.watchdog.has_fired()
+    }
+
     /// After an attempt that ended because a lock was not to be had.
     pub(super) async fn pause(&mut self) -> Result<(), Error> {
         self.free_at = None;

@@ -154,7 +154,7 @@ impl<'a> Run<'a> {
         let Some(mode) = mode.filter(|_| !self.job.targets.is_empty()) else { return Ok(()) };
         let (place, job) = (self.server.place.as_str(), self.job);
         let mut lookout = TableHolders::new(place, &self.client, &job.targets, mode);
-        holders::wait_out(&mut self.attempts, &job.patience, place, &job.step_name, &mut lookout).await
+        holders::wait_out(&mut self.attempts, &job.patience, place, &job.step_name, &mut lookout).await.map(drop)
     }
 
     /// Waits while the job is held.

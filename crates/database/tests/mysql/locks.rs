@@ -49,6 +49,37 @@ async fn transactions_that_read_and_then_write_are_not_rolled_back() {
     running.result.await.unwrap().unwrap();
 }
 
+/// A statement that queued would roll the holder back as soon as that writes.
+#[tokio::test]
+async fn no_statement_queues_behind_one_transaction() {
+    let stand = stand().await;
+    // MySQL cannot try a lock without waiting for it.
+    if stand.engine == Engine::Mysql {
+        return;
+    }
+    let holder = stand.users(1).await;
+    holder.batch("CREATE VIEW people AS SELECT id, touched FROM users").await.unwrap();
+    let database = stand.claimed().await;
+    // The holder is too young to be waited for when the step begins.
+    let patience = Patience { lock_timeout: Duration::from_millis(500), ..Patience::default() };
+    let changes = [
+        "ALTER TABLE users ADD email varchar(50) DEFAULT '', ALGORITHM=INSTANT",
+        "ALTER TABLE users MODIFY email varchar(50) NOT NULL DEFAULT '', ALGORITHM=INPLACE, LOCK=NONE",
+        "ALTER TABLE users ADD KEY by_email (email), ALGORITHM=NOCOPY, LOCK=NONE",
+        "ALTER TABLE users DROP KEY by_email, ALGORITHM=NOCOPY, LOCK=NONE",
+        "CREATE OR REPLACE VIEW people AS SELECT id, touched, email FROM users",
+    ];
+    for (version, sql) in (1..).zip(changes) {
+        holder.batch("BEGIN; SELECT * FROM people").await.unwrap();
+        let job = Job { patience: patience.clone(), ..forward(version, statements(&[sql])) };
+        let mut running = Running::start(&database, &job);
+        let seen = running.progress.wait_for(|progress| !progress.blockers.is_empty()).await.unwrap().clone();
+        assert_eq!(seen.lock_timeouts, 0, "{sql}");
+        holder.batch("UPDATE people SET touched = touched + 1; COMMIT").await.unwrap();
+        running.result.await.unwrap().unwrap();
+    }
+}
+
 #[tokio::test]
 async fn a_statement_gives_way_to_those_who_wait_behind_it() {
     let stand = stand().await;
