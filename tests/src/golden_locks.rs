@@ -24,9 +24,6 @@ const SHARE_UPDATE_EXCLUSIVE: usize = 3;
 /// What a rollback does that is announced as a hazard and not as a lock.
 const REWRITES: &str = "a rollback rewrites";
 
-/// The hazard of a statement that runs as written, and so announces no locks.
-const UNKNOWN: &str = "does not know what this statement locks";
-
 /// Runs the steps of a plan forward and, where all have a way back, back again, and compares.
 ///
 /// # Errors
@@ -34,16 +31,13 @@ const UNKNOWN: &str = "does not know what this statement locks";
 /// A table that is locked more than announced, or locked by a revert and no target of its step; one whose rows are read, or that is
 /// rewritten, while it blocks writes.
 pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
-    if plan.statements.iter().flat_map(|statement| &statement.hazards).any(|hazard| hazard.contains(UNKNOWN)) {
-        return Ok(());
-    }
     let mut seen = Seen::default();
     for (step, note) in plan.change.steps.iter().zip(&plan.notes) {
         let blocks = note.impact.locks.iter().any(|lock| rank(lock.mode) > SHARE_UPDATE_EXCLUSIVE);
         let reads_rows = note.impact.scans || note.impact.rewrites;
         ensure!(!(blocks && reads_rows), "`{}` is announced to read rows while it blocks writes", step.name);
         let proven_empty = step.preconditions.iter().any(|proof| proof.name.ends_with(" is empty"));
-        let allowed = Allowed { announced: Some(note), targets: &step.targets, may_rewrite: proven_empty };
+        let allowed = Allowed { note, is_revert: false, targets: &step.targets, may_rewrite: proven_empty };
         run(connection, &step.forward, &allowed, &mut seen).await.with_context(|| format!("`{}`", step.name))?;
     }
     if plan.change.steps.iter().any(|step| step.revert.is_none()) {
@@ -51,8 +45,8 @@ pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
     }
     let may_rewrite =
         plan.statements.iter().flat_map(|statement| &statement.hazards).any(|hazard| hazard.contains(REWRITES));
-    for step in plan.change.steps.iter().rev() {
-        let allowed = Allowed { announced: None, targets: &step.targets, may_rewrite };
+    for (step, note) in plan.change.steps.iter().zip(&plan.notes).rev() {
+        let allowed = Allowed { note, is_revert: true, targets: &step.targets, may_rewrite };
         let revert = step.revert.as_ref().unwrap_or(&Action::Nothing);
         run(connection, revert, &allowed, &mut seen)
             .await
@@ -63,22 +57,19 @@ pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
 
 /// What the plan says of a step.
 struct Allowed<'a> {
-    /// Forward: what it announced.
-    announced: Option<&'a Note>,
+    note: &'a Note,
+    is_revert: bool,
     targets: &'a [String],
     may_rewrite: bool,
 }
 
 impl Allowed<'_> {
     fn locks(&self, table: &str, held: usize) -> bool {
-        match self.announced {
-            Some(note) => {
-                let modes =
-                    note.impact.locks.iter().filter(|lock| lock.table == table).map(|lock| rank(lock.mode));
-                modes.max().is_some_and(|announced| announced >= held)
-            }
-            None => self.targets.iter().any(|target| target == table),
+        if self.is_revert {
+            return self.targets.iter().any(|target| target == table);
         }
+        let modes = self.note.impact.locks.iter().filter(|lock| lock.table == table).map(|lock| rank(lock.mode));
+        modes.max().is_some_and(|announced| announced >= held)
     }
 }
 
@@ -150,7 +141,8 @@ async fn in_transaction(
     read.retain(|reading| !read_before.contains(reading));
     connection.batch("COMMIT").await?;
     let after = tables(connection).await?;
-    for row in &held {
+    // A statement that runs as written announces nothing.
+    for row in held.iter().filter(|_| !allowed.note.is_opaque) {
         let (Some(id), Some(mode)) = (row[0].as_integer(), row[1].as_text()) else { continue };
         let Some(table) = before.iter().find(|table| table.id == id) else { continue };
         let held = rank_of_server(mode);

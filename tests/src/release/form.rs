@@ -205,6 +205,8 @@ impl Around<'_> {
         });
         let other_nullable = other.is_none_or(|(_, other)| other.nullable);
         let is_filled = is_assigned(&column.name) || is_assigned(&meaning);
+        let is_relabelled = other.is_some_and(|(_, other)| other.data_type == column.data_type)
+            && has_other_labels(&kind, other_kind.as_ref());
         Known {
             own_type: (self.engine == Engine::Postgres
                 && schema.objects.get("type").is_some_and(|types| types.contains_key(&column.data_type)))
@@ -213,7 +215,7 @@ impl Around<'_> {
             is_optional: (column.nullable && other_nullable) || has_value(column),
             parent: parent(table, &column.name)
                 .or_else(|| other.and_then(|(table, other)| self.translated(parent(table, &other.name)?, is_new))),
-            is_computed: is_generated || is_filled,
+            is_computed: is_generated || is_filled || is_relabelled,
             moves: moves_by_itself(column) || other.is_some_and(|(_, other)| moves_by_itself(other)),
             kind: narrowed(kind, other_kind.as_ref()),
             name: column.name.clone(),
@@ -450,6 +452,11 @@ fn common(old: &Form, new: &Form) -> Form {
     form.views = old.views.clone();
     form.views.retain(|name, definition| new.views.get(name) == Some(definition));
     form
+}
+
+/// True when a label of an enum was renamed: what a row shows changes with the step.
+fn has_other_labels(kind: &Kind, other: Option<&Kind>) -> bool {
+    matches!((kind, other), (Kind::OneOf(one), Some(Kind::OneOf(other))) if one.len() == other.len() && one != other)
 }
 
 /// Values that both forms have a place for.

@@ -7,7 +7,6 @@
 //! the change goes forward, back, and forward again.
 //!
 //! Releases have the application's role. Their tables have triggers, row policies and a publication: see `witness`.
-//! A change with the line `-- releases cannot overlap` is not played.
 
 mod check;
 mod composite;
@@ -50,7 +49,7 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
         move || Ground::start(target),
         async |golden: &Golden, ground: &Ground| {
             has_rights.get_or_try_init(|| allow_silencing(ground)).await?;
-            for seed in seeds.clone().filter(|_| !golden.change.contains("-- releases cannot overlap")) {
+            for seed in seeds.clone() {
                 if let Some(scene) = Scene::begin(golden, ground, ground.target, seed).await? {
                     scene.play().await.with_context(|| format!("LOCKSTEP_SEED={seed}"))?;
                 }

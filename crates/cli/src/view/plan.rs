@@ -152,6 +152,13 @@ impl Plan {
         matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
     }
 
+    /// True when the rehearsal ended with another schema than the statements give, and no directive asks for that.
+    pub(crate) fn differs(&self) -> bool {
+        let Some(Rehearsal::Done { problems }) = &self.rehearsal else { return false };
+        problems.iter().any(|problem| matches!(problem, Problem::EndsOtherwise { .. }))
+            && !self.planned.statements.iter().any(|statement| statement.names_column)
+    }
+
     /// The locks that make applications wait while a step goes through a table that is not known to be small.
     pub(crate) fn long_locks(&self) -> impl Iterator<Item = (&Step, &Lock)> {
         self.planned.change.steps.iter().zip(&self.planned.notes).filter_map(|(step, Note { impact, .. })| {

@@ -7,7 +7,7 @@ mod replace_index;
 mod replace_object;
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts, Impact};
+use crate::draft::{Draft, Drafts, Impact, Role};
 use crate::script::{self, Directive, LeftOut, Script, Statement};
 use crate::wording::{Hazard, Refused, hazard};
 use crate::{footprint, rules};
@@ -52,6 +52,9 @@ pub struct Note {
     pub why: String,
     /// What it costs others.
     pub impact: Impact,
+    /// True when it runs a statement as written, so that `impact` is not known.
+    #[serde(skip)]
+    pub is_opaque: bool,
 }
 
 /// What would have happened to a statement, had it been run as written.
@@ -67,6 +70,9 @@ pub struct Explained {
     pub prevented: Vec<String>,
     /// What can still go wrong.
     pub hazards: Vec<String>,
+    /// True when the directive `as` names a column, so that the plan ends with another schema than the statement.
+    #[serde(skip)]
+    pub names_column: bool,
 }
 
 /// The file cannot be planned. Nothing was submitted.
@@ -162,8 +168,9 @@ pub(crate) fn plan_script(
         steps.push(nothing.why("The database is as the statements want it."));
     }
     steps.iter_mut().for_each(|draft| draft.step.is_heavy = is_heavy(draft));
-    let with_note =
-        |Draft { step, lines, why, impact, .. }| (step, Note { lines: Vec::from_iter(lines), why, impact });
+    let with_note = |Draft { step, lines, why, impact, role, .. }| {
+        (step, Note { lines: Vec::from_iter(lines), why, impact, is_opaque: role == Some(Role::Opaque) })
+    };
     let (steps, notes) = steps.into_iter().map(with_note).unzip();
     let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
     match change.problem() {
@@ -257,7 +264,8 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
             drafts.warn(Hazard::AnnouncedTooEarly);
         }
         let Drafts { as_written, prevented, hazards, .. } = drafts;
-        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards }
+        let names_column = statement.directives.iter().any(|one| matches!(one, Directive::As { .. }));
+        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, names_column }
     };
     drafted.into_iter().map(explain_one).collect()
 }

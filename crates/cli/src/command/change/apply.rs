@@ -49,6 +49,9 @@ pub(crate) struct Arguments {
     /// Do not run the plan on an empty copy of the schema first
     #[arg(long)]
     no_rehearsal: bool,
+    /// Submit although the rehearsal ends with another schema than the statements as written
+    #[arg(long, conflicts_with = "no_rehearsal")]
+    accept_differences: bool,
     /// Also run it on this many rows of each table, and predict what each step takes
     #[arg(
         long,
@@ -170,6 +173,9 @@ async fn apply(
     }
     show(&plans, context);
     plan::verdict(&plans)?;
+    if !arguments.accept_differences {
+        plan::refuse_differences(&plans)?;
+    }
     let names: Vec<&str> = plans.iter().map(|plan| plan.planned.change.name.as_str()).collect();
     confirm(arguments.yes, &format!("submit {}", names.join(", ")))?;
     submit_all(arguments, context, client, plans, waiting, others).await

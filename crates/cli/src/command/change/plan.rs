@@ -89,6 +89,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 /// Fails if `change apply` would.
 fn refuse(plans: &[Plan], until_usable: bool) -> Result<(), Failure> {
     verdict(plans)?;
+    refuse_differences(plans)?;
     obstacles::refuse_conflicts(plans, false)?;
     if until_usable {
         plans.iter().try_for_each(obstacles::refuse_gap)?;
@@ -184,9 +185,19 @@ pub(super) fn verdict(plans: &[Plan]) -> Result<Exit, Failure> {
     Ok(Exit::Ok)
 }
 
+/// Fails for a plan that does something else than its statements: it may lose an object, or values.
+pub(super) fn refuse_differences(plans: &[Plan]) -> Result<(), Failure> {
+    let Some(plan) = plans.iter().find(|plan| plan.differs()) else { return Ok(()) };
+    let name = &plan.planned.change.name;
+    let problem =
+        format!("{name} ends with another schema than its statements, as the plan shows; nothing was submitted");
+    Err(Failure::new(Exit::Failed, problem)
+        .hint("if the differences are harmless, `lockstep change apply --accept-differences` submits it"))
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{CLUSTER_TIMEOUT, options, verdict};
+    use super::{CLUSTER_TIMEOUT, options, refuse_differences, verdict};
     use crate::exit::Exit;
     use crate::view::{Rehearsal, sample};
     use lockstep_client::Options;
@@ -223,5 +234,18 @@ mod tests {
         ] {
             assert_eq!(verdict(&plans).unwrap_or_else(|failure| failure.exit), expected);
         }
+    }
+
+    #[test]
+    fn another_schema_is_refused_unless_a_directive_asks_for_it() {
+        let differences = vec!["VIEW names is missing".to_owned()];
+        let mut plans = [sample::plan()];
+        let problems = vec![Problem::LeavesTraces { differences: differences.clone() }];
+        plans[0].rehearsal = Some(Rehearsal::Done { problems });
+        assert!(refuse_differences(&plans).is_ok());
+        plans[0].rehearsal = Some(Rehearsal::Done { problems: vec![Problem::EndsOtherwise { differences }] });
+        assert_eq!(refuse_differences(&plans).unwrap_err().exit, Exit::Failed);
+        plans[0].planned.statements[0].names_column = true;
+        assert!(refuse_differences(&plans).is_ok());
     }
 }

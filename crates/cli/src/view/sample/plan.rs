@@ -79,7 +79,7 @@ fn noted(mut step: Step, lines: &[usize], lock: Option<Lock>, why: &str) -> (Ste
     let scans = lock.as_ref().is_some_and(|lock| lock.stall == Stall::Never);
     let rows_estimate = scans.then_some(1_200_000);
     let impact = Impact { locks: Vec::from_iter(lock), scans, rewrites: false, rows_estimate };
-    (step, Note { lines: lines.to_vec(), why: why.to_owned(), impact })
+    (step, Note { lines: lines.to_vec(), why: why.to_owned(), impact, is_opaque: false })
 }
 
 fn steps() -> Vec<(Step, Note)> {
@@ -132,6 +132,7 @@ fn statements() -> Vec<Explained> {
         as_written,
         prevented: Vec::new(),
         hazards: hazards.iter().map(|hazard| (*hazard).to_owned()).collect(),
+        names_column: false,
     };
     let cost = |mode, rewrites, scans, rows_estimate| {
         Some(Impact { locks: vec![lock(mode)], scans, rewrites, rows_estimate })
