@@ -24,6 +24,7 @@ pub mod health;
 mod holders;
 pub mod job;
 pub mod ledger;
+mod ledger_update;
 pub mod local_mysql;
 pub mod local_postgres;
 pub mod local_server;

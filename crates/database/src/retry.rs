@@ -3,6 +3,7 @@
 use crate::control::Control;
 use crate::error::Error;
 use crate::job::Patience;
+use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::{LockHolder, Progress};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
@@ -53,14 +54,16 @@ impl<'a> Attempts<'a> {
         self.failures_here = 0;
     }
 
-    /// How often it was tried, the present attempt included.
-    pub(crate) fn count(&self) -> u32 {
-        self.failures + 1
-    }
-
-    /// How long the job has worked, in all its statements.
-    pub(crate) fn elapsed(&self) -> Duration {
-        self.working_since.elapsed()
+    /// The time and the attempts of all statements of the job so far, the present attempt included.
+    pub(crate) fn measurement(&self, rows: u64, batches: u64) -> Measurement {
+        Measurement {
+            duration_ms: milliseconds(self.working_since.elapsed()),
+            lock_wait_ms: milliseconds(self.lock_wait),
+            attempts: self.failures + 1,
+            rows,
+            batches,
+            ..Measurement::default()
+        }
     }
 
     /// How many sessions the job may work with.

@@ -5,13 +5,13 @@
 
 use super::analyze;
 use super::connect::meaning;
-use super::execute::ClaimRow;
 use super::key::{KeyColumn, beyond, up_to};
 use super::ledger;
 use super::sql::{Token, literal, tokens};
 use super::transaction::{Again, Here, Run, Work};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
+use crate::ledger_update::ClaimRow;
 use crate::retry::milliseconds;
 use crate::span::Span;
 use lockstep_core::Engine;

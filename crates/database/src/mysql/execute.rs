@@ -2,14 +2,13 @@
 
 use super::connect::Server;
 use super::doubt;
-use super::ledger;
 use super::transaction::{Here, Run, Work};
 use super::{backfill, engines, one_by_one, preflight, statement};
 use crate::control::Control;
-use crate::decision::{self, Begin, Decision, decide};
+use crate::decision::{self, Decision};
 use crate::error::Error;
 use crate::job::{Job, Kind};
-use crate::ledger::{Reached, State};
+use crate::ledger_update::{Decide, OpenLedger as _};
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::Action;
@@ -73,32 +72,6 @@ pub(super) async fn check(
     engines::check(place, connection, step, statements).await
 }
 
-/// Whether the action has to be run. If not, the job is finished in the same transaction.
-struct Decide;
-
-#[async_trait::async_trait]
-impl Work for Decide {
-    type Output = Decision;
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &mut Here<'_>) -> Result<Decision, Error> {
-        decide_and_record(here).await
-    }
-}
-
-/// Writes the row at once if there is nothing to run.
-async fn decide_and_record(here: &mut Here<'_>) -> Result<Decision, Error> {
-    let found = ledger::found(here).await?;
-    let decision = decide(here.place, here.job, found)?;
-    if decision == Decision::RecordOnly {
-        ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
-    }
-    Ok(decision)
-}
-
 /// Statements, ledger row and fence check together.
 async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
     let rows = run.write(&OneTransaction { statements }).await?;
@@ -118,17 +91,12 @@ impl Work for OneTransaction<'_> {
     }
 
     async fn run(&self, here: &mut Here<'_>) -> Result<u64, Error> {
-        let found = ledger::found(here).await?;
-        let decision = decide(here.place, here.job, found)?;
-        let rows = match &decision {
-            Decision::AlreadyDone => return Ok(0),
-            Decision::RecordOnly => 0,
-            Decision::Run | Decision::Resume(_) => {
-                self.run_all(here, decision.undoes_unfinished_work(here.job)).await?
-            }
-        };
-        let reached = Reached { rows_done: rows, rows_written: rows, ..Reached::default() };
-        ledger::write(here, here.job.kind.done(), &reached).await?;
+        let decision = here.decide().await?;
+        if !decision.is_due() {
+            return Ok(0);
+        }
+        let rows = self.run_all(here, decision.undoes_unfinished_work(here.job)).await?;
+        here.finish(rows).await?;
         Ok(rows)
     }
 }
@@ -141,44 +109,5 @@ impl OneTransaction<'_> {
             rows += doubt::run(here, statement, undoes_unfinished_work).await?;
         }
         Ok(rows)
-    }
-}
-
-/// Writes the claimed row, or finds the one of an earlier attempt.
-pub(super) struct ClaimRow;
-
-#[async_trait::async_trait]
-impl Work for ClaimRow {
-    type Output = Option<Begin>;
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &mut Here<'_>) -> Result<Option<Begin>, Error> {
-        let begin = decide_and_record(here).await?.begin(here.job);
-        if let Some(begin) = &begin {
-            ledger::write(here, State::Claimed, &begin.reached).await?;
-        }
-        Ok(begin)
-    }
-}
-
-/// Records how far the job is.
-pub(super) struct Confirm {
-    pub(super) state: State,
-    pub(super) reached: Reached,
-}
-
-#[async_trait::async_trait]
-impl Work for Confirm {
-    type Output = ();
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &mut Here<'_>) -> Result<(), Error> {
-        ledger::write(here, self.state, &self.reached).await
     }
 }

@@ -5,8 +5,9 @@ use super::sql::{literal, quote};
 use super::transaction::Here;
 use crate::decision::{self, Found};
 use crate::error::Error;
-use crate::job::Kind;
+use crate::job::{Job, Kind};
 use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
+use crate::ledger_update::OpenLedger;
 use lockstep_core::{Fence, NodeId, Version};
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -185,6 +186,21 @@ fn failed(place: &str, sql: &str, error: &mysql_async::Error) -> Error {
         return Error::NoLedger { database: place.to_owned() };
     }
     meaning(place, sql, error)
+}
+
+#[async_trait::async_trait]
+impl OpenLedger for Here<'_> {
+    fn job(&self) -> (&str, &Job) {
+        (self.place, self.job)
+    }
+
+    async fn found(&mut self) -> Result<Found, Error> {
+        found(self).await
+    }
+
+    async fn write(&mut self, state: State, reached: &Reached) -> Result<(), Error> {
+        write(self, state, reached).await
+    }
 }
 
 /// What [`decision::decide`] needs to know. Locks the job's row until the transaction ends; while there is none,

@@ -9,7 +9,6 @@
 
 use super::definer;
 use super::doubt;
-use super::execute::{ClaimRow, Confirm};
 use super::gap;
 use super::introspect;
 use super::ledger;
@@ -21,6 +20,7 @@ use crate::decision::Begin;
 use crate::error::Error;
 use crate::job::Kind;
 use crate::ledger::{Reached, Row, State};
+use crate::ledger_update::{ClaimRow, Confirm};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use mysql_async::prelude::Queryable as _;

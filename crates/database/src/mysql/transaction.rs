@@ -9,7 +9,8 @@ use crate::batches::Around;
 use crate::control::Control;
 use crate::error::Error;
 use crate::job::Job;
-use crate::retry::{Attempts, milliseconds};
+use crate::ledger_update::LedgerUpdate;
+use crate::retry::Attempts;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -112,6 +113,19 @@ pub(super) trait Work: Sync {
 
     /// Does what comes after that; the transaction is committed when it succeeds.
     async fn run(&self, here: &mut Here<'_>) -> Result<Self::Output, Error>;
+}
+
+#[async_trait::async_trait]
+impl<U: LedgerUpdate> Work for U {
+    type Output = U::Output;
+
+    fn is_of_the_ledger_only(&self) -> bool {
+        true
+    }
+
+    async fn run(&self, here: &mut Here<'_>) -> Result<U::Output, Error> {
+        self.apply(here).await
+    }
 }
 
 impl<'a> Run<'a> {
@@ -236,15 +250,8 @@ impl<'a> Run<'a> {
     }
 
     pub(super) fn measurement(&self, rows: u64, batches: u64) -> Measurement {
-        Measurement {
-            duration_ms: milliseconds(self.attempts.elapsed()),
-            lock_wait_ms: milliseconds(self.attempts.lock_wait),
-            attempts: self.attempts.count(),
-            rows,
-            batches,
-            blocked_sessions_max: self.watchdog.blocked_sessions_max(),
-            ..Measurement::default()
-        }
+        let blocked_sessions_max = self.watchdog.blocked_sessions_max();
+        Measurement { blocked_sessions_max, ..self.attempts.measurement(rows, batches) }
     }
 }
 

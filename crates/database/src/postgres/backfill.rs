@@ -2,13 +2,13 @@
 
 use super::analyze;
 use super::connect::meaning;
-use super::execute::ClaimRow;
 use super::ledger;
 use super::pages;
 use super::transaction::{Again, Here, Run, Work};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
 use crate::ledger::Reached;
+use crate::ledger_update::ClaimRow;
 use crate::retry::milliseconds;
 use crate::span::Span;
 use crate::statement::quote;

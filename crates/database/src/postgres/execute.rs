@@ -2,15 +2,14 @@
 
 use super::connect::{Server, unanswered};
 use super::doubt;
-use super::ledger;
 use super::lock_mode::LockMode;
 use super::transaction::{Here, Run, Work};
 use super::{backfill, commits, one_by_one, preflight};
 use crate::control::Control;
-use crate::decision::{self, Begin, Decision, decide};
+use crate::decision::{self, Decision};
 use crate::error::Error;
 use crate::job::Job;
-use crate::ledger::{Reached, State};
+use crate::ledger_update::{Decide, OpenLedger as _};
 use crate::statement;
 use futures_util::future::{Either, TryFutureExt as _, ready};
 use futures_util::poll;
@@ -28,7 +27,7 @@ pub(super) async fn execute(
     control: &Control,
 ) -> Result<Measurement, Error> {
     let mut run = Run::new(server, job, progress, control).await?;
-    if decision::may_need_nothing(job) && !run.write(&IsDue).await? {
+    if decision::may_need_nothing(job) && !run.write(&Decide).await?.is_due() {
         return Ok(run.measurement(0, 0));
     }
     match &job.action {
@@ -43,32 +42,6 @@ pub(super) async fn execute(
             one_transaction(&mut run, &[]).await
         }
     }
-}
-
-/// Whether the action has to be run. If not, the job is finished in the same transaction: a moment later, an agent that is gone may
-/// have committed what there was to revert.
-struct IsDue;
-
-#[async_trait::async_trait]
-impl Work for IsDue {
-    type Output = bool;
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &Here<'_>) -> Result<bool, Error> {
-        Ok(decide_and_record(here).await?.is_due())
-    }
-}
-
-/// Writes the row at once if there is nothing to run.
-async fn decide_and_record(here: &Here<'_>) -> Result<Decision, Error> {
-    let decision = decide(here.place, here.job, ledger::found(here).await?)?;
-    if decision == Decision::RecordOnly {
-        ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
-    }
-    Ok(decision)
 }
 
 /// Statements, ledger row and fence check together.
@@ -94,21 +67,17 @@ impl Work for OneTransaction<'_> {
         LockMode::of(&self.statements.iter().map(String::as_str).collect::<Vec<_>>())
     }
 
-    async fn run(&self, here: &Here<'_>) -> Result<u64, Error> {
-        let decision = decide(here.place, here.job, ledger::found(here).await?)?;
+    async fn run(&self, mut here: &Here<'_>) -> Result<u64, Error> {
+        let decision = here.decide().await?;
+        if !decision.is_due() {
+            return Ok(0);
+        }
         if decision == Decision::Run && self.only_defines() {
-            ledger::write(here, here.job.kind.done(), &Reached::default()).await?;
+            here.finish(0).await?;
             return self.run_together(here, &["COMMIT AND CHAIN"]).await.map_err(unanswered);
         }
-        let rows = match &decision {
-            Decision::AlreadyDone => return Ok(0),
-            Decision::RecordOnly => 0,
-            Decision::Run | Decision::Resume(_) => {
-                self.run_all(here, decision.undoes_unfinished_work(here.job)).await?
-            }
-        };
-        let reached = Reached { rows_done: rows, rows_written: rows, ..Reached::default() };
-        ledger::write(here, here.job.kind.done(), &reached).await?;
+        let rows = self.run_all(here, decision.undoes_unfinished_work(here.job)).await?;
+        here.finish(rows).await?;
         Ok(rows)
     }
 }
@@ -161,43 +130,4 @@ impl OneTransaction<'_> {
 /// COPY may want rows of ours.
 fn can_be_sent_ahead(sql: &str) -> bool {
     !statement::begins(&statement::tokens(Engine::Postgres, sql), &["copy"])
-}
-
-/// Writes the claimed row, or finds the one of an earlier attempt.
-pub(super) struct ClaimRow;
-
-#[async_trait::async_trait]
-impl Work for ClaimRow {
-    type Output = Option<Begin>;
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &Here<'_>) -> Result<Option<Begin>, Error> {
-        let begin = decide_and_record(here).await?.begin(here.job);
-        if let Some(begin) = &begin {
-            ledger::write(here, State::Claimed, &begin.reached).await?;
-        }
-        Ok(begin)
-    }
-}
-
-/// Records how far the job is.
-pub(super) struct Confirm {
-    pub(super) state: State,
-    pub(super) reached: Reached,
-}
-
-#[async_trait::async_trait]
-impl Work for Confirm {
-    type Output = ();
-
-    fn is_of_the_ledger_only(&self) -> bool {
-        true
-    }
-
-    async fn run(&self, here: &Here<'_>) -> Result<(), Error> {
-        ledger::write(here, self.state, &self.reached).await
-    }
 }

@@ -4,8 +4,9 @@ use super::connect::{Server, meaning};
 use super::transaction::Here;
 use crate::decision::Found;
 use crate::error::Error;
-use crate::job::Kind;
+use crate::job::{Job, Kind};
 use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
+use crate::ledger_update::OpenLedger;
 use lockstep_core::{Fence, NodeId, Version};
 use tokio::sync::OnceCell;
 use tokio_postgres::types::ToSql;
@@ -176,6 +177,21 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
         head_hash: row.get::<_, Option<String>>(7).unwrap_or_default(),
         claimed: claimed.filter(|row| row.state == State::Claimed),
     })
+}
+
+#[async_trait::async_trait]
+impl OpenLedger for &Here<'_> {
+    fn job(&self) -> (&str, &Job) {
+        (self.place, self.job)
+    }
+
+    async fn found(&mut self) -> Result<Found, Error> {
+        found(self).await
+    }
+
+    async fn write(&mut self, state: State, reached: &Reached) -> Result<(), Error> {
+        write(self, state, reached).await
+    }
 }
 
 /// What [`crate::decision::decide`] needs to know. Locks the job's version until the transaction ends.

@@ -5,11 +5,11 @@
 
 use super::backfill::{OneBatch, bounds, estimate, number, row, statement, unusable};
 use super::connect::meaning;
-use super::execute::ClaimRow;
 use super::transaction::{Again, Run};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
 use crate::ledger::Reached;
+use crate::ledger_update::ClaimRow;
 use crate::span::Span;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::step::Backfill;

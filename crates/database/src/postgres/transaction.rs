@@ -10,6 +10,7 @@ use crate::control::Control;
 use crate::error::Error;
 use crate::holders;
 use crate::job::Job;
+use crate::ledger_update::LedgerUpdate;
 use crate::retry::{Attempts, milliseconds};
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
@@ -87,6 +88,19 @@ pub(super) trait Work: Sync {
 
     /// Does it; the transaction is committed when it succeeds.
     async fn run(&self, here: &Here<'_>) -> Result<Self::Output, Error>;
+}
+
+#[async_trait::async_trait]
+impl<U: LedgerUpdate> Work for U {
+    type Output = U::Output;
+
+    fn is_of_the_ledger_only(&self) -> bool {
+        true
+    }
+
+    async fn run(&self, mut here: &Here<'_>) -> Result<U::Output, Error> {
+        self.apply(&mut here).await
+    }
 }
 
 impl<'a> Run<'a> {
@@ -169,15 +183,8 @@ impl<'a> Run<'a> {
     }
 
     pub(super) fn measurement(&self, rows: u64, batches: u64) -> Measurement {
-        Measurement {
-            duration_ms: milliseconds(self.attempts.elapsed()),
-            lock_wait_ms: milliseconds(self.attempts.lock_wait),
-            attempts: self.attempts.count(),
-            rows,
-            batches,
-            blocked_sessions_max: self.watchdog.blocked_sessions_max(),
-            ..Measurement::default()
-        }
+        let blocked_sessions_max = self.watchdog.blocked_sessions_max();
+        Measurement { blocked_sessions_max, ..self.attempts.measurement(rows, batches) }
     }
 }
 

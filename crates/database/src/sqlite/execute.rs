@@ -9,7 +9,7 @@ use crate::decision::{self, Begin, Decision, decide};
 use crate::error::{Error, beginning};
 use crate::job::Job;
 use crate::ledger::{Reached, State};
-use crate::retry::{Attempts, milliseconds};
+use crate::retry::Attempts;
 use crate::statement::{self, check_statements};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
@@ -46,15 +46,7 @@ impl Run<'_> {
     }
 
     pub(super) fn measurement(&self, rows: u64, batches: u64) -> Measurement {
-        Measurement {
-            duration_ms: milliseconds(self.attempts.elapsed()),
-            lock_wait_ms: milliseconds(self.attempts.lock_wait),
-            attempts: self.attempts.count(),
-            rows,
-            batches,
-            blocked_sessions_max: 0,
-            ..Measurement::default()
-        }
+        self.attempts.measurement(rows, batches)
     }
 }
 
