@@ -239,7 +239,7 @@ mod tests {
     #[test]
     fn another_schema_is_refused_unless_a_directive_asks_for_it() {
         let differences = vec!["VIEW names is missing".to_owned()];
-        let mut plans = [sample::plan()];
+        let mut plans = [sample::explained_plan()];
         let problems = vec![Problem::LeavesTraces { differences: differences.clone() }];
         plans[0].rehearsal = Some(Rehearsal::Done { problems });
         assert!(refuse_differences(&plans).is_ok());
