@@ -29,8 +29,15 @@ use tracing_subscriber::EnvFilter;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+fn main() -> ExitCode {
+    // The planner needs a larger stack than the main thread has. Only the part that is used takes memory.
+    let thread = std::thread::Builder::new().name("main".to_owned());
+    let thread = thread.stack_size(lockstep_planner::script::STACK_BYTES).spawn(start);
+    thread.expect("a thread can be started").join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
+
 #[tokio::main]
-async fn main() -> ExitCode {
+async fn start() -> ExitCode {
     let Cli { global, command } = Cli::parse();
     // The agent and the demo say for themselves where their logs go.
     if !matches!(command, Command::Agent(_) | Command::Demo(_) | Command::DemoApp(_)) {

@@ -8,7 +8,7 @@ use crate::catalog::postgres::outside_quotes;
 use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, bare, first_word, is_listed};
 use crate::script::{Directive, Statement};
-use crate::tokens::{Reader, tokens};
+use crate::tokens::{Reader, opened, tokens};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -450,13 +450,8 @@ impl Words {
 
     /// Adds the names of a statement that Lockstep has written: it quotes them all.
     fn add_names(&mut self, engine: Engine, sql: &str) {
-        for token in tokens(engine, sql) {
-            match token.kind {
-                Kind::Name => drop(self.words.insert(token.value.to_lowercase())),
-                Kind::Text => self.add_names(engine, token.dollar_body().or(token.text.get(1..)).unwrap_or("")),
-                _ => {}
-            }
-        }
+        let names = opened(engine, sql).into_iter().filter(|token| token.kind == Kind::Name);
+        self.words.extend(names.map(|name| name.value.to_lowercase()));
     }
 
     /// Adds what a person has written.

@@ -56,6 +56,7 @@ pub(crate) fn is_grammar(before: [&str; 2], word: &str, after: &str) -> bool {
         () if is(near, &["as"]) => after != ".",
         () if is(word, &["at"]) => is(after, &["time", "local"]),
         () if is(word, &["time"]) => is(near, &["at", "with", "without"]) || after.starts_with('\''),
+        () if is(word, &["from"]) && is(near, &["distinct"]) => true,
         () if is(word, &["zone"]) => is(near, &["time"]),
         () if is(word, &["first", "last"]) => is(near, &["nulls"]),
         () => is_unit || after.starts_with('\''),

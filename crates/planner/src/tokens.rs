@@ -198,9 +198,11 @@ impl<'a> Reader<'a> {
         Some(Self::new(&self.take(end + 1).rest[1..end]))
     }
 
-    /// The position of the first of these phrases outside of brackets.
+    /// The position of the first of these phrases outside of brackets. The FROM of `IS DISTINCT FROM` begins none.
     pub(crate) fn find(self, phrases: &[&str]) -> Option<usize> {
-        self.outside_brackets().find(|at| Self::new(&self.rest[*at..]).one_of(phrases).is_some())
+        let from = |at: usize| Self::new(&self.rest[at..]);
+        let mut starts = self.outside_brackets().filter(|at| *at == 0 || !from(at - 1).is_word("distinct from"));
+        starts.find(|at| from(*at).one_of(phrases).is_some())
     }
 
     /// Takes all before the first of these phrases outside of brackets, or all that is left.

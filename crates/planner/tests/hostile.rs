@@ -161,3 +161,56 @@ fn plain_names_plan() {
         }
     }
 }
+
+/// Whether a change is planned, on the stack that the program has. An overflow aborts the test.
+fn is_planned(changes: &Changes, sql: &str) -> bool {
+    let target = changes.target;
+    let planned = || {
+        let mut catalog = Catalog::of(Default::default(), Default::default());
+        replay(target, "before.sql", "CREATE TABLE t (id int PRIMARY KEY, a int, b int)", &mut catalog).unwrap();
+        plan(target, "change.sql", "deep", sql, &mut catalog).is_ok()
+    };
+    let thread = std::thread::Builder::new().stack_size(script::STACK_BYTES);
+    std::thread::scope(|scope| thread.spawn_scoped(scope, planned).unwrap().join().unwrap())
+}
+
+#[test]
+fn no_chain_overflows_the_stack() {
+    for (start, link) in [
+        ("UPDATE t SET a = 1", "+1"),
+        ("DELETE FROM t WHERE b", " OR b"),
+        ("ALTER TABLE t ADD c int DEFAULT 1", "::int"),
+        ("ALTER TABLE t ADD c int", "[]"),
+        ("CREATE VIEW v AS SELECT 1, 2", " UNION SELECT 1, 2"),
+    ] {
+        let chain = |links| format!("{start}{}", link.repeat(links));
+        is_planned(&POSTGRES, &chain(1_950));
+        let read = script::parse(Engine::Postgres, &chain(30_000)).unwrap();
+        assert!(matches!(read.statements[0].kind, script::Kind::Opaque(_)), "{link}");
+        for changes in [POSTGRES, MARIADB, SQLITE] {
+            is_planned(&changes, &chain(3_000));
+        }
+    }
+}
+
+#[test]
+fn chains_within_chains_add_up() {
+    let chain = format!("{})", "+1".repeat(1_000));
+    let sql = format!("SELECT {}1{}", "(".repeat(30), chain.repeat(30));
+    assert!(matches!(script::parse(Engine::Postgres, &sql).unwrap().statements[0].kind, script::Kind::Opaque(_)));
+}
+
+#[test]
+fn long_lists_are_planned() {
+    let list = |count, item: fn(usize) -> String| (1..count).map(item).collect::<String>();
+    for sql in [
+        format!("INSERT INTO t (id, a) VALUES (0, 0){}", list(3_000, |at| format!(", ({at}, -1)"))),
+        format!("UPDATE t SET a = 1 WHERE b IN (0{})", list(5_000, |at| format!(", -{at}"))),
+        format!("UPDATE t SET a = CASE{} END", list(1_000, |at| format!(" WHEN b = {at} THEN 1"))),
+        format!("CREATE VIEW v AS SELECT 0 AS a{}", list(1_000, |at| format!(" UNION ALL SELECT {at}"))),
+    ] {
+        for changes in [POSTGRES, MARIADB, SQLITE] {
+            assert!(is_planned(&changes, &sql), "{}: {}", changes.target.engine, &sql[..40]);
+        }
+    }
+}

@@ -40,8 +40,6 @@ const LEFT_OFF: &[(Engine, Attachment, &[&str])] = &[
             "rename_column_referenced",
         ],
     ),
-    // A known gap: under the new name, an UPDATE that changes no value fires no trigger.
-    (Engine::Sqlite, Attachment::Triggers, &["rename_table_counted"]),
     // The partition would have its own triggers and those of its table, as with the plain statement.
     (Engine::Postgres, Attachment::Triggers, &["partition_attach"]),
     // Blocked: the publication needs the key.

@@ -18,11 +18,6 @@ pub(super) struct Piece<'a> {
 }
 
 impl Piece<'_> {
-    /// The line of its first directive.
-    pub(super) fn directive_line(&self) -> Option<usize> {
-        directive_line(&self.comments)
-    }
-
     /// An error that quotes the statement, followed by the problem.
     pub(super) fn error(&self, problem: &str) -> Error {
         let sql = self.sql.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -195,7 +190,8 @@ impl<'a> Cutter<'a> {
     }
 }
 
-fn directive_line(comments: &[(usize, String)]) -> Option<usize> {
+/// The line of the first directive.
+pub(super) fn directive_line(comments: &[(usize, String)]) -> Option<usize> {
     comments.iter().find(|(_, text)| text.starts_with(super::directive::PREFIX)).map(|(line, _)| *line)
 }
 

@@ -11,9 +11,13 @@ mod time_zone;
 
 pub use directive::Directive;
 pub use session::LeftOut;
+pub(crate) use statement::parser;
 pub use statement::{Kind, Statement};
 
 use lockstep_core::Engine;
+
+/// The stack of a thread that plans: enough for the deepest syntax tree, also in a build without optimisation.
+pub const STACK_BYTES: usize = 128 * 1024 * 1024;
 
 /// The text cannot be read as a list of statements.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,7 +2,7 @@
 //!
 //! Each step has a transaction and time limits of its own, on every node; a file cannot control them.
 
-use super::cut::Piece;
+use super::cut::{Piece, directive_line};
 use super::{Error, session_mysql, time_zone};
 use crate::name::{is_listed, words_in};
 use crate::tokens::{Reader, tokens};
@@ -84,7 +84,7 @@ pub(super) fn leave_out<'a>(
             kept.push(piece);
             continue;
         };
-        if let Some(line) = piece.directive_line() {
+        if let Some(line) = directive_line(&piece.comments) {
             let problem = format!("the directive stands above a statement that is not run ({why}): take it out");
             return Err(Error { line, problem });
         }

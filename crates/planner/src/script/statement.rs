@@ -1,16 +1,22 @@
 //! One statement: its text, its place, its directives, and what the parser makes of it.
 
-use super::cut::Piece;
+use super::cut::{Piece, directive_line};
 use super::{Directive, Error};
 use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use sqlparser::ast;
 use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::parser::Parser;
+use sqlparser::keywords::Keyword::{EXCEPT, INTERSECT, MINUS, NoKeyword, THEN, UNION, WHEN};
+use sqlparser::parser::{Parser, ParserError};
+use sqlparser::tokenizer::{Token, Tokenizer};
+use std::mem::take;
 
 /// Nesting that the parser follows before it gives up.
 const NESTING_MAX: usize = 100;
+
+/// Levels of a syntax tree. A chain such as `a OR b OR ...` or of UNIONs is no nesting to the parser, but has a level for each link.
+const DEPTH_MAX: usize = 2_000;
 
 /// A statement of a file.
 #[derive(Clone, Debug, PartialEq)]
@@ -40,10 +46,9 @@ impl Statement {
         let directives: Vec<Directive> = directives.collect::<Result<_, _>>()?;
         let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
         let expressions = directives.iter().flat_map(Directive::expressions);
-        if let Some(problem) =
-            problems.chain(expressions.filter_map(|text| not_one_expression(engine, text))).next()
-        {
-            return Err(Error { line: piece.directive_line().unwrap_or(piece.line), problem });
+        let mut problems = problems.chain(expressions.filter_map(|text| not_one_expression(engine, text)));
+        if let Some(problem) = problems.next() {
+            return Err(Error { line: directive_line(&piece.comments).unwrap_or(piece.line), problem });
         }
         Ok(Self { kind: parse(engine, &piece.sql), sql: piece.sql.to_string(), line: piece.line, directives })
     }
@@ -131,13 +136,37 @@ fn parse(engine: Engine, sql: &str) -> Kind {
     if engine != Engine::Postgres {
         return Kind::Opaque(String::new());
     }
-    let parsed = Parser::new(&PostgreSqlDialect {})
-        .with_recursion_limit(NESTING_MAX)
-        .try_with_sql(sql)
-        .and_then(|mut parser| parser.parse_statements());
-    match parsed {
+    match parser(sql).and_then(|mut parser| parser.parse_statements()) {
         Ok(mut statements) if statements.len() == 1 => Kind::Parsed(Box::new(statements.remove(0))),
         Ok(statements) => Kind::Opaque(format!("the parser finds {} statements in it", statements.len())),
         Err(error) => Kind::Opaque(error.to_string()),
     }
+}
+
+/// A parser of the text, unless its tree could be too deep: trees are copied, compared and dropped by recursion.
+pub(crate) fn parser(sql: &str) -> Result<Parser<'static>, ParserError> {
+    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize_with_location()?;
+    // The depths of the deepest and of the current item of a list, and those of the lists around it.
+    let (mut deepest, mut item, mut around) = (0, 0, Vec::new());
+    for token in &tokens {
+        match &token.token {
+            Token::LParen | Token::LBracket => around.push((take(&mut deepest), take(&mut item))),
+            Token::RParen | Token::RBracket => {
+                let (outer_deepest, outer_item) = around.pop().unwrap_or_default();
+                (deepest, item) = (outer_deepest, deepest.max(outer_item) + 1);
+            }
+            Token::Comma => item = 0,
+            Token::Word(word) if matches!(word.keyword, UNION | EXCEPT | INTERSECT | MINUS) => {
+                (deepest, item) = (deepest + 1, 0);
+            }
+            Token::Word(word) if matches!(word.keyword, NoKeyword | WHEN | THEN) => {}
+            Token::Whitespace(_) | Token::Number(..) | Token::SingleQuotedString(_) => {}
+            _ => item += 1,
+        }
+        deepest = deepest.max(item);
+        if deepest > DEPTH_MAX {
+            return Err(ParserError::RecursionLimitExceeded);
+        }
+    }
+    Ok(Parser::new(&PostgreSqlDialect {}).with_recursion_limit(NESTING_MAX).with_tokens_with_locations(tokens))
 }

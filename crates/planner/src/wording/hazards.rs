@@ -231,7 +231,8 @@ messages! {
         "meanwhile a REPLACE of an existing key in `{table}` can act as an UPDATE, without ON DELETE actions or INSERT triggers";
     StaleReturning(name):
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
-    TakenTogether(count): "the {count} statements from here on are taken together";
+    TakenTogether(count): "the {count} statements from here on are taken together; after a rollback the table lacks its \
+         comments and constraint names, and its triggers may fire in another order";
     TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
     UnknownUsers(name): "whether foreign keys, views or triggers name `{name}` is not known";
 }

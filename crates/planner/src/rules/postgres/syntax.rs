@@ -6,8 +6,6 @@ use crate::script;
 use crate::tokens::{Reader, Token, tokens, verbatim};
 use lockstep_sql::unquoted;
 use sqlparser::ast;
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::parser::Parser;
 
 /// The tokens of a text.
 pub(crate) fn lex(sql: &str) -> Vec<Token> {
@@ -22,12 +20,12 @@ pub(crate) fn statement(sql: &str) -> Option<Statement> {
 
 /// The expression that a text begins with.
 pub(crate) fn expression(sql: &str) -> Option<ast::Expr> {
-    Parser::new(&PostgreSqlDialect {}).try_with_sql(sql).ok()?.parse_expr().ok()
+    script::parser(sql).ok()?.parse_expr().ok()
 }
 
 /// The type that a text is.
 pub(crate) fn data_type(sql: &str) -> Option<ast::DataType> {
-    let mut parser = Parser::new(&PostgreSqlDialect {}).try_with_sql(sql).ok()?;
+    let mut parser = script::parser(sql).ok()?;
     parser.parse_data_type().ok().filter(|_| parser.peek_token().token == sqlparser::tokenizer::Token::EOF)
 }
 

@@ -1,9 +1,7 @@
 //! What a statement does and to what, read once for all rules.
 
-use crate::name::quote;
-use crate::rules::prelude::*;
-use crate::rules::sqlite::text::{object_name, render, tokens};
-use crate::tokens::{Reader, Token};
+use crate::rules::sqlite::prelude::*;
+use crate::rules::sqlite::text::object_name;
 
 /// A statement, or a definition in the catalog, read as far as the name of its object.
 pub(crate) struct Head {
@@ -37,7 +35,7 @@ impl Head {
         };
         let before = &tokens[..tokens.len() - reader.rest.len()];
         let if_not_exists = creates.is_some() && reader.word("if not exists");
-        let sql = if if_not_exists { render(&[before, reader.rest].concat()) } else { sql.to_owned() };
+        let sql = if if_not_exists { verbatim(&[before, reader.rest].concat()) } else { sql.to_owned() };
         let is_conditional = on_conflict || if_not_exists || (verb == "drop" && reader.word("if exists"));
         let name = object_name(&mut reader).filter(|_| verb != "drop" || reader.is_empty())?;
         let is_on_table = creates.is_some() && matches!(kind, "index" | "trigger") && reader.skip_past("on");

@@ -15,7 +15,7 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token> {
         let whole = format!("{}{}", last.text, next.text);
         let is_one = OPERATORS.contains(&whole.as_str()) || (last.is_word("x") && next.kind == Kind::Text);
         if is_one {
-            *last = Token::new(Engine::Sqlite, next.kind, &whole);
+            (last.kind, last.text, last.value) = (next.kind, whole.clone(), whole);
         }
         is_one
     });
@@ -44,7 +44,7 @@ pub(crate) fn executable(definition: &str) -> String {
 /// is kept unchanged.
 pub(crate) fn definition_of(name: &str, definition: &str) -> String {
     // CREATE and what it creates stand before the name.
-    renamed_where(definition, name, name, |tokens, at| at >= 2 && !mentions(&tokens[2..at], name))
+    render(&renamed_where(definition, name, name, |tokens, at| at >= 2 && !mentions(&tokens[2..at], name)))
 }
 
 /// True when the text has this name in it. It may be another thing of the same name: callers err on that side.
@@ -64,23 +64,23 @@ pub(crate) fn is_column(expression: &str, column: &str) -> bool {
 
 /// The text with a column's name replaced wherever it stands, calls of a function of the same name aside.
 pub(crate) fn renamed(sql: &str, from: &str, to: &str) -> String {
-    renamed_where(sql, from, to, |tokens, at| !is_syntax(tokens, at))
+    render(&renamed_where(sql, from, to, |tokens, at| !is_syntax(tokens, at)))
 }
 
-/// The text with a name replaced at those positions among its tokens where it is meant.
+/// The tokens of a text, with a name replaced at those positions where it is meant.
 pub(crate) fn renamed_where(
     sql: &str,
     from: &str,
     to: &str,
     is_meant: impl Fn(&[Token], usize) -> bool,
-) -> String {
+) -> Vec<Token> {
     let mut tokens = tokens(sql);
     for at in 0..tokens.len() {
         if tokens[at].names(from) && is_meant(&tokens, at) {
             tokens[at] = tokens[at].renamed(to);
         }
     }
-    render(&tokens)
+    tokens
 }
 
 /// The statement that renames a table.

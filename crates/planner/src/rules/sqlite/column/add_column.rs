@@ -3,7 +3,6 @@
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Value, values_with_rowid, whole_key};
 use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, write_column};
-use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::strategy::backfill;
 
 /// The statement that adds a column as it is.
@@ -85,8 +84,8 @@ fn through_a_copy(rule: &mut Rule<'_>, mut found: Found, column: &Column, become
     };
     found.must_be_known()?;
     values.push(Value { column: name.clone(), expression });
-    let (create, purpose) = (write_table(&copy_name(&found.name), &becomes)?, format!("add {shown}"));
-    steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps(create)?);
+    let purpose = format!("add {shown}");
+    steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps()?);
     *rule.table_mut(&found) = becomes;
     Ok(on(&found, steps).instead_of(LOCK.rewriting(&found, found.rows)).with_hazard(hazard!(Rebuilt(found))))
 }

@@ -4,7 +4,6 @@ use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{Affinity, is_constant, is_mandatory};
-use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
@@ -62,8 +61,7 @@ fn give_default(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<D
         other.default = Some(default.to_owned());
     }
     let purpose = format!("give {found}.{} a default", column.name);
-    let create = write_table(&copy_name(&found.name), &becomes)?;
-    Redefinition { found, becomes: &becomes, values: values_with_rowid(&found.table), purpose }.steps(create)
+    Redefinition { found, becomes: &becomes, values: values_with_rowid(&found.table), purpose }.steps()
 }
 
 /// True for a constraint that goes with the column.

@@ -1,6 +1,5 @@
 //! Views and triggers: definitions only, no data.
 
-use crate::draft::Revert;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::text::definition_of;
 

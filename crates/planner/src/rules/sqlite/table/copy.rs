@@ -4,12 +4,9 @@
 //! own triggers notice.
 
 use crate::catalog::trigger::Event;
-use crate::draft::Revert;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::{IndexKey, is_row_id, keys};
-use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;
-use crate::tokens::is_syntax;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -138,19 +135,22 @@ impl Copy {
         statements
     }
 
-    /// Triggers for one direction of two: a row that is equal already is not written again, so that it ends.
-    pub(crate) fn mutual_triggers(&self) -> Vec<String> {
+    /// Triggers for one direction of two: a row that is equal already is not written again, so that it ends. Hence an
+    /// UPDATE that changes no value is a client's; with `passes_all`, it goes over too, and fires the triggers of the second table.
+    pub(crate) fn mutual_triggers(&self, passes_all: bool) -> Vec<String> {
         let (to, [old, new]) = (quote(&self.to), ["OLD", "NEW"].map(|row| is_row(&self.key, row)));
-        let differs = self.each_column(" OR ", |column| text::differ(&column, &format!("NEW.{column}")));
+        let differs =
+            |row| self.each_column(" OR ", |one| text::differ(&format!("{row}{one}"), &format!("NEW.{one}")));
+        let or_unchanged = if passes_all { format!(" OR NOT ({})", differs("OLD.")) } else { String::new() };
         let set = self.each_column(", ", |column| format!("{column} = NEW.{column}"));
-        let update = |row: &str| format!("UPDATE {to} SET {set} WHERE {row} AND ({differs})");
+        let update = |row: &str, or: &str| format!("UPDATE {to} SET {set} WHERE {row} AND ({}{or})", differs(""));
         let [columns, values] = ["", "NEW."].map(|row| self.each_column(", ", |column| format!("{row}{column}")));
         let insert = format!(
             "INSERT INTO {to} ({columns}) SELECT {values} WHERE NOT EXISTS (SELECT 1 FROM {to} WHERE {new})"
         );
         vec![
-            self.trigger(Event::Insert, &[update(&new), insert.clone()]),
-            self.trigger(Event::Update, &[update(&old), insert]),
+            self.trigger(Event::Insert, &[update(&new, ""), insert.clone()]),
+            self.trigger(Event::Update, &[update(&old, &or_unchanged), insert]),
             self.trigger(Event::Delete, &[self.delete("OLD")]),
         ]
     }

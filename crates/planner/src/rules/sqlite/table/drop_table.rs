@@ -1,7 +1,6 @@
 //! DROP TABLE: clients leave it, it is hidden, and only then it goes.
 
 use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::text::renaming;
 
 /// `DROP TABLE [IF EXISTS] name`.
 pub(crate) fn plan(rule: &mut Rule<'_>, head: &Head) -> Planned {

@@ -4,7 +4,7 @@
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Value, plain_values};
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
-use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
+use crate::rules::sqlite::table::redefine::copy_name;
 
 /// A sequence that was recognised.
 struct Sequence {
@@ -20,8 +20,8 @@ struct Sequence {
     expressions: Vec<String>,
     /// Between that and DROP TABLE, with their positions: drops of the old table's indexes, and INSERTs that put rows elsewhere.
     between: Vec<(usize, Head)>,
-    /// Only the indexes and triggers that are created right after it.
-    belongings: Table,
+    /// The indexes and triggers that are created right after it, in their order: triggers fire by it.
+    belongings: Vec<Head>,
     /// Statements that belong to it.
     length: usize,
 }
@@ -66,12 +66,10 @@ impl Sequence {
         };
         (is_copy && is_renamed && between.iter().all(is_apart)).then_some(())?;
 
-        let (mut length, mut belongings) = (dropped_at.max(renamed_at) + 1, Table::default());
-        for (at, head) in heads.take_while(|(_, head)| head.table.eq_ignore_ascii_case(name)) {
-            head.add_to(&mut belongings);
-            length = at + 1;
-        }
-        let (name, interim, definition) = (name.clone(), interim.clone(), render(create.reader().rest));
+        let (positions, belongings): (Vec<_>, _) =
+            heads.take_while(|(_, head)| head.table.eq_ignore_ascii_case(name)).unzip();
+        let length = positions.last().unwrap_or(&dropped_at.max(renamed_at)) + 1;
+        let (name, interim, definition) = (name.clone(), interim.clone(), create.reader().text());
         Some(Self { name, interim, definition, columns, expressions, between, belongings, length })
     }
 
@@ -90,12 +88,13 @@ impl Sequence {
         let definition = text::renamed_where(&self.definition, &self.interim, &found.name, |tokens, at| {
             (at > 0 && tokens[at - 1].is_word("references")) || Reader::new(&tokens[at + 1..]).is_symbol(".")
         });
-        let read = definition::read_table(Reader::new(&tokens(&definition))).ok_or(Unreadable)?;
-        let Table { indexes, triggers, .. } = self.belongings.clone();
-        let becomes = Table { indexes, triggers, ..read };
+        let mut becomes = definition::read_table(Reader::new(&definition)).ok_or(Unreadable)?;
+        self.belongings.iter().for_each(|head| head.add_to(&mut becomes));
         let (values, purpose) = (self.values(&found.table, &becomes)?, format!("give {found} its new definition"));
-        let create = format!("CREATE TABLE {} {definition}", quote(&copy_name(&found.name)));
-        let steps = Redefinition { found, becomes: &becomes, values, purpose }.steps(create)?;
+        let create = format!("CREATE TABLE {} {}", quote(&copy_name(&found.name)), verbatim(&definition));
+        let belongings = self.belongings.into_iter().map(|head| head.sql).collect();
+        let steps =
+            Redefinition { found, becomes: &becomes, values, purpose }.steps_as_written(create, belongings)?;
         let triggers = found.table.triggers.keys().filter(|name| named(&becomes.triggers, name).is_none());
         let indexes = found.table.indexes.keys().filter(|name| named(&becomes.indexes, name).is_none());
         let lost =

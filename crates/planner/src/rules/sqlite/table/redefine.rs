@@ -3,7 +3,6 @@
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
 use crate::rules::sqlite::table::definition::{Affinity, belongings, column_of, is_mandatory, is_row_id};
-use crate::rules::strategy::shadow_column;
 
 /// What a table becomes.
 pub(crate) struct Redefinition<'a> {
@@ -22,8 +21,13 @@ pub(crate) fn copy_name(table: &str) -> String {
 }
 
 impl Redefinition<'_> {
-    /// The steps; `create` makes the copy under [`copy_name`].
-    pub(crate) fn steps(&self, create: String) -> Result<Vec<Draft>, Refused> {
+    /// The steps, with definitions that are written from the catalog.
+    pub(crate) fn steps(&self) -> Result<Vec<Draft>, Refused> {
+        self.steps_as_written(write_table(&copy_name(&self.found.name), self.becomes)?, belongings(self.becomes))
+    }
+
+    /// The steps; `create` makes the copy under [`copy_name`], and `attach` its indexes and triggers once it is in place.
+    pub(crate) fn steps_as_written(&self, create: String, attach: Vec<String>) -> Result<Vec<Draft>, Refused> {
         let (name, key) = (&self.found.name, self.found.batch_key()?);
         if !key.iter().all(|column| self.is_copied(column)) {
             return Err(refusal!(CopyChangesKey(name, key.join(", "))));
@@ -45,7 +49,7 @@ impl Redefinition<'_> {
             let why = "Clients must be at home with both definitions when the one takes the other's place.";
             steps.push(switch(Phase::SwitchReads, format!("be ready: {}", self.purpose)).why(why));
         }
-        steps.push(self.swap(&copy, create));
+        steps.push(self.swap(&copy, create, attach));
         if self.is_needed() {
             steps.push(shadow_column::in_effect(name));
         } else {
@@ -54,8 +58,8 @@ impl Redefinition<'_> {
         Ok(steps)
     }
 
-    fn swap(&self, copy: &Copy, create: String) -> Draft {
-        let forward = [copy.stop(), replace(copy, self.becomes)];
+    fn swap(&self, copy: &Copy, create: String, attach: Vec<String>) -> Draft {
+        let forward = [copy.stop(), [replace(copy, self.becomes), attach].concat()];
         let mut draft = copy.last_step(self.found, &self.purpose, forward, self.back(copy, create));
         if self.is_harmless() {
             draft.step.needs_approval = draft.step.revert.is_none();
@@ -84,7 +88,7 @@ impl Redefinition<'_> {
         let keeps_rowids = self.value_of("rowid").is_some();
         let values = if keeps_rowids { copy::values_with_rowid(old) } else { copy::plain_values(old) };
         let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
-        let table_again = [vec![create, again.insert("")], replace(&again, old)].concat();
+        let table_again = [vec![create, again.insert("")], replace(&again, old), belongings(old)].concat();
         // The copy is restored too.
         Some([table_again, vec![create_copy, copy.insert("")], copy.start()].concat())
     }
@@ -155,7 +159,7 @@ impl Redefinition<'_> {
 /// The statements by which a copy with the definition `table` replaces its original.
 fn replace(Copy { from, to, .. }: &Copy, table: &Table) -> Vec<String> {
     let drop = vec![format!("DROP TABLE {}", quote(from))];
-    [copy::same_sequence(table, from, to), drop, copy::rename_silently(&[(to, from)]), belongings(table)].concat()
+    [copy::same_sequence(table, from, to), drop, copy::rename_silently(&[(to, from)])].concat()
 }
 
 /// Constraints of `after` that `before` has not, as people read them.

@@ -6,8 +6,6 @@ use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{
     Copy, copied_indexes, identity, offers, same_sequence, values_with_rowid,
 };
-use crate::rules::sqlite::text::renaming;
-use crate::tokens::is_syntax;
 
 /// `ALTER TABLE table RENAME TO name`.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
@@ -47,7 +45,8 @@ fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
     let (of_table, of_copy) = (mirror(name, to), mirror(to, name));
     let make = [vec![write_table(&copy, &found.table)?], copied_indexes(found, &copy, &[])].concat();
     let mut show = same_sequence(&found.table, name, &copy);
-    show.extend([vec![renaming(&copy, to)], of_table.mutual_triggers(), of_copy.mutual_triggers()].concat());
+    show.push(renaming(&copy, to));
+    show.extend([of_table.mutual_triggers(false), of_copy.mutual_triggers(true)].concat());
 
     let forward = [filling.stop(), show.clone()].concat();
     let revert = [of_table.drop_triggers(), of_copy.drop_triggers(), vec![renaming(to, &copy)], filling.start()];
@@ -67,7 +66,7 @@ fn move_on(catalog: &mut Catalog, from: &str, to: &str) {
     let is_table = |tokens: &[Token], at: usize| {
         !is_syntax(tokens, at) || (at > 0 && ["on", "into"].iter().any(|word| tokens[at - 1].is_word(word)))
     };
-    let rename = |sql: &mut String| *sql = text::renamed_where(sql, from, to, is_table);
+    let rename = |sql: &mut String| *sql = render(&text::renamed_where(sql, from, to, is_table));
     if let Some(table) = catalog.rename_table(from, to) {
         table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
     }
