@@ -14,6 +14,7 @@ pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<Change>,
     for path in paths {
         if path.is_dir() {
             let mut files = Vec::new();
+            check_named(path)?;
             let root = path.canonicalize().map_err(|error| unreadable(path, &error))?;
             collect(&root, path, "", 0, &mut files)?;
             let found = source::folder(&path.display().to_string(), files);
@@ -53,17 +54,13 @@ fn collect(root: &Path, folder: &Path, inside: &str, depth: usize, files: &mut V
         if name.starts_with('.') {
             continue;
         }
-        // An error may quote the file, and end up in a public comment.
-        if entry.canonicalize().is_ok_and(|target| !target.starts_with(root)) {
-            let problem = format!("{} is a link that leads out of the folder", entry.display());
-            return Err(Failure::usage(problem).hint("replace it with a copy of the file"));
-        }
+        check_link(&entry, root)?;
         if entry.is_dir() && depth + 1 < DEPTH_MAX {
             collect(root, &entry, &path, depth + 1, files)?;
             continue;
         }
         let is_text = [".sql", ".toml"].iter().any(|ending| name.ends_with(ending));
-        let text = if is_text { text(&entry)? } else { String::new() };
+        let text = if is_text { content(&entry)? } else { String::new() };
         files.push(File { path, shown: entry.display().to_string(), text });
     }
     Ok(())
@@ -73,8 +70,49 @@ fn unreadable(folder: &Path, error: &std::io::Error) -> Failure {
     Failure::usage(format!("cannot read the folder {}: {error}", folder.display()))
 }
 
-/// The text of a file.
+/// Refuses a link unless it is known to lead to a file or folder of its own kind below `root`, which is canonical. A pull request can
+/// add links, and an error may quote the file and end up in a public comment.
+fn check_link(path: &Path, root: &Path) -> Result<(), Failure> {
+    if !path.is_symlink() {
+        return Ok(());
+    }
+    let problem = match path.canonicalize() {
+        Err(error) => format!("cannot be followed: {error}"),
+        Ok(target) if !target.starts_with(root) => "leads out of the folder".to_owned(),
+        // Such as `.git/config`, which may hold a token.
+        Ok(target) if !target.is_dir() && target.extension() != path.extension() => {
+            "leads to another kind of file".to_owned()
+        }
+        Ok(_) => return Ok(()),
+    };
+    Err(Failure::usage(format!("{} is a link that {problem}", path.display()))
+        .hint("replace it with a copy, or name its target instead"))
+}
+
+/// Checks the links in a path of the command line, each against the folder that it lies in. Those on the way to an absolute path
+/// outside the working directory belong to the machine, and so does `/dev/stdin`.
+fn check_named(path: &Path) -> Result<(), Failure> {
+    let here = std::env::current_dir().ok();
+    let is_checked = |part: &&Path| {
+        part.is_relative()
+            || here.as_ref().is_some_and(|here| here.parent().is_some() && part.starts_with(here))
+            || (*part == path && !part.starts_with("/dev") && !part.starts_with("/proc"))
+    };
+    // With a slash at its end, a path means the target of the link.
+    let plain: PathBuf = path.components().collect();
+    plain.ancestors().filter(is_checked).filter(|part| part.is_symlink()).try_for_each(|link| {
+        let folder = Path::new(".").join(link.parent().unwrap_or(link));
+        check_link(link, &folder.canonicalize().map_err(|error| unreadable(&folder, &error))?)
+    })
+}
+
+/// The text of a file that the command line names.
 pub(super) fn text(path: &Path) -> Result<String, Failure> {
+    check_named(path)?;
+    content(path)
+}
+
+fn content(path: &Path) -> Result<String, Failure> {
     let shown = path.display();
     let bytes =
         std::fs::read(path).map_err(|error| Failure::usage(format!("cannot read the plan {shown}: {error}")))?;
@@ -137,6 +175,30 @@ mod tests {
         assert_eq!(shown(&migrations, None), "0001_a");
         std::os::unix::fs::symlink("../secret", migrations[0].join("0002_b.toml")).unwrap();
         assert!(shown(&migrations, None).ends_with("0002_b.toml is a link that leads out of the folder"));
+    }
+
+    #[test]
+    fn a_link_that_is_named_must_stay_within_its_folder_too() {
+        let folder = folder(&[
+            ("repo/..1/0001_a.sql", b"SELECT 1"),
+            ("repo/.git/config", b"TOKEN=1"),
+            ("other/0001_a.sql", b"TOKEN=1"),
+        ]);
+        let path = |name: &str| folder.path().join("repo").join(name);
+        for (link, target, expected) in [
+            // As Kubernetes mounts a ConfigMap.
+            ("..data", "..1", "0001_a"),
+            ("0001_a.sql", "..data/0001_a.sql", "0001_a"),
+            ("0002_b.sql", "../other/0001_a.sql", "is a link that leads out of the folder"),
+            ("m", "../other", "is a link that leads out of the folder"),
+            ("0003_c.sql", ".git/config", "is a link that leads to another kind of file"),
+            ("0004_d.sql", "nothing.sql", "is a link that cannot be followed"),
+        ] {
+            std::os::unix::fs::symlink(target, path(link)).unwrap();
+            let shown = shown(&[path(link)], None);
+            assert!(if expected == "0001_a" { shown == expected } else { shown.contains(expected) }, "{shown}");
+        }
+        assert!(shown(&[path("m/")], None).ends_with("leads out of the folder"));
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! The plan of one change, in the order in which a reviewer asks.
 
-use super::escape::{block, cell, code, prose};
+use super::escape::{block, cell, code, is_cut, prose};
 use super::hazards::hazards;
 use crate::render::text::{count, grouped};
 use crate::render::{Look, impact, plan as terminal, time};
@@ -157,19 +157,25 @@ fn checks(plan: &Plan) -> Vec<String> {
 
 fn statements(steps: &[Step]) -> String {
     let steps = steps.iter().zip(1..).map(|(step, number): (_, usize)| {
-        let revert = step.revert.as_ref().map(sql).unwrap_or_default();
-        let parts = [
-            ("first checks", queries(&step.preconditions)),
-            ("runs", sql(&step.forward)),
-            ("is reverted by", revert),
-        ];
-        let parts = parts.into_iter().filter(|(_, sql)| !sql.is_empty());
         let name = code(&step.name);
-        parts
+        parts(step)
             .map(|(verb, sql)| format!("Step {number}, {name}, {verb}:\n\n{}\n\n", block("sql", &sql)))
             .collect::<String>()
     });
     format!("<details><summary>Statements</summary>\n\n{}</details>", steps.collect::<String>())
+}
+
+/// True when even [`Depth::Statements`] does not show all of the plan's SQL.
+pub(super) fn has_cut_sql(plan: &Plan) -> bool {
+    plan.planned.change.steps.iter().flat_map(parts).any(|(_, sql)| is_cut(&sql))
+}
+
+/// The SQL of a step, each part with what the step does with it.
+fn parts(step: &Step) -> impl Iterator<Item = (&'static str, String)> {
+    let revert = step.revert.as_ref().map(sql).unwrap_or_default();
+    let parts =
+        [("first checks", queries(&step.preconditions)), ("runs", sql(&step.forward)), ("is reverted by", revert)];
+    parts.into_iter().filter(|(_, sql)| !sql.is_empty())
 }
 
 fn sql(action: &Action) -> String {

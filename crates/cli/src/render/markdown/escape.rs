@@ -57,12 +57,21 @@ pub(super) fn cell(markdown: &str) -> String {
 
 /// A block of code. It is indented by one space, which is not shown: GitLab takes a line that starts with a slash for a command.
 pub(super) fn block(language: &str, text: &str) -> String {
-    let mut text = escape(text, true).unwrap_or_else(|| text.to_owned());
+    let mut text = printable(text);
     if let Some((end, _)) = text.char_indices().nth(BLOCK_CHARS_MAX) {
         text.replace_range(end.., "\n… (cut off here)");
     }
     let fence = "`".repeat(longest_run_of_backticks(&text).max(2) + 1);
     format!(" {fence}{language}\n {}\n {fence}", text.trim_end().replace('\n', "\n "))
+}
+
+/// True when [`block`] shows only the beginning of the text.
+pub(super) fn is_cut(text: &str) -> bool {
+    printable(text).chars().count() > BLOCK_CHARS_MAX
+}
+
+fn printable(text: &str) -> String {
+    escape(text, true).unwrap_or_else(|| text.to_owned())
 }
 
 fn inline(text: &str) -> String {

@@ -18,21 +18,26 @@ const NOTE_BYTES_MAX: usize = 300;
 
 const SHORTENED: &str = "`lockstep change plan --statements` shows everything.*";
 
+const INCOMPLETE: &str = "\n\n**This comment does not show all of the SQL.** Before you approve, read the files, or the output of \
+                          `lockstep change plan --statements`.";
+
 /// The verdict, then each plan. `missing`: unfinished changes that the folder has no file for. `failure` is why the plans cannot be
 /// submitted, or why there are none.
 pub(crate) fn review(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> String {
-    let head =
-        std::iter::once(verdict(plans, missing, failure)).chain(missing.iter().map(|name| not_in_folder(name)));
-    let head = head.collect::<Vec<_>>().join("\n\n");
+    let head = |is_complete| {
+        let verdict = std::iter::once(verdict(plans, missing, failure, is_complete));
+        verdict.chain(missing.iter().map(|name| not_in_folder(name))).collect::<Vec<_>>().join("\n\n")
+    };
     for depth in [Depth::Statements, Depth::Steps, Depth::Hazards] {
         let blocks = plans.iter().flat_map(|plan| change::blocks(plan, depth));
         let note = (depth < Depth::Statements).then(|| format!("*Shortened to fit into a comment. {SHORTENED}"));
-        let text = std::iter::once(head.clone()).chain(blocks).chain(note).collect::<Vec<_>>().join("\n\n");
+        let is_complete = depth == Depth::Statements && !plans.iter().any(change::has_cut_sql);
+        let text = std::iter::once(head(is_complete)).chain(blocks).chain(note).collect::<Vec<_>>().join("\n\n");
         if text.len() <= BYTES_MAX {
             return text;
         }
     }
-    worst_files(plans, head)
+    worst_files(plans, head(false))
 }
 
 /// Adds the hazards of as many files as fit, the worst first. Only whole files are left out, so that no fence or tag stays open.
@@ -65,8 +70,8 @@ fn not_in_folder(name: &str) -> String {
     )
 }
 
-/// The first line is for scripts: they find their earlier comment by it.
-fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> String {
+/// The first line is for scripts: they find their earlier comment by it. `is_complete`: the comment shows all of the SQL.
+fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>, is_complete: bool) -> String {
     let concerns = concerns(plans, missing);
     let (name, headline) = match failure.map(|failure| failure.exit) {
         Some(Exit::NoQuorum | Exit::Denied | Exit::NotYet) => {
@@ -76,6 +81,7 @@ fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> Str
         Some(_) => ("refused", "❌ Refused: this cannot be submitted as it is".to_owned()),
         None if !concerns.is_empty() => ("decision", format!("⚠️ Needs a decision: {}", decision(&concerns))),
         None if plans.is_empty() => ("nothing", "✅ No schema changes to submit".to_owned()),
+        None if !is_complete => ("safe", "⚠️ No hazards found, but too long to show in full".to_owned()),
         None => ("safe", "✅ Safe: no hazards, and every step can be reverted".to_owned()),
     };
     let reason = failure.map(|failure| {
@@ -83,7 +89,8 @@ fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> Str
         let lines = lines.lines().map(|line| super::text::hanging("", line, Some(ERROR_COLUMNS)));
         format!("\n\n{}", escape::block("text", &lines.collect::<Vec<_>>().join("\n")))
     });
-    format!("<!-- lockstep-plan: {name} -->\n### {headline}{}", reason.unwrap_or_default())
+    let warning = if is_complete { "" } else { INCOMPLETE };
+    format!("<!-- lockstep-plan: {name} -->\n### {headline}{warning}{}", reason.unwrap_or_default())
 }
 
 /// A block of code is not wrapped by the browser.

@@ -133,6 +133,29 @@ fn a_long_comment_loses_statements_first_and_hazards_last() {
 }
 
 #[test]
+fn sql_that_is_not_shown_is_not_called_safe() {
+    let plan_with = |sql: String| {
+        let mut plan = sample::safe_plan();
+        plan.planned.change.steps[0].forward = Action::Statements { statements: vec![sql], transactional: true };
+        plan
+    };
+    let padded = |spaces| plan_with(format!("SELECT 1{}, hidden()", " ".repeat(spaces)));
+    for (plans, is_shown) in [
+        (vec![padded(7_000)], true),
+        (vec![padded(9_000)], false),
+        (vec![padded(7_000); 10], false),
+        (vec![padded(0); 2_000], false),
+        // It is too long only once it is escaped.
+        (vec![plan_with(format!("SELECT '{}', hidden()", "\u{202e}".repeat(4_000)))], false),
+    ] {
+        let comment = review(&plans, &[], None);
+        assert_eq!(comment.contains("hidden()"), is_shown);
+        assert_eq!(comment.contains("✅ Safe"), is_shown);
+        assert_eq!(comment.contains(super::INCOMPLETE), !is_shown);
+    }
+}
+
+#[test]
 fn a_long_file_keeps_its_worst_hazards_and_folds_repeats() {
     let add = |table: usize| {
         format!("ALTER TABLE t{table} ADD COLUMN a text;\nALTER TABLE t{table} ADD COLUMN b text;\n")
