@@ -1,6 +1,7 @@
 //! Stands in front of all services of the client port: nobody gets past who may not call the method.
 
 use super::caller::{self, Caller};
+use super::intake::Sender;
 use super::{Context, rights};
 use lockstep_proto::{limits, metadata, status};
 use lockstep_tls::ConnectInfo;
@@ -64,16 +65,25 @@ where
         let call_timeout = time_limit(&path, self.call_timeout);
         let answer = async move {
             let header = header.as_ref().and_then(|value| value.to_str().ok());
-            match admit(&context, &path, header, request.extensions().get()).await {
-                Ok(None) => inner.call(request).await,
-                Ok(Some(caller)) => {
-                    let token_hash = caller.token_hash.clone();
-                    request.extensions_mut().insert(caller);
-                    let answer = inner.call(request).await?;
-                    Ok(answer.map(|answer| context.shown.limit(answer, &token_hash)))
-                }
-                Err(status) => Ok(status.into_http()),
+            let connection = request.extensions().get::<ConnectInfo>();
+            let address = connection.map(|info| info.remote_address);
+            let caller = match admit(&context, &path, header, connection).await {
+                Ok(caller) => caller,
+                Err(status) => return Ok(status.into_http()),
+            };
+            let token_hash = caller.as_ref().map(|caller| caller.token_hash.clone());
+            if let Some(caller) = caller {
+                request.extensions_mut().insert(caller);
             }
+            let sender = token_hash.clone().map_or(Sender::Stranger(address), Sender::Token);
+            let answer = match context.intake.meter(request, sender) {
+                Ok(request) => inner.call(request).await?,
+                Err(status) => return Ok(status.into_http()),
+            };
+            Ok(match token_hash {
+                Some(token_hash) => answer.map(|answer| context.shown.limit(answer, &token_hash)),
+                None => answer,
+            })
         };
         Box::pin(async move {
             let late = || Status::cancelled(format!("the agent had no answer within {call_timeout:?}"));

@@ -14,6 +14,7 @@ mod failure;
 mod guard;
 pub(crate) mod health;
 mod hub;
+mod intake;
 mod pages;
 #[cfg(test)]
 mod reference;
@@ -81,6 +82,7 @@ pub(crate) struct Context {
     strangers: Semaphore,
     uses: caller::Uses,
     shown: revocation::Shown,
+    intake: intake::Intake,
     /// Cancelled when the agent stops: watches end.
     pub(crate) stop: CancellationToken,
     calls: Arc<Semaphore>,
@@ -107,6 +109,7 @@ impl Context {
             strangers: Semaphore::new(STRANGERS_MAX),
             uses: caller::Uses::default(),
             shown: revocation::Shown::default(),
+            intake: intake::Intake::default(),
             stop,
             calls: Arc::new(Semaphore::new(limits::CALLS_IN_FLIGHT_MAX)),
             renewals: Arc::new(Semaphore::new(limits::RENEWALS_IN_FLIGHT_MAX)),

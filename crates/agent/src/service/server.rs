@@ -44,7 +44,7 @@ pub(crate) async fn serve(
         .http2_max_header_list_size(limits::HEADER_LIST_BYTES_MAX)
         .layer(Guarding { context: Arc::clone(&context), call_timeout })
         .add_service(health_service.max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX))
-        .add_service(reflection())
+        .add_service(reflection().max_decoding_message_size(limits::REQUEST_BYTES_MAX))
         .add_service(
             AccessServiceServer::new(Access { context: Arc::clone(&context) })
                 .max_decoding_message_size(limits::REQUEST_BYTES_MAX),

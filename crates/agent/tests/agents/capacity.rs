@@ -1,16 +1,21 @@
 //! What callers cannot take away from others.
 
-use crate::common::{Node, changes, cluster, sessions, table_change};
+use crate::common::{ADMIN_TOKEN, Node, changes, channel, cluster, sessions, table_change};
+use http_body::Frame;
 use lockstep_agent::Agent;
 use lockstep_consensus::SystemClock;
 use lockstep_proto::v1;
 use lockstep_tls::Limits;
 use std::collections::HashMap;
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
-use tonic::Code;
+use tonic::body::Body;
+use tonic::codegen::{Bytes, Service, http};
+use tonic::{Code, Status};
 
 /// Each reads the schema, one after the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -81,5 +86,52 @@ async fn a_stranger_cannot_send_a_large_request() {
     let mut health = tonic_health::pb::health_client::HealthClient::new(endpoint.connect().await.unwrap());
     let request = tonic_health::pb::HealthCheckRequest { service: "x".repeat(1_000) };
     assert_eq!(health.check(request).await.unwrap_err().code(), Code::OutOfRange);
+    agent.shutdown().await;
+}
+
+/// A request body that announces a message of some length, and never sends it.
+struct Unfinished(Option<u32>);
+
+impl http_body::Body for Unfinished {
+    type Data = Bytes;
+    type Error = Status;
+
+    fn poll_frame(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
+        let Some(length) = self.0.take() else { return Poll::Pending };
+        Poll::Ready(Some(Ok(Frame::data([&[0][..], &length.to_be_bytes()].concat().into()))))
+    }
+}
+
+/// Without a bound, the first answer to any of them is the time-out.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unfinished_requests_are_shed_and_keep_nobody_else_out() {
+    let node = Node::first();
+    let agent = node.start().await;
+    for (path, token, length) in [
+        ("/lockstep.v1.ClusterService/GetStatus", Some(ADMIN_TOKEN), 1_000_000),
+        ("/grpc.health.v1.Health/Check", None, 100),
+    ] {
+        let mut calls = JoinSet::new();
+        // A token has one budget on all of its connections.
+        for _ in 0..2 {
+            let channel = channel(&agent).await;
+            for _ in 0..50 {
+                let mut request = http::Request::post(path).header("content-type", "application/grpc");
+                if let Some(token) = token {
+                    request = request.header("authorization", format!("Bearer {token}"));
+                }
+                let (request, mut channel) = (request.body(Body::new(Unfinished(Some(length)))), channel.clone());
+                calls.spawn(async move {
+                    std::future::poll_fn(|task| channel.poll_ready(task)).await.unwrap();
+                    channel.call(request.unwrap()).await.unwrap()
+                });
+            }
+        }
+        let answer = calls.join_next().await.unwrap().unwrap();
+        let status = Status::from_header_map(answer.headers()).expect("a refusal");
+        assert_eq!(status.code(), Code::ResourceExhausted, "{path}: {status}");
+        let mut health = tonic_health::pb::health_client::HealthClient::new(channel(&agent).await);
+        health.check(tonic_health::pb::HealthCheckRequest::default()).await.unwrap();
+    }
     agent.shutdown().await;
 }
