@@ -1,7 +1,9 @@
 //! What a statement does and to what, read once for all rules.
 
-use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::text::object_name;
+use crate::name::quote;
+use crate::rules::prelude::*;
+use crate::rules::sqlite::text::{object_name, tokens};
+use crate::tokens::{Reader, Token, verbatim};
 
 /// A statement, or a definition in the catalog, read as far as the name of its object.
 pub(crate) struct Head {

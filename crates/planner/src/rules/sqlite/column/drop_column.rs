@@ -4,6 +4,7 @@ use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{Affinity, is_constant, is_mandatory};
+use crate::rules::sqlite::table::redefine::Redefinition;
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {

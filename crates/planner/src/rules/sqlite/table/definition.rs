@@ -1,7 +1,9 @@
 //! A table's definition, read from its text, and written again.
 
-use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::text::names_of;
+use crate::name::quote;
+use crate::rules::prelude::*;
+use crate::rules::sqlite::text::{self, includes, names_of, quoted_list, render};
+use crate::tokens::{Reader, Token};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_sql::Kind;
 

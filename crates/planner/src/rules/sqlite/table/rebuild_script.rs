@@ -4,7 +4,7 @@
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Value, plain_values};
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
-use crate::rules::sqlite::table::redefine::copy_name;
+use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 
 /// A sequence that was recognised.
 struct Sequence {
