@@ -73,8 +73,10 @@ pub(crate) enum Role {
     RowWrite,
     /// Nothing is known of what it does.
     Opaque,
-    /// It grants rights, or sets a comment.
+    /// It gives an object what belongs to it, such as rights, a comment or its first index.
     Attribute,
+    /// It changes the rights of all objects of a schema.
+    SchemaRights,
     /// It checks existing rows against a constraint that an earlier step added.
     Validation,
     /// It only changes how applications see its own column or table, so the housekeeping of other statements can follow it.
@@ -240,6 +242,8 @@ pub(crate) enum Effect {
     Drops(Object),
     /// It is there afterwards.
     Makes(Object),
+    /// It decides who may use the object or table of this name, which the same change created.
+    Protects(String),
 }
 
 /// What a rule makes of one statement.
@@ -301,6 +305,12 @@ impl Draft {
     /// Says why.
     pub(crate) fn why(self, why: impl Display) -> Self {
         Self { why: why.to_string(), ..self }
+    }
+
+    /// Makes it wait for approval.
+    pub(crate) fn awaits_approval(mut self, reason: impl Display) -> Self {
+        (self.step.needs_approval, self.step.approval_reason) = (true, reason.to_string());
+        self
     }
 
     /// Says that it loses nothing: it needs no approval, and no time to think it over.

@@ -4,6 +4,7 @@ use crate::catalog::Catalog;
 use crate::plan::{self, Error, Target};
 use crate::script::Statement;
 use crate::source::File;
+use crate::tokens::{Reader, opened};
 use crate::{name, rules};
 
 /// Moves the catalog on by a file that a database already has: a schema, such as a dump without its data, or an earlier change.
@@ -40,8 +41,18 @@ fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result
             Err(why) if !is_of_no_table(statement) => {
                 return Err(Error::refused(target, file, (statement.line, why)));
             }
-            _ => rest = &rest[taken.max(1)..],
+            // A block that cannot be opened is taken to have run those of its renames that fit the schema.
+            Err(_) if name::first_word(&statement.sql) == "do" => {
+                for piece in opened(target.engine, &statement.sql).split(|token| token.is_symbol(";")) {
+                    let mut words = Reader::new(piece);
+                    if words.skip_past("ALTER") && words.find(&["RENAME"]).is_some() {
+                        let _ = read(target, file, &format!("ALTER {}", words.text()), catalog);
+                    }
+                }
+            }
+            _ => {}
         }
+        rest = &rest[taken.max(1)..];
     }
     Ok(())
 }

@@ -7,24 +7,28 @@ use crate::plan::arrange::merge;
 use crate::script::Statement;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
-use lockstep_core::step::{Action, ClientRequirement, Phase};
+use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::mem::take;
 
 /// Makes one step of the steps that drop an object and those that make it again; names as a hazard what cannot be joined.
 ///
 /// Refuses, with the line of the drop, to leave a table without a policy or trigger for as long as a Contract step waits.
 pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), (usize, Refused)> {
-    let numbered = drafted.iter_mut().enumerate();
-    let mut steps: Vec<(usize, Draft)> = numbered
-        .flat_map(|(number, (_, drafts))| take(&mut drafts.steps).into_iter().map(move |draft| (number, draft)))
-        .collect();
+    let mut steps: Vec<(usize, Draft)> = Vec::new();
+    for number in 0..drafted.len() {
+        for mut draft in take(&mut drafted[number].1.steps) {
+            draft.lines.insert(drafted[number].0.line);
+            match host(drafted, &steps, &draft) {
+                Some(at) => merge(&mut steps[at].1, draft),
+                None => steps.push((number, draft)),
+            }
+        }
+    }
     let mut at = 0;
     while at < steps.len() {
         if let Some(end) = end(&steps[at..]) {
-            let group: Vec<(usize, Draft)> = steps.drain(at..=at + end).collect();
-            let (last, lines) = (group[end].0, group.iter().map(|(number, _)| drafted[*number].0.line).collect());
-            let exchanged = exchanged(engine, group.into_iter().map(|(_, draft)| draft).collect());
-            steps.insert(at, (last, Draft { lines, ..exchanged }));
+            let (last, group) = (steps[at + end].0, steps.drain(at..=at + end).map(|(_, draft)| draft).collect());
+            steps.insert(at, (last, exchanged(engine, group)));
         } else if let Some(object) = dropped(&steps[at].1)
             && let Some(gap) = steps[at..].iter().position(|(_, draft)| succeeds(draft, &steps[at].1))
         {
@@ -47,6 +51,18 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
         drafted[number].1.steps.push(draft);
     }
     Ok(())
+}
+
+/// The earlier step that takes in one that protects a new object: the last one that creates or changes the object.
+fn host(drafted: &[(&Statement, Drafts)], steps: &[(usize, Draft)], draft: &Draft) -> Option<usize> {
+    let Some(Effect::Protects(name)) = &draft.effect else { return None };
+    let at = steps.iter().rposition(|(number, earlier)| {
+        drafted[*number].1.touches.contains(name) || earlier.made().is_some_and(|made| made.name == *name)
+    })?;
+    let may_bear_on_it = |role| matches!(role, Some(Role::Opaque | Role::SchemaRights));
+    let Step { phase, forward, .. } = &steps[at].1.step;
+    let fits = *phase == Phase::Expand && matches!(forward, Action::Statements { transactional: true, .. });
+    (fits && !steps[at..].iter().any(|(_, later)| may_bear_on_it(later.role))).then_some(at)
 }
 
 fn dropped(draft: &Draft) -> Option<&Object> {
@@ -73,6 +89,7 @@ fn succeeds(draft: &Draft, drop: &Draft) -> bool {
 /// The last step of the exchange that begins here, if any. An exchange recreates all that it drops, and does nothing else.
 fn end(steps: &[(usize, Draft)]) -> Option<usize> {
     let mut owed = vec![dropped(&steps.first()?.1)?];
+    let is_attribute = |draft: &Draft| matches!(draft.role, Some(Role::Attribute | Role::SchemaRights));
     // All of its statements are transactional, or none.
     let mut mode = None;
     for (position, (_, draft)) in steps.iter().enumerate() {
@@ -85,13 +102,13 @@ fn end(steps: &[(usize, Draft)]) -> Option<usize> {
             Action::Statements { transactional, .. } => *mode.get_or_insert(transactional) == transactional,
             _ => draft.step.forward == Action::Nothing,
         };
-        if !fits || draft.effect.is_none() {
+        if !fits || (draft.effect.is_none() && !is_attribute(draft)) {
             return None;
         }
         if owed.is_empty() {
-            // Without the rights that the file grants next, requests would fail.
-            let grants = steps[position + 1..].iter().take_while(|(_, draft)| draft.role == Some(Role::Attribute));
-            return Some(position + grants.count());
+            // Without the rights, indexes or rows that the file gives it next, requests would fail.
+            let attributes = steps[position + 1..].iter().take_while(|(_, draft)| is_attribute(draft));
+            return Some(position + attributes.count());
         }
     }
     None

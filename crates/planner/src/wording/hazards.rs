@@ -43,6 +43,7 @@ messages! {
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RowsLost: "the last step cannot be taken back: the rows are gone";
+    TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
     TwoFormsBreakInsert(column): "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
          columns fails: name the columns";
     InsertOfBothNames(old, new): "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
@@ -64,6 +65,7 @@ messages! {
     Already(name, state): "{name} is {state} already: nothing is done";
     ArrayNeedsCast(name, after): "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
          {name}, fails: leave the cast out";
+    CastApplies: "from this step on, the server may apply this cast in statements of the running release";
     CheckedAtOtherTime(constraint):
         "a client meets what breaks {constraint} earlier or later in its transaction from here on";
     DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
@@ -101,7 +103,7 @@ messages! {
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
-         row type fail, and so can a role with rights on only some columns; Rails needs `self.primary_key` in the model";
+         row type fail; Rails needs `self.primary_key` in the model";
     OmittingFails(column): "from here on, a write that gives {column} no value fails";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
@@ -113,6 +115,9 @@ messages! {
          prepare nothing (for Rails, psycopg, JDBC and PgBouncer: docs/guide/prepared.md)";
     PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
          a replica identity";
+    ReadersWait(view): "{view} cannot be read until the new one is filled and indexed: if that takes long, create it under \
+         another name first, then drop the old one and rename the new one";
+    RevokeWaits: "it waits for older releases to leave, also for what this file creates: name that in a REVOKE before it";
     RollbackDropsAttribute(attribute): "a rollback takes {attribute} away for good: where the change runs again, \
          statements that were prepared for it before read NULL and write nothing, without an error; clients have to \
          prepare them again";
@@ -123,7 +128,7 @@ messages! {
         "a rollback leaves {sequence} where it stands; numbers that were given meanwhile may be given again";
     RollbackNeedsValues(column, name): "rows that clients write without {column} have no value in it, and going back \
          needs a value in each: `-- lockstep: backfill {name} = EXPRESSION` says which";
-    RollbackRecreatesView(name): "a rollback drops view {name} and makes it again: a view on it is in the way";
+    RollbackRecreatesView(name): "a rollback recreates view {name} and the views on it: anything else that depends on them is in the way";
     RollbackRewrites(table): "a rollback rewrites {table} under ACCESS EXCLUSIVE";
     RollbackRewritesNarrower(table, data_type):
         "a rollback rewrites {table} under ACCESS EXCLUSIVE, and fails when a value does not fit {data_type} any more";
@@ -233,6 +238,5 @@ messages! {
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
     TakenTogether(count): "the {count} statements from here on are taken together; after a rollback the table lacks its \
          comments and constraint names, and its triggers may fire in another order";
-    TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
     UnknownUsers(name): "whether foreign keys, views or triggers name `{name}` is not known";
 }

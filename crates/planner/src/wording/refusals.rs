@@ -197,6 +197,8 @@ messages! {
     RenameViewColumn(name):
         "clients could say neither the old nor the new name of a column of {name} until the change is through",
         "make a view of another name with the new column, and drop this one in a change of its own";
+    RenameWithRowSecurity(table): "before PostgreSQL 15, a view under the old name of {table} would bypass its row policies",
+        "keep the name until all nodes run 15, or rename it by hand while no client uses it";
     ReplicaIdentity(index, table): "{index} is the replica identity of {table}",
         "set another one before: `ALTER TABLE {table} REPLICA IDENTITY DEFAULT`";
     Returning: "nobody reads what RETURNING gives", "leave RETURNING out";

@@ -60,10 +60,10 @@ const RULES: &[(&[&str], Plan)] = &[
     (&["DROP RULE"], rewrite_rule::drop),
     (&["DROP TRIGGER"], trigger::drop),
     (&["DROP"], drop_object::plan),
-    (&["GRANT"], rights::grant),
+    (&["GRANT"], |rule, words| rights::plan(rule, "GRANT", words)),
     (&["REFRESH MATERIALIZED VIEW"], view::refresh),
     (&["REINDEX"], alter_index::reindex),
-    (&["REVOKE"], rights::revoke),
+    (&["REVOKE"], |rule, words| rights::plan(rule, "REVOKE", words)),
     (&["SELECT", "WITH"], dml::query),
     (&["TRUNCATE"], dml::truncate),
 ];

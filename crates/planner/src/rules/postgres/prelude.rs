@@ -1,7 +1,7 @@
 //! What nearly every rule of PostgreSQL uses.
 
 pub(crate) use crate::catalog::postgres::{Checking, IndexDefinition};
-pub(crate) use crate::draft::{EVERYTHING, step};
+pub(crate) use crate::draft::{EVERYTHING, Effect, step};
 pub(crate) use crate::name::quote as q;
 pub(crate) use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal,

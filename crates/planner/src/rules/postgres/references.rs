@@ -23,7 +23,8 @@ pub(crate) fn mentions_relation(sql: &str, relation: &Name) -> bool {
     let tokens = lex(sql);
     let is_in_schema = |at: usize| match &tokens[..at] {
         [.., schema, dot] if dot.is_symbol(".") => schema.names(&relation.schema),
-        _ => relation.schema == "public",
+        // The server ends a query with a semicolon, and prints every relation with its schema.
+        _ => relation.schema == "public" && !sql.ends_with(';'),
     };
     (0..tokens.len()).any(|at| is_column(&tokens, at, &relation.name) && is_in_schema(at)) || is_unreadable(sql)
 }

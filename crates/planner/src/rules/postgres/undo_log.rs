@@ -64,9 +64,9 @@ fn restoring(statement: &str) -> String {
     format!("SELECT lockstep.restore({})", literal(statement))
 }
 
-/// Keeps the owner, rights and comments of an object that `drop` takes away, and that a revert creates again. Returns what runs before
-/// the drop, and what runs once the object is back; nothing for other kinds of objects.
-pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<String>) {
+/// Keeps the owner, rights and comments of an object that `drop` takes away, and that `back` creates again. Returns what runs before
+/// the drop, and `back` with what restores them. Nothing is kept of other kinds of objects.
+pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str, back: Vec<String>) -> Noted {
     let tokens = lex(drop);
     let mut words = Reader::new(&tokens);
     words.one_of(&["DROP MATERIALIZED", "DROP"]);
@@ -86,7 +86,14 @@ pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str) -> (Vec<String>, Option<S
             let row = format!("rulename = {own} AND ev_class = {table}::regclass");
             ("pg_rewrite", format!("(SELECT oid FROM pg_rewrite WHERE {row})"))
         }
-        _ => return (Vec::new(), None),
+        _ => return (Vec::new(), back),
     };
-    (noting(rule, &format!("lockstep.keep({}, '{class}', {id})", literal(drop))), Some(restoring(drop)))
+    let keep = noting(rule, &format!("lockstep.keep({}, '{class}', {id})", literal(drop)));
+    (keep, [back, vec![restoring(drop)]].concat())
+}
+
+/// If this change has run `drop`: the statement that gives the object's successor the same owner, which is the first line of the note.
+pub(crate) fn former_owner(catalog: &mut Catalog, drop: &str) -> Option<String> {
+    let note = format!("FROM lockstep.changed WHERE said = {} ORDER BY number DESC LIMIT 1", literal(drop));
+    catalog.dropped.remove(drop).then(|| sync::do_block(&format!("BEGIN EXECUTE (SELECT undo[1] {note}); END")))
 }

@@ -213,6 +213,26 @@ mod tests {
     }
 
     #[test]
+    fn a_rename_in_a_block_is_followed() {
+        let (first, renamed) = ("CREATE TABLE a (id int, old int)", "CREATE TABLE a (id int, new int)");
+        let rename = "ALTER TABLE a RENAME COLUMN old TO new";
+        let has =
+            |column| format!("EXISTS (SELECT FROM information_schema.columns WHERE column_name = '{column}')");
+        for (body, after) in [
+            (format!("{rename}; EXCEPTION WHEN undefined_column THEN NULL;"), renamed),
+            (format!("IF {} AND NOT {} THEN {rename}; END IF;", has("old"), has("new")), renamed),
+            (
+                "IF to_regclass('b') IS NULL THEN ALTER TABLE gone RENAME TO c; EXECUTE 'ALTER TABLE a RENAME TO b'; END IF;".to_owned(),
+                "CREATE TABLE b (id int, old int)",
+            ),
+        ] {
+            let history = [change("0001_a", first), change("0002_b", &format!("DO $$ BEGIN {body} END $$"))];
+            check(&history, &found(after)).expect(&body);
+            check(&history, &found(first)).expect_err(&body);
+        }
+    }
+
+    #[test]
     fn what_a_server_or_a_setting_explains_is_no_mismatch() {
         let history = [change("0001_a", "CREATE TABLE a (id int PRIMARY KEY); CREATE INDEX try_1 ON a (id)")];
         let renamed = found("CREATE TABLE a (id int CONSTRAINT other PRIMARY KEY)");

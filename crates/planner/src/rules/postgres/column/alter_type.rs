@@ -169,11 +169,10 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let Retyping { found, there, to, .. } = change;
     let shown = found.shown(&there.name);
     let revert = [Some(change.alter(format!("TYPE {}", there.data_type))), change.old_default()];
-    let mut step = change
+    let step = change
         .step(rule, &[Some(change.forward())], &revert)
-        .why("Every value is valid in the new type: the server only changes its catalog.");
-    step.step.needs_approval = true;
-    step.step.approval_reason = format!("statements that clients have prepared over {shown} may fail");
+        .why("Every value is valid in the new type: the server only changes its catalog.")
+        .awaits_approval(format!("statements that clients have prepared over {shown} may fail"));
     let again = format!("({}::{})::{to}", q(&there.name), there.data_type);
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_moment = |default: &String| {

@@ -22,9 +22,8 @@ pub(crate) fn steps(
     let check = Draft::proof(format!("check {shown}"), vec![found.no_null(column)])
         .why("Clients are told to switch only if every row has a value.");
     let mut not_null = not_null::step(found, column).requires_understanding().restored_at_once();
-    (not_null.step.phase, not_null.step.needs_approval) = (Phase::Contract, true);
-    not_null.step.approval_reason = hazard!(OmittingFails(shown)).to_string();
-    steps.extend([check, write, not_null, triggers.stop()]);
+    not_null.step.phase = Phase::Contract;
+    steps.extend([check, write, not_null.awaits_approval(hazard!(OmittingFails(shown))), triggers.stop()]);
     Ok(steps)
 }
 

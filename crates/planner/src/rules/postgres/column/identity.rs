@@ -143,7 +143,7 @@ pub(crate) fn from_serial(rule: &mut Rule<'_>, rest: &[Statement]) -> Option<(us
         ))
     };
     let drop = format!("DROP SEQUENCE {}", sequence.sql());
-    let (mut forward, restore) = undo_log::keeping(rule, &drop);
+    let (mut forward, restore) = undo_log::keeping(rule, &drop, Vec::new());
     // Clients that write the column go on doing so until they know.
     let add = alter(&format!("ADD {}", Identity { generation: Generation::ByDefault, ..identity }.sql()));
     forward.extend([alter("DROP DEFAULT"), moved(&old, &theirs, [drop, add])]);

@@ -5,6 +5,7 @@
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
+use crate::draft::statements_of;
 use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
@@ -44,8 +45,8 @@ impl Key {
 pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mut also: Draft) -> Vec<Draft> {
     // Forward before `also` renames the columns, back after it has restored their names.
     let mut forward = Vec::from_iter(move_sequence::moved(&found.name, old, [old, new]));
-    forward.extend(statements(Some(&also.step.forward)));
-    let mut revert = statements(also.step.revert.as_ref());
+    forward.extend(statements_of(&also.step.forward).to_vec());
+    let mut revert = also.step.revert.as_ref().map_or(&[][..], statements_of).to_vec();
     revert.extend(move_sequence::moved(&found.name, old, [new, old]));
     let Some(key) = &key(rule, found, &old.name) else {
         let is_needed = !forward.is_empty();
@@ -84,10 +85,6 @@ pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mu
     }
     let others = key.pointing.iter().map(|pointing| &pointing.of).filter(|table| **table != found.name);
     vec![spare, also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)]
-}
-
-fn statements(action: Option<&Action>) -> Vec<String> {
-    if let Some(Action::Statements { statements, .. }) = action { statements.clone() } else { Vec::new() }
 }
 
 /// Two PL/pgSQL statements around the exchange: one notes CLUSTER ON and the comments of all that is dropped, one restores them.

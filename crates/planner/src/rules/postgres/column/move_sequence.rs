@@ -14,17 +14,10 @@ pub(crate) fn is_numbered(column: &Column) -> bool {
 
 /// One statement that moves what numbers `column` between two of its forms; `None` when nothing numbers it.
 pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> Option<String> {
-    let body = match Attributes::of(column).identity {
-        Some(kind) => identity_moved(table, kind, from, to),
-        None => format!(
-            "\nDECLARE\n  numbers text := {};\nBEGIN\n  IF numbers IS NOT NULL THEN\n    \
-             EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNED BY %s.%I', numbers, {}, {});\n  END IF;\nEND ",
-            serial_sequence(table, &from.name),
-            literal(&table.sql()),
-            literal(&to.name)
-        ),
-    };
-    is_numbered(column).then(|| sync::do_block(&body))
+    match Attributes::of(column).identity {
+        Some(kind) => Some(sync::do_block(&identity_moved(table, kind, from, to))),
+        None => is_numbered(column).then(|| owned_moved(table, &from.name, &to.name)),
+    }
 }
 
 /// Notes in the catalog that the sequence of an identity gets its column's new type.

@@ -4,6 +4,7 @@
 use crate::rules::postgres::column::conversion::{self, is_citext, is_zoned};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
+use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references::with_column;
 use crate::rules::postgres::sync::Trigger;
@@ -31,12 +32,15 @@ pub(crate) struct Replacement<'a> {
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, .. } = change;
+    shadow::check(rule, found, there, &wanted.data_type)?;
+    let by_position = order::check(rule, found, &there.name)?;
     let deferred = shadow::deferred_by_name(rule, found, &there.name);
     let drafts =
         if wanted.name == there.name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     Ok(drafts
         .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
+        .with_hazards(by_position)
         .with_hazards(deferred)
         .with_hazards(shadow::unvalidated_checks(found)))
 }
@@ -46,8 +50,6 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let Replacement { there, wanted, ways: Ways { using, back, .. }, .. } = change;
     let (from, to, shown) = (&*there.name, &*wanted.name, found.shown(&wanted.name));
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
-    shadow::check(rule, found, there, &wanted.data_type)?;
-    let by_position = order::check(rule, found, from)?;
     let hidden = &found.name.own("old", from);
     // A volatile default stands on one of the two only, and moves before the old one goes.
     let shared = |column: &Column| column.default.clone().filter(|_| can_be_on_both(wanted.default.as_deref()));
@@ -82,7 +84,6 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
-        .with_hazards(by_position)
         .with_hazards((moving_default.is_some() && there.nullable).then(|| hazard!(NullBecomesDefault(shown))))
         .with_hazard(hazard!(KeepsNewName(shown)))
         .of_columns(&[from, to]))
@@ -107,8 +108,6 @@ fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> 
 fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, ways, keeps_default } = change;
     let (name, to, shown) = (&*there.name, &*wanted.data_type, found.shown(&there.name));
-    shadow::check(rule, found, there, to)?;
-    let by_position = order::check(rule, found, name)?;
     let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
     // A volatile default stands on one of the two only.
     let is_stable = can_be_on_both(wanted.default.as_deref());
@@ -200,7 +199,6 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         .with_hazards([two_forms(found, name, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards([hazard!(PreparedResultType(shown)), duty])
         .with_hazard(dependents::subscribers(found, &[coming, going]))
-        .with_hazards(by_position)
         .of_columns(&[name]))
 }
 
@@ -228,13 +226,8 @@ fn guard_unique_keys(found: &Found, column: &str, to: &str, built: &mut ShadowCo
     let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
     let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
     for (name, parts) in keys.filter(|(_, parts)| parts.iter().any(|part| part == column)) {
-        let values =
-            joined(&parts, ", ", |part| if part == column { format!("{}::{to}", q(part)) } else { q(part) });
-        let filled = joined(&parts, " AND ", |part| format!("{} IS NOT NULL", q(part)));
-        let query = format!(
-            "SELECT {values}, count(*) FROM {} WHERE {filled} GROUP BY {values} HAVING count(*) > 1",
-            found.sql()
-        );
+        let value = |part: &String| if part == column { format!("{}::{to}", q(part)) } else { q(part) };
+        let query = build::duplicates_of(&found.name, &Vec::from_iter(parts.iter().map(value)), None, true);
         built.add.require([assertion(format!("no two rows are equal by {name} as {to}"), query)]);
         for step in built.not_null.iter_mut().chain(&mut built.attach) {
             step.step.requires = ClientRequirement::Understands;

@@ -71,7 +71,8 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut w
     if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
         written.concurrently = false;
         let revert = format!("DROP INDEX {}", index.sql());
-        let step = step(format!("index {index}"), Phase::Expand, written.to_string(), revert);
+        let step =
+            step(format!("index {index}"), Phase::Expand, written.to_string(), revert).role(Role::Attribute);
         return on(found, vec![step.holds(found, SHARE).why("The table is new: nobody waits for it.")]);
     }
     let as_written = (!written.concurrently).then(|| SHARE.scanning(found, found.rows));

@@ -2,6 +2,7 @@
 
 use crate::rules::postgres::object::{self, NOTED, Object, one_step, sequence, user_type};
 use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table::rename_table;
 
 /// The words behind ALTER.
 pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
@@ -13,12 +14,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         return Ok(skipped);
     }
     if words.is_word("OWNER TO") {
-        return one_step(
-            format!("owner of {old}"),
-            old.alter(words.text()),
-            rule.statement.directed_revert(),
-            NOTED,
-        );
+        let revert = rule.statement.directed_revert();
+        return one_step(format!("owner of {old}"), old.alter(words.text()), revert, NOTED);
     }
     let mut new = old.clone();
     if words.word("RENAME TO") {
@@ -39,12 +36,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         "VIEW" if words.find(&["ALTER", "SET", "RESET"]) == Some(0) => {
             let why =
                 "The server notes it in its catalog. It counts for what is written through the view from here on.";
-            one_step(
-                format!("settings of {old}"),
-                old.alter(words.text()),
-                rule.revert_of("view", old.key())?,
-                why,
-            )
+            let revert = rule.revert_of("view", old.key())?;
+            let step = object::expand(format!("settings of {old}"), old.alter(words.text()), revert, why);
+            Ok(anywhere(vec![old.made_by(step)]))
         }
         _ => Err(Unreadable),
     }
@@ -63,7 +57,7 @@ fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
         .why("No client is left that says the old name.");
     let drafts = if old.is_new(rule) {
-        anywhere(vec![object::at_once(renamed)])
+        anywhere(vec![new.made_by(object::at_once(renamed))])
     } else if old.keywords == "TYPE" && !is_moved {
         with_both_names(old, new, [rename(old, new), rename(new, old)])
     } else {
@@ -71,7 +65,7 @@ fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
             .with_hazard(hazard!(NeitherName(old.key(), new.key())))
     };
     let is_unsaid = old.kind == "sequence" && !is_moved && sequence::numbers_a_column(rule, &old.name);
-    rename_in_catalog(rule, old, &new.key());
+    rename_in_catalog(rule, old, new);
     Ok(drafts.can_follow_release_if(is_unsaid))
 }
 
@@ -83,6 +77,7 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
     let why =
         "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.";
     let both = object::expand(format!("rename {old}, and keep the old name"), forward, back, why);
+    let both = both.awaits_approval(hazard!(ArrayNeedsCast(old.name, new.name)));
     let dropped = step(format!("drop the old name of {old}"), Phase::Contract, unmake, make)
         .why("No client is left that says the old name.");
     anywhere(vec![both, switch(Phase::SwitchReads, format!("say {new}")), dropped.restored_at_once()])
@@ -90,8 +85,11 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
 }
 
 /// Columns follow a type to its new name, and defaults follow a type or a sequence.
-fn rename_in_catalog(rule: &mut Rule<'_>, old: &Object, to: &str) {
-    let from = &old.key();
+fn rename_in_catalog(rule: &mut Rule<'_>, old: &Object, new: &Object) {
+    let (from, to) = (&old.key(), &new.key());
+    if old.kind == "table" {
+        return rename_table::rename_in_catalog(rule, &old.name, &new.name);
+    }
     if old.is_new(rule) {
         rule.catalog.create_object(old.kind, to);
     }

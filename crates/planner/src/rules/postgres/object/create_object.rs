@@ -14,7 +14,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     if let Some(types) = words.after("CAST").and_then(|mut cast| cast.group()) {
         let cast = format!("({})", types.on_one_line());
         object::put(rule, "cast", &cast, String::new());
-        return object::one_step(format!("cast {cast}"), rule.sql(), format!("DROP CAST {cast}"), why);
+        let drafts = object::one_step(format!("cast {cast}"), rule.sql(), format!("DROP CAST {cast}"), why)?;
+        return Ok(drafts.with_hazard(Hazard::CastApplies));
     }
     if words.one_of(&["TEMPORARY", "TEMP", "LOCAL TEMPORARY", "GLOBAL TEMPORARY", "LOCAL TEMP"]).is_some() {
         return Err(refusal!(Temporary(words.bare_name()?)));

@@ -10,7 +10,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Plann
     let again = if replaces { sql.clone() } else { format!("CREATE OR REPLACE{}", &sql["CREATE".len()..]) };
     object::put(rule, "function", &new.key(), again);
     let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";
-    Ok(anywhere(vec![expand(new, sql, revert, why).makes("function", &new.key(), None)]))
+    Ok(anywhere(vec![new.made_by(expand(new, sql, revert, why))]))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {

@@ -117,9 +117,16 @@ impl Object {
         rule.object(self.kind, &self.key())
     }
 
+    /// Says that the step creates it. A materialized view counts as a view.
+    pub(crate) fn made_by(&self, step: Draft) -> Draft {
+        step.makes(if self.keywords.ends_with("VIEW") { "view" } else { self.kind }, &self.key(), None)
+    }
+
     /// True when this change made it.
     pub(crate) fn is_new(&self, rule: &Rule<'_>) -> bool {
-        rule.catalog.is_object_created_here(self.kind, &self.key())
+        let key = &self.key();
+        rule.catalog.is_object_created_here(self.kind, key)
+            || (self.kind == "table" && rule.catalog.is_created_here(key))
     }
 
     /// The plan, if IF EXISTS passes over it.
@@ -190,9 +197,9 @@ pub(crate) fn one_step(name: impl Display, forward: impl Sql, revert: impl Rever
 /// Nobody must need it, then it goes. `back` makes it again; without one nothing does.
 pub(crate) fn dropping(rule: &mut Rule<'_>, what: impl Display, forward: String, back: Back) -> Drafts {
     match (rule.statement.directed_revert(), back) {
-        (None, Some(mut back)) => {
-            let (keep, restore) = undo_log::keeping(rule, &forward);
-            back.extend(restore);
+        (None, Some(back)) => {
+            let (keep, back) = undo_log::keeping(rule, &forward, back);
+            rule.catalog.dropped.insert(forward.clone());
             dropping_by(what, [keep, vec![forward]].concat(), Some(back))
         }
         (directed, _) => dropping_by(what, vec![forward], directed),

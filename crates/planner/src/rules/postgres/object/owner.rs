@@ -1,9 +1,9 @@
 //! Who owns what a change creates: the agent's role, unless the file names another. Views and SECURITY DEFINER routines act with their
 //! owner's rights, and the agent's role may bypass row security.
 
-use crate::rules::postgres::column;
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::{column, undo_log};
 use crate::tokens::plain_words;
 
 /// The object and the role of `ALTER ... OWNER TO role`.
@@ -20,13 +20,8 @@ fn is_new(rule: &Rule<'_>, owned: &Object) -> bool {
         let columns = rule.assumed(table.clone()).table.columns;
         columns.iter().any(|known| column::sequence_of(&table, &known.name) == owned.name)
     };
-    match owned.kind {
-        "table" => rule.catalog.is_created_here(&owned.key()),
-        "sequence" if rule.catalog.created_tables().filter_map(|key| Name::from_key(key)).any(has_sequence) => {
-            true
-        }
-        _ => owned.is_new(rule),
-    }
+    let mut tables = rule.catalog.created_tables().filter_map(|key| Name::from_key(key));
+    owned.is_new(rule) || (owned.kind == "sequence" && tables.any(has_sequence))
 }
 
 /// The plan, if the statement gives another owner to an object that this change created.
@@ -35,31 +30,35 @@ pub(crate) fn of_new(rule: &Rule<'_>, words: Reader<'_>) -> Option<Drafts> {
     (is_new(rule, &owned) && rule.statement.directed_revert().is_none()).then_some(())?;
     let (key, forward) = (&owned.key(), together(owned.alter(format!("OWNER TO {role}"))));
     let step = Draft::traceless(format!("owner of {key}"), Phase::Expand, forward)
-        .why("This change created it: a rollback drops it, whoever owns it.");
+        .why("This change created it: a rollback drops it, whoever owns it.")
+        .role(Role::Attribute);
     Some(match owned.kind {
         "table" => on(key, vec![step.holds(key, ACCESS_EXCLUSIVE)]),
-        // So that it does not split an exchange.
-        "view" | "function" => anywhere(vec![step.makes(owned.kind, key, None)]),
-        _ => anywhere(vec![step]),
+        _ => anywhere(vec![owned.made_by(step)]),
     })
 }
 
 /// Keeps a view or routine that begins to act as its owner from bypassing row security. A new one gets the owner that the file names in
-/// the same transaction. Otherwise, if it belongs to the agent's role, that role must not bypass any policy.
-pub(crate) fn guard(rule: &Rule<'_>, words: Reader<'_>, drafts: &mut Drafts) {
+/// the same transaction. Otherwise the agent's role must not bypass any policy, and a materialized view keeps the owner who refreshes it.
+pub(crate) fn guard(rule: &mut Rule<'_>, words: Reader<'_>, drafts: &mut Drafts) {
     let (Some((acting, exists)), Some(draft)) = (acting_as_owner(rule, words), drafts.steps.last_mut()) else {
         return;
     };
     let is_agent = |role: &str| name::is_listed("current_user current_role session_user", &role.to_lowercase());
     let mut later = rule.later.iter().filter_map(|later| handed_over(rule, Reader::new(&lex(&later.sql))));
-    match (later.rfind(|(owned, _)| !exists && owned.key() == acting.key()), &mut draft.step.forward) {
+    let named = later.rfind(|(owned, _)| !exists && owned.key() == acting.key());
+    let former = undo_log::former_owner(rule.catalog, &acting.drop()).filter(|_| acting.kind == "table");
+    match (named, &mut draft.step.forward) {
         (Some((owned, role)), Action::Statements { statements, transactional: true }) if !is_agent(&role) => {
             let is_emptied = acting.kind == "table" && statements.last_mut().is_some_and(without_data);
             statements.push(owned.alter(format!("OWNER TO {role}")));
             // A refresh reads as the owner.
             statements.extend(is_emptied.then(|| format!("REFRESH {}", acting.sql())));
         }
-        _ => {
+        (_, forward) => {
+            if let Action::Statements { statements, .. } = forward {
+                statements.extend(former);
+            }
             let name = format!("{} does not bypass row security", acting.key());
             draft.require([catalog_assertion(name, bypassing(rule, &acting, exists))]);
         }

@@ -1,6 +1,6 @@
 //! Policies of row security.
 
-use crate::rules::postgres::object::{self, NOTED, expand};
+use crate::rules::postgres::object::{self, NOTED};
 use crate::rules::postgres::prelude::*;
 
 /// The option of its table under which the catalog has it.
@@ -17,8 +17,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let definition = rule.statement.parsed().ok_or(Unreadable)?.to_string();
     rule.table_mut(&found).options.insert(option(&policy), definition);
     let (forward, revert) = (syntax::qualified(&rule.statement.sql, "ON")?, statement("DROP", &policy, &found));
-    let step =
-        expand(format!("policy {policy} of {found}"), forward, revert, NOTED).holds(&found, ACCESS_EXCLUSIVE);
+    let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step.makes("policy", &policy, Some(&found.name.key()))])
         .with_hazard(Hazard::OtherRowsVisible))
 }
@@ -45,7 +44,6 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     } else {
         rule.revert_of("policy", &policy)?
     };
-    let step =
-        expand(format!("policy {policy} of {found}"), forward, revert, NOTED).holds(&found, ACCESS_EXCLUSIVE);
+    let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }

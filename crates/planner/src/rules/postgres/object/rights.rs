@@ -3,22 +3,37 @@
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{object, undo_log};
 
-pub(crate) fn grant(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (rights, objects) = rights_and_objects(&mut words, "TO")?;
-    let (forward, revert) =
-        undo_log::rights(rule, &format!("GRANT {rights} ON {objects} {}", words.on_one_line()));
-    let why = "More is allowed from here on: nobody fails.";
-    let for_all =
-        words.rest.iter().any(|role| role.names("public")).then(|| hazard!(GrantedToAll(rights, objects)));
-    let step = object::expand(format!("rights of {}", roles(words)?), forward, revert, why).role(Role::Attribute);
-    Ok(anywhere(vec![step]).with_hazards(for_all))
+/// The words behind `verb`, which is GRANT or REVOKE.
+pub(crate) fn plan(rule: &mut Rule<'_>, verb: &str, mut words: Reader<'_>) -> Planned {
+    let (rights, objects, each) = rights_and_objects(&mut words)?;
+    let statement = |objects: &str| format!("{verb} {rights} ON {objects} {}", words.on_one_line());
+    let (name, is_wide) = (format!("rights of {}", roles(words)?), objects.to_uppercase().starts_with("ALL "));
+    let role = if is_wide { Role::SchemaRights } else { Role::Attribute };
+    let new = each.iter().find_map(|object| new_key(rule, object));
+    let step = if new.is_some() && each.len() > 1 {
+        return each.iter().map(|object| rule.plan_text(&statement(object))).collect();
+    } else if new.is_some() {
+        let step = Draft::traceless(name, Phase::Expand, together(statement(&objects)));
+        Draft { effect: new.map(Effect::Protects), ..step }.why("What is new has its rights from the start.")
+    } else {
+        let (forward, revert) = undo_log::rights(rule, &statement(&objects));
+        if verb == "REVOKE" {
+            let mut drafts = object::dropping_by(format!("{name} on {objects}"), forward, Some(revert));
+            drafts.steps[1].role = is_wide.then_some(role);
+            return Ok(drafts.with_hazards(is_wide.then_some(Hazard::RevokeWaits)));
+        }
+        object::expand(name, forward, revert, "More is allowed from here on: nobody fails.")
+    };
+    let is_for_all = verb == "GRANT" && words.rest.iter().any(|role| role.names("public"));
+    Ok(anywhere(vec![step.role(role)]).with_hazards(is_for_all.then(|| hazard!(GrantedToAll(rights, objects)))))
 }
 
-pub(crate) fn revoke(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (rights, objects) = rights_and_objects(&mut words, "FROM")?;
-    let (forward, revert) =
-        undo_log::rights(rule, &format!("REVOKE {rights} ON {objects} {}", words.on_one_line()));
-    Ok(object::dropping_by(format!("rights of {} on {objects}", roles(words)?), forward, Some(revert)))
+/// The key of a table, view or routine that this change created.
+fn new_key(rule: &Rule<'_>, object: &str) -> Option<String> {
+    let tokens = lex(object);
+    let mut words = Reader::new(&tokens);
+    let object = object::Object::read(rule.catalog, &mut words).ok().filter(|_| words.is_empty())?;
+    (object.is_new(rule) || rule.catalog.is_object_created_here("view", &object.key())).then(|| object.key())
 }
 
 /// Rights of objects that are made from here on.
@@ -29,11 +44,11 @@ pub(crate) fn to_come(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
     Ok(object::one_step(name, forward, revert, why)?.with_hazard(Hazard::DefaultRightsOfAgent))
 }
 
-/// Takes what stands before ON, and what stands behind it. Tables and sequences get their whole names.
-fn rights_and_objects(words: &mut Reader<'_>, until: &str) -> Result<(String, String), Refused> {
+/// Takes what stands before ON, and what stands behind it: as a whole, and item by item. Tables and sequences get their whole names.
+fn rights_and_objects(words: &mut Reader<'_>) -> Result<(String, String, Vec<String>), Refused> {
     let rights = words.take_until(&["ON"]).on_one_line();
     words.expect("ON").or(Err(Refused::RoleMembership))?;
-    let mut objects = words.take_until(&[until]);
+    let mut objects = words.take_until(&["TO", "FROM"]);
     let is_schemas = objects.find(&["SCHEMA"]).is_some();
     let is_ours = |at: usize| {
         objects.rest[at].names("lockstep") && (is_schemas || Reader::new(&objects.rest[at + 1..]).is_symbol("."))
@@ -46,12 +61,17 @@ fn rights_and_objects(words: &mut Reader<'_>, until: &str) -> Result<(String, St
         return Err(Refused::ServerRights);
     }
     let written = objects.on_one_line();
-    let kind = if objects.one_of(&["TABLE", "SEQUENCE"]) == Some("SEQUENCE") { "SEQUENCE " } else { "" };
+    let kind = objects.one_of(&["TABLE", "SEQUENCE", "FUNCTION", "PROCEDURE", "ROUTINE"]).unwrap_or("TABLE");
+    let each = objects.items().into_iter().map(|item| format!("{kind} {}", item.on_one_line())).collect();
     let whole_name = |mut item: Reader<'_>| {
         Some(item.full_name().ok().filter(|name| item.is_empty() && !name.may_be_system())?.sql())
     };
     let names: Option<Vec<String>> = objects.items().into_iter().map(whole_name).collect();
-    Ok((rights, names.map_or(written, |names| format!("{kind}{}", names.join(", ")))))
+    match (kind, names) {
+        ("TABLE", Some(names)) => Ok((rights, names.join(", "), each)),
+        ("SEQUENCE", Some(names)) => Ok((rights, format!("SEQUENCE {}", names.join(", ")), each)),
+        _ => Ok((rights, written, each)),
+    }
 }
 
 /// The roles behind TO or FROM, without what may follow them.

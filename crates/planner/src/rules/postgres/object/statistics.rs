@@ -85,8 +85,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, mut words: Reader<'_>) -
 pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object) -> Planned {
     let (keep, back) = match old.definition(rule).filter(|definition| !definition.is_empty()) {
         Some(definition) if rule.statement.directed_revert().is_none() => {
-            let (keep, restore) = undo_log::keeping(rule, &old.drop());
-            (keep, Some([definition].into_iter().chain(restore).collect()))
+            let (keep, back) = undo_log::keeping(rule, &old.drop(), vec![definition]);
+            (keep, Some(back))
         }
         _ => (Vec::new(), rule.revert_of("statistics object", old.key())?),
     };

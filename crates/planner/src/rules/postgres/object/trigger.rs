@@ -22,7 +22,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let why = "From here on it fires for every client, whatever release it is of.";
     let step =
         expand(format!("trigger {trigger} of {found}"), sql, revert, why).holds(&found, SHARE_ROW_EXCLUSIVE);
-    Ok(anywhere(vec![step.makes("trigger", &trigger, Some(&found.name.key()))]))
+    Ok(anywhere(vec![step.makes("trigger", &trigger, Some(&found.name.key()))])
+        .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll(found)))))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
@@ -84,12 +85,12 @@ pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>, af
     };
     let say = |state: State| found.name.alter(format!("{} TRIGGER {written}", state.keywords()));
     let step = expand(format!("trigger {written} of {found}"), say(after), say(before), NOTED);
-    let step = match after {
-        State::Enabled => step.makes("trigger", &trigger, Some(&table)),
-        State::Disabled => step.drops_object("trigger", &trigger, Some(&table)),
-        State::Always | State::Replica => step,
+    let (fires, stops) = (hazard!(TriggerFiresForAll(found)), hazard!(TriggersOff(written, found)));
+    let (step, hazard) = match after {
+        State::Enabled => (step.makes("trigger", &trigger, Some(&table)), fires),
+        State::Disabled => (step.drops_object("trigger", &trigger, Some(&table)), stops),
+        State::Always => (step, fires),
+        State::Replica => (step, stops),
     };
-    let is_off = matches!(after, State::Disabled | State::Replica) && !found.is_new;
-    Ok(on(found, vec![step.holds(found, SHARE_ROW_EXCLUSIVE)])
-        .with_hazards(is_off.then(|| hazard!(TriggersOff(written, found)))))
+    Ok(on(found, vec![step.holds(found, SHARE_ROW_EXCLUSIVE)]).with_hazards((!found.is_new).then_some(hazard)))
 }

@@ -29,17 +29,19 @@ fn query(rule: &Rule<'_>) -> Result<String, Refused> {
 
 pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Planned {
     let (key, query, old) = (new.key(), query(rule)?, new.replaced(rule, replaces)?);
-    let (mut forward, revert) = match &old {
-        Some(old) => {
-            let (keep, restore) = undo_log::keeping(rule, &new.drop());
-            (keep, Some([new.drop()].into_iter().chain(restored(rule, &new.name, old)).chain(restore).collect()))
-        }
-        None => (Vec::new(), new.unmade(rule, replaces)?),
-    };
+    let (mut forward, mut revert) = (Vec::new(), Vec::new());
+    // The server takes no column away from a view, and drops no view that another one reads.
+    for name in old.as_ref().map(|_| with_users(rule, &new.name)).unwrap_or_default() {
+        let (drop, back) = drop_and_back(rule, &name, false);
+        let (keep, back) = undo_log::keeping(rule, &drop, back.unwrap_or_default());
+        forward.extend(keep);
+        revert = [vec![drop], revert, back].concat();
+    }
+    let revert = if old.is_some() { Some(revert) } else { new.unmade(rule, replaces)? };
     object::put(rule, "view", &key, query);
     forward.push(syntax::qualified(&rule.statement.sql, "VIEW")?);
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
-    let made = expand(new, forward, revert, why).makes("view", &key, None);
+    let made = new.made_by(expand(new, forward, revert, why));
     Ok(anywhere(vec![made]).with_hazards(old.map(|_| hazard!(RollbackRecreatesView(key)))))
 }
 
@@ -64,8 +66,9 @@ fn restored(rule: &Rule<'_>, name: &Name, definition: &str) -> Vec<String> {
 pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object) -> Planned {
     object::put_table(rule, new, query(rule)?);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let drafts = object::one_step(new, syntax::qualified(&rule.statement.sql, "VIEW")?, new.drop(), why)?;
-    Ok(drafts.with_hazard(Hazard::LongTransaction))
+    let made = new.made_by(expand(new, syntax::qualified(&rule.statement.sql, "VIEW")?, new.drop(), why));
+    let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait(new.name)));
+    Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> Planned {
@@ -77,7 +80,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
             all.append(skipped);
             continue;
         }
-        let users = users_of(rule, &old.name);
+        let users = with_users(rule, &old.name).split_off(1);
         if let Some(user) = users.iter().find(|user| !cascade && together.iter().all(|one| one.name != **user)) {
             return Err(refusal!(ViewUsed(user, old.name)));
         }
@@ -100,48 +103,46 @@ pub(crate) fn all(schema: &Schema) -> impl Iterator<Item = (&'static str, &str, 
         .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text)))
 }
 
-/// Views that read a view, and those that read these: each after those that it reads.
-fn users_of(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
+/// A view, those that read it, and those that read these: each after those that it reads.
+fn with_users(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
     let all: Vec<(Name, &str)> =
         all(&rule.catalog.schema).filter_map(|(_, key, text)| Some((Name::from_key(key)?, text))).collect();
-    let mut found: Vec<Name> = Vec::new();
-    let mut reached = vec![name.clone()];
-    while let Some(read) = reached.pop() {
-        for (user, _) in
-            all.iter().filter(|(user, text)| *user != read && references::mentions_relation(text, &read))
-        {
-            // Found once more: it reads what was found meanwhile.
-            found.retain(|known| known != user);
-            found.push(user.clone());
-            if found.len() > all.len() * all.len() {
-                return found;
-            }
-            reached.push(user.clone());
-        }
+    let (mut found, mut level) = (vec![name.clone()], vec![name.clone()]);
+    // No chain is longer than that, unless it is a cycle.
+    for _ in 0..all.len() {
+        let reads = |(user, text): &&(Name, &str)| {
+            user != name && level.iter().any(|read| read != user && references::mentions_relation(text, read))
+        };
+        level = all.iter().filter(reads).map(|(user, _)| user.clone()).collect();
+        found.retain(|known| !level.contains(known));
+        found.extend(level.clone());
     }
     found
 }
 
+/// The statement that drops a view, and those that create it again if it is known. The catalog may not know that it is `materialized`.
+fn drop_and_back(rule: &Rule<'_>, name: &Name, materialized: bool) -> (String, Option<Vec<String>>) {
+    let table = rule.assumed(name.clone()).table;
+    let (sql, query) = (name.sql(), Options::of(&table).query.map(|text| text.trim_end().trim_end_matches(';')));
+    if !materialized && query.is_none() {
+        let back = rule.object("view", &name.key()).map(|old| restored(rule, name, &old));
+        return (format!("DROP VIEW {sql}"), back);
+    }
+    let indexes = table.indexes.values().map(|index| index.definition.clone());
+    let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query}"));
+    (format!("DROP MATERIALIZED VIEW {sql}"), made.map(|made| [made].into_iter().chain(indexes).collect()))
+}
+
 fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
-    let (key, sql, table) = (name.key(), name.sql(), rule.assumed(name.clone()).table);
-    let query = Options::of(&table).query.map(|text| text.trim_end().trim_end_matches(';'));
-    let drafts = if materialized || query.is_some() {
-        let indexes = table.indexes.values().map(|index| index.definition.clone());
-        let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query}"));
-        let back = made.map(|made| [made].into_iter().chain(indexes).collect());
-        let drafts = object::dropping(rule, format!("view {key}"), format!("DROP MATERIALIZED VIEW {sql}"), back);
-        object::locking(drafts, name)
-    } else {
-        let back = rule.object("view", &key).map(|old| restored(rule, name, &old));
-        object::dropping_known(rule, "view", &key, format!("DROP VIEW {sql}"), back)
-            .drop_object("view", &key, None)
-    };
+    let (key, (drop, back)) = (name.key(), drop_and_back(rule, name, materialized));
+    let drafts = object::dropping_known(rule, "view", &key, drop, back);
+    let drafts = if materialized || rule.has_table(name) { object::locking(drafts, name) } else { drafts };
     for (kind, key, _) in attached(rule, name) {
         rule.catalog.drop_object(kind, &key);
     }
     rule.catalog.drop_object("view", &key);
     rule.catalog.drop_table(&key);
-    drafts
+    drafts.drop_object("view", &key, None)
 }
 
 /// REFRESH MATERIALIZED VIEW.
@@ -151,6 +152,7 @@ pub(crate) fn refresh(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
     let step = if view.is_new {
         // One without data cannot be refreshed concurrently.
         expand(&label, format!("REFRESH MATERIALIZED VIEW {sql}"), None, "Nobody reads a view that was not there.")
+            .role(Role::Attribute)
     } else if view.table.indexes.values().any(|index| index.unique) {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
         Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")

@@ -30,8 +30,12 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     let from = &found.name;
     let functions = dependents::functions_of_renamed(rule, from, to)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
-    // With the rights of whoever asks, where the server can (from PostgreSQL 15 on), so that row security stays what it was.
-    let invoker = if rule.target.version >= 15 { " WITH (security_invoker = true)" } else { "" };
+    // Row policies need a view that acts as its caller (from PostgreSQL 15 on). Such a view demands the right to read all its columns.
+    let is_invoker = Options::of(&found.table).has_row_security;
+    if is_invoker && rule.target.version < 15 {
+        return Err(refusal!(RenameWithRowSecurity(from)));
+    }
+    let invoker = if is_invoker { " WITH (security_invoker = true)" } else { "" };
     let view = vec![
         format!("CREATE VIEW {}{invoker} AS SELECT {} FROM {}", from.sql(), q_list(&columns), to.sql()),
         copy_of_rights(from, to),
@@ -39,13 +43,13 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     let drop_view = format!("DROP VIEW {}", from.sql());
     forward.extend(view.clone());
     let back = [vec![drop_view.clone()], back].concat();
+    let reason = format!("{from} becomes a view, and not every statement of a running release works on a view");
     let mut renamed = step(format!("rename {from}, and keep the old name"), Phase::Expand, forward, back)
         .holds(from, ACCESS_EXCLUSIVE)
         .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
-        .scaffolding();
-    renamed.step.needs_approval = true;
-    renamed.step.approval_reason =
-        format!("{from} becomes a view, and not every statement of a running release works on a view");
+        .scaffolding()
+        .awaits_approval(reason);
+    renamed.require(is_invoker.then(|| read_whole(from)));
     // What going back locks.
     renamed.step.targets.push(to.key());
     let dropped = step(format!("drop the old name {from}"), Phase::Contract, drop_view, view)
@@ -56,24 +60,35 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))
 }
 
+/// Fails on a node where a role may read only some columns of the table.
+fn read_whole(table: &Name) -> Assertion {
+    let query = format!(
+        "SELECT DISTINCT coalesce(nullif(one.grantee, 0)::pg_catalog.regrole::text, 'PUBLIC') || ' may read only some columns' AS problem, \
+         'it could read none under the old name: grant it SELECT on the whole table until the change is complete' AS remedy \
+         FROM pg_catalog.pg_attribute, pg_catalog.aclexplode(attacl) AS one WHERE attrelid = {}::pg_catalog.regclass \
+         AND NOT attisdropped AND one.privilege_type = 'SELECT' AND NOT pg_catalog.has_table_privilege(one.grantee, attrelid, 'SELECT')",
+        literal(&table.sql())
+    );
+    catalog_assertion(format!("whoever reads {table} may read all its columns"), query)
+}
+
 /// Owner and rights of a table, for the view under its old name: they stand in the server's catalog only. What the agent's role gives others by
 /// default is taken back before.
 fn copy_of_rights(view: &Name, table: &Name) -> String {
     let [view, table] = [view, table].map(|name| literal(&name.sql()));
+    let whom = "CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END";
     sync::do_block(&format!(
         "\nDECLARE\n  given record;\nBEGIN\n  \
          EXECUTE (SELECT pg_catalog.format('ALTER VIEW %s OWNER TO %s', {view}, known.relowner::pg_catalog.regrole::text)\n    \
          FROM pg_catalog.pg_class AS known WHERE known.oid = {table}::pg_catalog.regclass);\n  FOR given IN\n    \
-         SELECT DISTINCT CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
+         SELECT DISTINCT {whom} AS whom\n    \
          FROM pg_catalog.pg_class AS known, pg_catalog.aclexplode(known.relacl) AS one\n    \
          WHERE known.oid = {view}::pg_catalog.regclass AND one.grantee <> known.relowner\n  LOOP\n    \
          EXECUTE pg_catalog.format('REVOKE ALL ON %s FROM %s', {view}, given.whom);\n  END LOOP;\n  FOR given IN\n    \
-         SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
-         CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
+         SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      {whom} AS whom\n    \
          FROM pg_catalog.pg_class AS known, pg_catalog.aclexplode(known.relacl) AS one\n    \
          WHERE known.oid = {table}::pg_catalog.regclass AND one.grantee <> known.relowner\n    \
-         UNION ALL SELECT pg_catalog.format('%s (%I)', one.privilege_type, part.attname), one.is_grantable,\n      \
-         CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END\n    \
+         UNION ALL SELECT pg_catalog.format('%s (%I)', one.privilege_type, part.attname), one.is_grantable,\n      {whom}\n    \
          FROM pg_catalog.pg_attribute AS part JOIN pg_catalog.pg_attribute AS shown USING (attname), pg_catalog.aclexplode(part.attacl) AS one\n    \
          WHERE part.attrelid = {table}::pg_catalog.regclass AND shown.attrelid = {view}::pg_catalog.regclass\n  LOOP\n    \
          EXECUTE pg_catalog.format('GRANT %s ON %s TO %s%s', given.what, {view}, given.whom,\n      \
@@ -81,7 +96,7 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
     ))
 }
 
-fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
+pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
     let (old, new) = (from.key(), to.key());
     let Some(table) = rule.catalog.rename_table(&old, &new) else { return };
     for index in table.indexes.values_mut() {

@@ -146,7 +146,8 @@ fn row_security(rule: &mut Rule<'_>, found: &Found, mut verbs: [&str; 2], after:
     let [forward, revert] = verbs.map(|verb| found.name.alter(format!("{verb} ROW LEVEL SECURITY")));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
     let why = "From here on the policies decide which rows a client sees.";
-    let change = found.ddl(format!("row security of {found}"), phase, forward, revert).why(why);
+    let mut change = found.ddl(format!("row security of {found}"), phase, forward, revert).why(why);
+    change.effect = found.is_new.then(|| Effect::Protects(found.name.key()));
     let notify = (!found.is_new).then(|| switch(Phase::SwitchReads, format!("see only allowed rows of {found}")));
     Ok(on(found, notify.into_iter().chain([change]).collect()))
 }

@@ -1,4 +1,4 @@
-//! What depends on the version of MySQL.
+//! What depends on the version of the server.
 
 use lockstep_core::Engine;
 use lockstep_planner::{Catalog, Plan, Target, plan, replay};
@@ -32,4 +32,19 @@ fn columns_come_and_go_at_once_only_where_there_is_room() {
     }
     let hazards = planned(800, "ALTER TABLE users ADD COLUMN email varchar(50);").statements.remove(0).hazards;
     assert!(hazards.iter().any(|hazard| hazard.contains("FORCE")), "{hazards:?}");
+}
+
+#[test]
+fn a_table_with_row_security_is_renamed_only_where_a_view_can_act_as_its_caller() {
+    let before = "CREATE TABLE staff (id int PRIMARY KEY); ALTER TABLE staff ENABLE ROW LEVEL SECURITY;";
+    for change in ["ALTER TABLE staff RENAME TO people;", "CREATE SCHEMA hr; ALTER TABLE staff SET SCHEMA hr;"] {
+        let [old, new] = [14, 15].map(|version| {
+            let target = Target { engine: Engine::Postgres, version };
+            let mut catalog = Catalog::of(Default::default(), Default::default());
+            replay(target, "before.sql", before, &mut catalog).unwrap();
+            plan(target, "change.sql", "change", change, &mut catalog)
+        });
+        assert!(old.unwrap_err().to_string().contains("would bypass its row policies"), "{change}");
+        assert!(format!("{:?}", new.unwrap()).contains("security_invoker"), "{change}");
+    }
 }

@@ -1,0 +1,10 @@
+-- Under row security, the view acts as its caller, who must be able to read all of its columns.
+-- blocked: shop_app may read only some columns
+
+CREATE TABLE staff (id int PRIMARY KEY, name text, wage int);
+ALTER TABLE staff ENABLE ROW LEVEL SECURITY;
+REVOKE ALL ON staff FROM shop_app;
+GRANT SELECT (id, name) ON staff TO shop_app;
+
+-- change
+ALTER TABLE staff RENAME TO people;
