@@ -119,6 +119,7 @@ fn change(number: usize) -> Spec {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        is_point_of_no_return: false,
         can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,

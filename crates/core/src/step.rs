@@ -88,6 +88,9 @@ pub struct Step {
     /// the change's retention, counted from the last other step.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_housekeeping: bool,
+    /// True: once it has settled, the reverts of earlier steps no longer work, so that not even force rolls the change back.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_point_of_no_return: bool,
     /// True: it reads or writes a large table, as a backfill or an index build does. Few such steps run at once.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_heavy: bool,
@@ -126,6 +129,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            is_point_of_no_return: false,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy: false,

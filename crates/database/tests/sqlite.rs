@@ -67,6 +67,7 @@ fn nothing() -> lockstep_core::Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_point_of_no_return: false,
         can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,

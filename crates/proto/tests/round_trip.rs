@@ -83,6 +83,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         needs_approval: true,
         is_scaffolding: true,
         restores_at_once: true,
+        is_point_of_no_return: true,
         can_follow_release: true,
         is_housekeeping: true,
         is_heavy: true,

@@ -34,12 +34,19 @@ fn candidate(name: &str) -> Candidate {
 
 /// A cluster of one node whose first step is confirmed and not executed.
 pub(crate) fn executing() -> State {
+    executing_with(
+        &serde_json::json!({"kind": "statements", "statements": ["DROP TABLE t"], "transactional": true}),
+    )
+}
+
+/// The same, with this revert of the first step.
+fn executing_with(revert: &serde_json::Value) -> State {
     let mut state = State::default();
     let candidate = candidate("shard-1");
     let step = serde_json::json!({
         "name": "create", "phase": "expand",
         "forward": {"kind": "statements", "statements": ["CREATE TABLE t (id INT)"], "transactional": true},
-        "revert": {"kind": "statements", "statements": ["DROP TABLE t"], "transactional": true},
+        "revert": revert,
     });
     let later = serde_json::json!({
         "name": "later", "phase": "expand", "forward": {"kind": "nothing"}, "revert": {"kind": "nothing"}, "needs_approval": true,
@@ -63,16 +70,29 @@ pub(crate) fn apply(state: &mut State, command: Command) {
     state.apply(index, &Stamped { at: Timestamp(1_000), actor, request: None, command }).result.unwrap();
 }
 
-#[test]
-fn what_a_cancelled_change_left_behind_is_a_warning() {
-    let mut state = executing();
+/// Cancels the change after its first step, and returns the remedy of the warning.
+fn remedy_after_cancel(state: &mut State) -> String {
     let execution = Execution { changed: [].into(), measurement: Default::default() };
-    apply(&mut state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
-    apply(&mut state, Command::CancelChange { change: "0001".to_owned(), reason: "enough".to_owned() });
-    let status = super::cluster::status(&state, &around(0, NodeReport::default())).unwrap();
+    apply(state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
+    apply(state, Command::CancelChange { change: "0001".to_owned(), reason: "enough".to_owned() });
+    let status = super::cluster::status(state, &around(0, NodeReport::default())).unwrap();
     let left = status.warnings.iter().find(|warning| warning.kind == "left_behind").unwrap();
     assert_eq!(left.message, "change 0001 has ended after 1 of 2 steps, which are still in effect");
-    assert!(left.remedy.contains("lockstep change rollback 0001"), "{}", left.remedy);
+    left.remedy.clone()
+}
+
+#[test]
+fn what_a_cancelled_change_left_behind_is_a_warning() {
+    let remedy = remedy_after_cancel(&mut executing());
+    assert!(remedy.contains("lockstep change rollback 0001"), "{remedy}");
+}
+
+#[test]
+fn a_cancelled_change_that_cannot_go_back_is_to_be_finished() {
+    let mut state = executing_with(&serde_json::Value::Null);
+    let remedy = remedy_after_cancel(&mut state);
+    assert_eq!(remedy, "one of them cannot be reverted, so finish it: lockstep change retry 0001");
+    assert!(state.retry_problem(state.change_named("0001").unwrap()).is_none());
 }
 
 pub(crate) fn around(age_s: u64, told: NodeReport) -> Surroundings {

@@ -106,6 +106,13 @@ pub(super) fn reverting_steps(state: &State, id: ChangeId, force: bool) -> Resul
     let Some((_, oldest)) = settled.first().copied() else {
         return Err(refuse(name, Situation::NothingSettled { change: name.clone() }));
     };
+    let mut done = settled.iter().map(|(index, _)| &change.steps[*index].step);
+    if let Some(step) = done.find(|step| step.is_point_of_no_return) {
+        return Err(refuse(
+            name,
+            Situation::PastPointOfNoReturn { change: name.clone(), step: step.name.clone() },
+        ));
+    }
     if let Some(doubt) = state.doubt() {
         return Err(refuse(name, Situation::RollbackUnsafe { doubt }));
     }
@@ -179,6 +186,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            is_point_of_no_return: false,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy: matches!(self.revert, Some(step::Action::Backfill(_))),

@@ -112,6 +112,11 @@ pub enum Situation {
          --reason ..."
     )]
     StepLacksRevert { change: String, step: String },
+    #[display(
+        "there is no way back from step {step}, not even by force; let the change finish (if it has stopped: lockstep change retry \
+         {change}), then submit a new change to reverse it"
+    )]
+    PastPointOfNoReturn { change: String, step: String },
     #[display("none of its steps has a revert; to reverse it, submit a new change")]
     NoReverts,
     #[display("change {by} has been built on top of its settled steps; submit the rest as a new change")]

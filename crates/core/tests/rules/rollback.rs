@@ -322,6 +322,22 @@ fn scaffolding_that_could_not_be_undone_is_what_is_tried_again() {
 }
 
 #[test]
+fn not_even_force_goes_back_past_a_point_of_no_return() {
+    check(
+        r#"
+        cluster 1                                     | shard-1 v0
+        submit users expand^ swap=contract!$ contract | ok; v1 -> preparing
+        pass v1                                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        pass v2                                       | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
+        rollback users                                | no: change `users` cannot be rolled back: there is no way back from step swap, not even by force; let the change finish (if it has stopped: lockstep change retry users), then submit a new change to reverse it
+        rollback users force                          | no: change `users` cannot be rolled back: there is no way back from step swap, not even by force; let the change finish (if it has stopped: lockstep change retry users), then submit a new change to reverse it
+        pass v3                                       | ok; v3 -> settling; clients are told v3; v3 -> settled
+        rollback users force                          | no: change `users` cannot be rolled back: there is no way back from step swap, not even by force; let the change finish (if it has stopped: lockstep change retry users), then submit a new change to reverse it
+        "#,
+    );
+}
+
+#[test]
 fn an_administrator_undoes_what_can_be_undone() {
     check(
         r#"

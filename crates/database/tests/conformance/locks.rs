@@ -22,6 +22,7 @@ pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_point_of_no_return: false,
         can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,

@@ -116,6 +116,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        is_point_of_no_return: false,
         can_follow_release: false,
         is_housekeeping: false,
         is_heavy: false,
