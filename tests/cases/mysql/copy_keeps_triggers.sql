@@ -1,14 +1,12 @@
 -- The triggers of a copied table keep their definer, their mode and their order.
 CREATE TABLE log (v int, who varchar(99), other int NOT NULL);
-CREATE USER auditor@localhost;
-GRANT ALL ON * TO auditor@localhost;
+-- administrator: CREATE USER auditor@localhost;
+-- administrator: GRANT ALL ON * TO auditor@localhost;
 CREATE TABLE t (id int PRIMARY KEY, v int, mode varchar(200));
 INSERT INTO t VALUES (1, 0, NULL);
 CREATE TRIGGER twice BEFORE UPDATE ON t FOR EACH ROW SET NEW.v = NEW.v * 2;
 CREATE TRIGGER more BEFORE UPDATE ON t FOR EACH ROW SET NEW.v = NEW.v + 1, NEW.mode = @@sql_mode;
-SET sql_mode = '';
-CREATE DEFINER = auditor@localhost TRIGGER noted AFTER UPDATE ON t FOR EACH ROW INSERT INTO log (v, who) VALUES (NEW.v, CURRENT_USER());
-SET sql_mode = DEFAULT;
+-- administrator: SET sql_mode = ''; CREATE DEFINER = auditor@localhost TRIGGER noted AFTER UPDATE ON t FOR EACH ROW INSERT INTO log (v, who) VALUES (NEW.v, CURRENT_USER());
 
 -- change
 ALTER TABLE t MODIFY id bigint NOT NULL;

@@ -2,6 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::introspect::is_ours;
+use super::printed;
 use super::sql::{literal, quote};
 use crate::blueprint::{Access, Blueprint, Object};
 use crate::error::Error;
@@ -60,7 +61,11 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
             let sql = format!("SHOW CREATE {kind} {}", quote(&name));
             let Some(row) = rows(server, &mut connection, &sql).await?.into_iter().next() else { continue };
             let mode = mode.map(|mode| format!("SET SESSION sql_mode = {}", literal(&text_of(&row, mode))));
-            let definition = without_definer(&text_of(&row, text));
+            let portable = match kind {
+                "TRIGGER" => printed::create_trigger(server, &mut connection, &name).await?,
+                _ => None,
+            };
+            let definition = without_definer(&portable.unwrap_or_else(|| text_of(&row, text)));
             let definition = if kind == "TABLE" { without_state(&definition) } else { definition };
             let statements = mode.into_iter().chain([definition]).collect();
             objects.push(Object { kind: kind.to_owned(), name, statements });

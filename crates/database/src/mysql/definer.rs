@@ -4,21 +4,36 @@
 //! A `CREATE TRIGGER` without a definer gets that of the trigger with the same name and body, also if a step has dropped it: the table
 //! `lockstep_definers` has a note of it. With `/* definer of trigger 0xNAME */` in its head, it gets that of another trigger; of several, the first
 //! that exists.
+//!
+//! The same goes for the collation of the session that created a trigger, in which it reads its texts. No clause sets that, so it is put in as
+//! a comment, and whoever sends the statement sets the session by it: see [`collation_setting`].
 
 use super::connect::{Server, code, meaning};
 use super::ledger::MISSING;
 use super::sql::{Token, canonical, literal, tokens, without_database};
-use super::{printed, rights};
+use super::{portable, printed, rights};
 use crate::error::Error;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 
 const MODEL: &str = "/* definer of trigger 0x";
 
+const COLLATION: &str = "/* collation ";
+
+/// Undoes a [`collation_setting`].
+pub(super) const OWN_COLLATION: &str = "SET NAMES utf8mb4";
+
 const MAKE: &str = "CREATE TABLE IF NOT EXISTS lockstep_definers (
         trigger_hash char(64) NOT NULL PRIMARY KEY,
-        account varchar(400) NOT NULL
+        account varchar(400) NOT NULL,
+        collation_name varchar(64) NOT NULL
     ) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin";
+
+/// What a trigger has from the session that created it.
+struct Origin {
+    account: String,
+    collation: String,
+}
 
 /// A `CREATE TRIGGER` that names no definer, or a `DROP TRIGGER`.
 #[derive(Debug, PartialEq, Eq)]
@@ -62,8 +77,19 @@ impl<'a> Statement<'a> {
 
 /// True for a `CREATE TRIGGER` that stands in for a trigger of the application, also once its definer is put in.
 pub(super) fn creates_stand_in(sql: &str) -> bool {
+    head(sql).contains(MODEL)
+}
+
+/// What must run right before a statement from [`put_in`], if anything.
+pub(super) fn collation_setting(sql: &str) -> Option<String> {
+    let (collation, _) = head(sql).split_once(COLLATION)?.1.split_once(" */ DEFINER = ")?;
+    Some(format!("SET collation_connection = {}", literal(collation)))
+}
+
+/// What stands before the word `TRIGGER`; nothing in a statement without it.
+fn head(sql: &str) -> &str {
     let word = tokens(sql).into_iter().find(|token| token.is_word("trigger"));
-    word.is_some_and(|word| sql[..word.text().as_ptr() as usize - sql.as_ptr() as usize].contains(MODEL))
+    word.map_or("", |word| &sql[..word.text().as_ptr() as usize - sql.as_ptr() as usize])
 }
 
 /// Notes the definer of the trigger that the statement drops or replaces.
@@ -71,26 +97,28 @@ pub(super) async fn note(server: &Server, connection: &mut Conn, sql: &str) -> R
     let Some(Statement { name, .. }) = Statement::of(sql).filter(|one| !one.name.starts_with("lockstep_")) else {
         return Ok(());
     };
-    let Some((account, body)) = existing(server, connection, &literal(&name)).await? else { return Ok(()) };
-    let note =
-        format!("REPLACE INTO lockstep_definers VALUES ({}, {})", hash(server, &name, &body), literal(&account));
+    let Some((origin, body)) = existing(server, connection, &literal(&name)).await? else { return Ok(()) };
+    let values = [hash(server, &name, &body), literal(&origin.account), literal(&origin.collation)];
+    let note = format!("REPLACE INTO lockstep_definers VALUES ({})", values.join(", "));
     for sql in [MAKE, &note] {
         connection.query_drop(sql).await.map_err(|error| meaning(&server.place, sql, &error))?;
     }
     Ok(())
 }
 
-/// The statement with the definer that its trigger must keep. Any other statement stays as it is.
+/// The statement with the definer and the collation that its trigger must keep. Any other statement stays as it is.
 ///
 /// # Errors
 ///
 /// [`Error::NoPermission`] when the agent may not name that definer.
 pub(super) async fn put_in(server: &Server, connection: &mut Conn, sql: &str) -> Result<String, Error> {
     let Some(statement) = Statement::of(sql) else { return Ok(sql.to_owned()) };
-    let Some(account) = wanted(server, connection, &statement).await? else { return Ok(sql.to_owned()) };
+    let Some(Origin { account, collation }) = wanted(server, connection, &statement).await? else {
+        return Ok(sql.to_owned());
+    };
     rights::check_definer(server, connection, &account).await?;
     let head = statement.head;
-    Ok(format!("{head}DEFINER = {} {}", rights::grantee(&account), &sql[head.len()..]))
+    Ok(format!("{head}{COLLATION}{collation} */ DEFINER = {} {}", rights::grantee(&account), &sql[head.len()..]))
 }
 
 /// True for a `CREATE TRIGGER` whose name is taken. The server would say so too, but it first looks for the trigger in `FOLLOWS`.
@@ -106,40 +134,40 @@ async fn wanted(
     server: &Server,
     connection: &mut Conn,
     statement: &Statement<'_>,
-) -> Result<Option<String>, Error> {
+) -> Result<Option<Origin>, Error> {
     let Statement { name, body: Some(body), .. } = statement else { return Ok(None) };
     for model in statement.models() {
-        if let Some((account, _)) = existing(server, connection, &model).await? {
-            return Ok(Some(account));
+        if let Some((origin, _)) = existing(server, connection, &model).await? {
+            return Ok(Some(origin));
         }
     }
     let own = hash(server, name, body);
     let there = existing(server, connection, &literal(name)).await?;
-    if let Some((account, _)) = there.filter(|(_, body)| hash(server, name, body) == own) {
-        return Ok(Some(account));
+    if let Some((origin, _)) = there.filter(|(_, body)| hash(server, name, body) == own) {
+        return Ok(Some(origin));
     }
-    let sql = format!("SELECT account FROM lockstep_definers WHERE trigger_hash = {own}");
+    let sql = format!("SELECT account, collation_name FROM lockstep_definers WHERE trigger_hash = {own}");
     match connection.query_first(&sql).await {
         Err(error) if code(&error) == Some(MISSING) => Ok(None),
-        noted => noted.map_err(|error| meaning(&server.place, &sql, &error)),
+        Err(error) => Err(meaning(&server.place, &sql, &error)),
+        Ok(noted) => Ok(noted.map(|(account, collation)| Origin { account, collation })),
     }
 }
 
-/// The definer and the body of a trigger. `name` is SQL.
-async fn existing(server: &Server, connection: &mut Conn, name: &str) -> Result<Option<(String, String)>, Error> {
+/// The origin and the body of a trigger. `name` is SQL.
+async fn existing(server: &Server, connection: &mut Conn, name: &str) -> Result<Option<(Origin, String)>, Error> {
     let sql = format!(
-        "SELECT TRIGGER_NAME, DEFINER, ACTION_STATEMENT FROM information_schema.TRIGGERS
+        "SELECT TRIGGER_NAME, DEFINER, COLLATION_CONNECTION, ACTION_STATEMENT FROM information_schema.TRIGGERS
          WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND CAST(TRIGGER_NAME AS BINARY) = CAST({name} AS BINARY)"
     );
-    let found: Option<(String, String, String)> =
+    let found: Option<(String, String, String, String)> =
         connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
-    let Some((name, account, listed)) = found else { return Ok(None) };
-    Ok(Some((account, printed::trigger(server, connection, &name, listed).await?)))
+    let Some((name, account, collation, listed)) = found else { return Ok(None) };
+    Ok(Some((Origin { account, collation }, printed::trigger(server, connection, &name, listed).await?)))
 }
 
 /// SQL for what identifies a trigger, however its body is spelled.
 fn hash(server: &Server, name: &str, body: &str) -> String {
     let body = without_database(&canonical(body), server.database());
-    let text: String = format!("{name} {body}").bytes().map(|byte| format!("{byte:02X}")).collect();
-    format!("SHA2(X'{text}', 256)")
+    format!("SHA2(X'{}', 256)", portable::hex(&format!("{name} {body}")))
 }

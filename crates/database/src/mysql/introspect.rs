@@ -11,6 +11,7 @@
 
 use super::connect::{Release, Server, default_sql_mode, meaning};
 use super::ledger::OBJECTS;
+use super::portable;
 use super::printed::{self, Place};
 use super::sql::{Token, canonical, literal, quote, tokens, without_database};
 use crate::error::Error;
@@ -393,12 +394,14 @@ impl Catalogue<'_> {
                 self.server.user(),
             ),
         })?;
-        let text = tokens(text).into_iter().map(|token| match token {
+        let mode = row.and_then(|row| row.get("sql_mode"));
+        let text = portable::quotes(text, mode.unwrap_or_default());
+        let text = tokens(&text).into_iter().map(|token| match token {
             Token::Word(word) => full_name(word),
             other => other.text().to_owned(),
         });
         let text = text.collect::<Vec<_>>().join(" ");
-        Ok(format!("{}{}", without_definer(&text), self.mode(row.and_then(|row| row.get("sql_mode")))))
+        Ok(format!("{}{}", without_definer(&text), self.mode(mode)))
     }
 
     fn mode(&self, mode: Option<&str>) -> String {

@@ -32,6 +32,7 @@ mod ledger;
 mod lookout;
 mod one_by_one;
 mod open_transactions;
+mod portable;
 mod preflight;
 mod printed;
 mod probe;

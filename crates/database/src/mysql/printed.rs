@@ -4,13 +4,14 @@
 //! resolve the escapes in a trigger. A revert must be able to run what it reads.
 
 use super::connect::{Server, meaning};
+use super::portable;
 use super::sql::{Token, quote, tokens};
 use crate::error::Error;
 use lockstep_core::Engine;
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Row};
 
-/// The body of a trigger as it was written. `listed` is what the information schema has.
+/// The body of a trigger, to run it again. `listed` is what the information schema has.
 pub(super) async fn trigger(
     server: &Server,
     connection: &mut Conn,
@@ -22,11 +23,22 @@ pub(super) async fn trigger(
     if !listed.contains(['\'', '"']) {
         return Ok(bare(&listed));
     }
+    let create = create_trigger(server, connection, name).await?;
+    Ok(bare(create.as_deref().and_then(body_of_trigger).unwrap_or(&listed)))
+}
+
+/// The statement that created a trigger, made [`portable`].
+pub(super) async fn create_trigger(
+    server: &Server,
+    connection: &mut Conn,
+    name: &str,
+) -> Result<Option<String>, Error> {
     let sql = format!("SHOW CREATE TRIGGER {}", quote(name));
     let row: Option<Row> =
         connection.query_first(&sql).await.map_err(|error| meaning(&server.place, &sql, &error))?;
-    let create = row.and_then(|row| row.get_opt::<String, _>(2)?.ok());
-    Ok(bare(create.as_deref().and_then(body_of_trigger).unwrap_or(&listed)))
+    let text = |column: usize| row.as_ref()?.get_opt::<String, _>(column)?.ok();
+    let (Some(mode), Some(create), Some(charset)) = (text(1), text(2), text(3)) else { return Ok(None) };
+    portable::introduced_texts(server, connection, &portable::quotes(&create, &mode), &charset).await.map(Some)
 }
 
 /// What follows `FOR EACH ROW` and the order clause in a `CREATE TRIGGER`.

@@ -2,6 +2,7 @@
 
 use super::claim;
 use super::connect::{Server, commit_meaning, meaning};
+use super::definer;
 use super::statement::is_transactional;
 use super::watchdog::{KillOnDrop, Watchdog};
 use super::zero_dates;
@@ -77,6 +78,15 @@ impl Here<'_> {
 pub(super) async fn run(place: &str, connection: &mut Conn, sql: &str) -> Result<u64, Error> {
     connection.query_drop(sql).await.map_err(|error| meaning(place, sql, &error))?;
     Ok(connection.affected_rows())
+}
+
+/// The same for a statement that may create a trigger again.
+async fn run_in_its_collation(place: &str, connection: &mut Conn, sql: &str) -> Result<u64, Error> {
+    let Some(setting) = definer::collation_setting(sql) else { return run(place, connection, sql).await };
+    let result = run(place, connection, &format!("{setting}; {sql}")).await;
+    // When that fails, the connection is gone, and so is the setting.
+    let _ = connection.query_drop(definer::OWN_COLLATION).await;
+    result
 }
 
 /// Only the server knows where a statement ends. It runs all statements of a text, but prepares no more than one.
@@ -194,7 +204,7 @@ impl<'a> Run<'a> {
             &self.control.cancel,
             place,
             &self.job.step_name,
-            run(place, connection, sql),
+            run_in_its_collation(place, connection, sql),
         )
         .await
     }

@@ -119,6 +119,7 @@ impl<'a> Section<'a> {
         deputy: &Deputy,
         is_repeated: bool,
     ) -> Result<(), Error> {
+        let settings: Vec<_> = with_definers.iter().map(|sql| definer::collation_setting(sql)).collect();
         let mut existing = if is_repeated { Some(self.triggers(run).await?) } else { None };
         let mark = format!("DO GET_LOCK(CONCAT('{MARK}', CONNECTION_ID()), 0)");
         let (mut first, mut second) = (vec![&mark[..], "SET SESSION sql_mode = @lockstep_unlocked_mode"], vec![]);
@@ -126,6 +127,7 @@ impl<'a> Section<'a> {
         for (at, (sql, with_definer)) in self.inside.iter().zip(with_definers).enumerate() {
             if existing.as_mut().is_none_or(|existing| is_left(sql, existing)) {
                 let piece = if at < first_piece { &mut first } else { &mut second };
+                piece.extend(settings[at].as_deref());
                 piece.push(with_definer.trim_end().trim_end_matches(';'));
             }
         }
@@ -145,7 +147,7 @@ impl<'a> Section<'a> {
     fn triggers_query(&self) -> String {
         format!(
             "SELECT TRIGGER_NAME FROM information_schema.TRIGGERS
-             WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND EVENT_OBJECT_TABLE = {}",
+             WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND EVENT_OBJECT_TABLE = _utf8mb4{}",
             literal(&self.table)
         )
     }
@@ -219,8 +221,9 @@ fn is_left(sql: &str, existing: &mut BTreeSet<String>) -> bool {
 
 fn unlock() -> String {
     format!(
-        "UNLOCK TABLES; DO RELEASE_LOCK(CONCAT('{MARK}', CONNECTION_ID()));
-         SET SESSION wait_timeout = 31536000, sql_mode = @lockstep_unlocked_mode"
+        "UNLOCK TABLES; DO RELEASE_LOCK(CONCAT('{MARK}', CONNECTION_ID())); {};
+         SET SESSION wait_timeout = 31536000, sql_mode = @lockstep_unlocked_mode",
+        definer::OWN_COLLATION
     )
 }
 
