@@ -531,8 +531,17 @@ impl Stand {
     pub(crate) async fn forward(&mut self, plan: &Plan) -> Result<Vec<(Schema, Rows)>> {
         let mut seen = Vec::new();
         for step in &plan.change.steps {
-            let obstacles = self.database.preflight(step, &Limits::default()).await;
-            ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
+            let is_free = async || {
+                let obstacles = self.database.preflight(step, &Limits::default()).await;
+                ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
+                Ok(())
+            };
+            if step.is_point_of_no_return {
+                // The swap of a copy waits for transactions on the whole server, where other goldens run.
+                crate::wait::until("older transactions have ended", || is_free()).await;
+            } else {
+                is_free().await?;
+            }
             self.execute(&step.name, &step.forward).await.with_context(|| format!("`{}`", step.name))?;
             seen.push(self.look().await?);
         }

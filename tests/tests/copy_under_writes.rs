@@ -4,11 +4,13 @@
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
+use lockstep_database::Limits;
 use lockstep_database::local_mysql::chosen;
 use lockstep_database::plain::{Connection, Value};
 use lockstep_planner::Target;
 use lockstep_tests::golden::{Golden, Ground, Stand};
 use lockstep_tests::solo::Solo;
+use lockstep_tests::wait::until;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -190,6 +192,42 @@ async fn a_key_gets_another_type() {
     let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
     let ground = ground.of_own_version().await.expect("the server says its version");
     play(&ground, "copy_key_bigint").await.unwrap_or_else(|error| panic!("{error:?}"));
+}
+
+/// A transaction with a snapshot of the empty copy would see none of its rows, wherever its session is.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_swap_waits_for_old_transactions_of_any_database() {
+    let target = Target { engine: chosen(), version: 0 };
+    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
+    let ground = ground.of_own_version().await.expect("the server says its version");
+    let golden = Golden::named(Engine::Mariadb, "copy_key_bigint").expect("the golden exists");
+    for (database, enter) in [
+        ("same", "DO 0"),
+        ("another", "USE information_schema"),
+        ("none", "CREATE DATABASE gone; USE gone; DROP DATABASE gone"),
+    ] {
+        let (mut stand, plan) = golden.stand(&ground, database).await.expect("there is a plan");
+        let steps = &plan.change.steps;
+        let swap = steps.iter().position(|step| step.is_point_of_no_return).expect("there is a swap");
+        stand.execute(&steps[0].name, &steps[0].forward).await.expect("the copy is made");
+        // Only an administrator can leave a session without a default database.
+        let client = ground.administrator(database).await.expect("it gets in");
+        client.batch(&format!("{enter}; START TRANSACTION WITH CONSISTENT SNAPSHOT")).await.expect("it begins");
+        let id = client.query("SELECT CONNECTION_ID()", &[]).await.expect("it has one")[0][0].as_integer();
+        let remedy = format!("KILL {}", id.expect("it is a number"));
+        for step in &steps[1..swap] {
+            stand.execute(&step.name, &step.forward).await.expect("the step works");
+        }
+        let obstacles =
+            async || format!("{:?}", stand.database().preflight(&steps[swap], &Limits::default()).await);
+        let found = obstacles().await;
+        assert!(found.contains(&remedy), "{database}: {found}");
+        client.batch("COMMIT").await.expect("it ends");
+        until("the swap is free", || async {
+            Some(obstacles().await).filter(|found| found != "[]").map_or(Ok(()), Err)
+        })
+        .await;
+    }
 }
 
 /// A batch meets a row that a client holds, and the client then inserts: it needs the copy's AUTO-INC lock.

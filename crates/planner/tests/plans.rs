@@ -39,13 +39,14 @@ fn text_of(plan: &Plan) -> String {
         let _ = writeln!(text, "  revert {:#?}", step.revert);
         let _ = writeln!(
             text,
-            "  only if {:?}; clients {:?}; approval {}{}{}{}",
+            "  only if {:?}; clients {:?}; approval {}{}{}{}{}",
             step.preconditions,
             step.requires,
             step.needs_approval,
             if step.approval_reason.is_empty() { String::new() } else { format!(": {}", step.approval_reason) },
             if step.is_scaffolding { "; scaffolding" } else { "" },
             if step.is_housekeeping { "; housekeeping" } else { "" },
+            if step.is_point_of_no_return { "; point of no return" } else { "" },
         );
         let _ = writeln!(text, "  impact {:?}", note.impact);
     }

@@ -5,6 +5,7 @@ INSERT INTO days (began, ended) VALUES ('2024-01-02', '2024-01-03'), ('0000-00-0
 -- change
 ALTER TABLE days RENAME COLUMN began TO started, MODIFY ended datetime(3);
 -- meanwhile
+SET sql_mode = '';
 INSERT INTO days (began, ended) VALUES ('0000-00-00', '2024-00-00');
 UPDATE days SET began = '0000-00-00', ended = '2024-00-00' WHERE id = 1;
 -- nowhere

@@ -170,6 +170,7 @@ messages! {
     CopyReusesNumbers(name): "numbers of rows of {name} that were deleted last may be given again";
     CopyTakesRoom(name): "a second {name} takes as much room again until the old form is gone, and each write is done \
          in both until the copy takes the name";
+    DefaultComesLate(name): "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";
     EventRuns(name): "event {name} runs by itself on every node, and a rollback does not revert what it writes";
     ExplicitNullLost(old, new): "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
          default instead: set NULL by an UPDATE";
@@ -189,6 +190,7 @@ messages! {
          backfill {quoted} = ...` gives them another value";
     MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
+    OtherColumns(table): "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
     OptionAlreadySet(name, table, value): "{name} of {table} is {value} already: nothing is done";
     ParentComesLater(name, target):

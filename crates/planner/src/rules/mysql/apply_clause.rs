@@ -29,6 +29,7 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
         Clause::RenameColumn { from, to } => schema::rename_column(table, from, to),
         Clause::RenameIndex { from, to } => rename_index(table, from, to),
         Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
+        Clause::Visibility { column, is_visible } => set_visibility(table, column, *is_visible),
         Clause::Convert(collation) => convert(table, collation),
         Clause::Option { name, value } => option(engine, table, name, value),
         Clause::Repartition { by: Some(by), .. } => _ = table.options.insert(PARTITION_BY.to_owned(), by.clone()),
@@ -70,6 +71,14 @@ pub(crate) fn rename_index(table: &mut Table, from: &str, to: &str) {
 pub(crate) fn set_default(engine: Engine, table: &mut Table, name: &str, value: Option<&str>) {
     if let Some(column) = table.columns.iter_mut().find(|known| same(&known.name, name)) {
         column.default = value.and_then(|value| types::printed_default(engine, &column.data_type, value));
+    }
+}
+
+pub(crate) fn set_visibility(table: &mut Table, name: &str, is_visible: bool) {
+    if let Some(Column { options, .. }) = table.columns.iter_mut().find(|known| same(&known.name, name)) {
+        options.retain(|option| option != "invisible");
+        let at = options.partition_point(|option| !option.starts_with("srid ") && !option.starts_with("check "));
+        options.splice(at..at, (!is_visible).then(|| "invisible".to_owned()));
     }
 }
 

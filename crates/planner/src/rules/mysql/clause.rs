@@ -37,6 +37,8 @@ pub(crate) enum Clause {
     RenameTable { to: String },
     /// `SET DEFAULT` with the value as written, or `DROP DEFAULT`.
     Default { column: String, value: Option<String> },
+    /// MySQL's `SET VISIBLE` or `SET INVISIBLE`.
+    Visibility { column: String, is_visible: bool },
     /// `CONVERT TO CHARACTER SET`, with the collation that is meant.
     Convert(String),
     /// `ENGINE`, `COMMENT`, ...: name in lower case, value as written.
@@ -87,7 +89,7 @@ fn one(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
         Some("drop") if item.word("primary key") => Clause::DropPrimaryKey,
         Some("drop") => dropped(item)?,
         Some("rename") => renamed(item)?,
-        Some("alter") => altered(item)?,
+        Some("alter") => altered(engine, item)?,
         Some("convert to") => converted(engine, item)?,
         Some(verb) => {
             text::flags(item, &["column", "if exists"]);
@@ -151,10 +153,15 @@ fn renamed(item: &mut Reader<'_>) -> Option<Clause> {
     Some(Clause::RenameTable { to: item.name()? })
 }
 
-fn altered(item: &mut Reader<'_>) -> Option<Clause> {
+fn altered(engine: Engine, item: &mut Reader<'_>) -> Option<Clause> {
     item.word("column");
-    let (column, verb) = (item.name()?, item.one_of(&["set default", "drop default"])?);
-    Some(Clause::Default { column, value: if verb == "set default" { Some(column::value(item)?) } else { None } })
+    let column = item.name()?;
+    match item.one_of(&["set default", "drop default", "set visible", "set invisible"])? {
+        "set default" => Some(Clause::Default { column, value: Some(column::value(item)?) }),
+        "drop default" => Some(Clause::Default { column, value: None }),
+        _ if engine == Engine::Mariadb => None,
+        verb => Some(Clause::Visibility { column, is_visible: verb == "set visible" }),
+    }
 }
 
 /// `CHARACTER SET x COLLATE y`

@@ -16,6 +16,7 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
         Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
+        Clause::Visibility { column, .. } => vec![visibility(schema::column(before, column)?)],
         Clause::Convert(_) => vec![format!("CONVERT TO {}", column::with_charset(Options::of(before).collation?))],
         Clause::Option { name, .. } => option(before, name),
         Clause::Repartition { .. } | Clause::Partition(_) | Clause::Other(_) => return None,
@@ -28,12 +29,8 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         let is_other = before.indexes.get(index).is_some_and(|old| old.definition != known.definition);
         let is_added = !before.indexes.contains_key(index) && !is_rename;
         if is_added && let Clause::AddKey(key) = clause {
-            // In a table that goes with the change, an index of the same form serves a foreign key as well as the server's own.
-            let again = |own: &str| before.indexes[own].definition.replacen("KEY ", "KEY IF NOT EXISTS ", 1);
-            undone
-                .extend(index::given_up(engine, before, key).iter().map(|(_, own)| format!("ADD {}", again(own))));
-        }
-        if is_added || (is_other && is_drop) {
+            undone.extend(index::undone(name, &index::given_up(before, key), &key.named(index), false));
+        } else if is_added || (is_other && is_drop) {
             undone.push(format!("DROP INDEX {}", q(index)));
         }
     }
@@ -75,6 +72,12 @@ pub(crate) fn default(engine: Engine, column: &Column) -> String {
         Some(default) => column::defaulting(&column.name, Some(&column::in_brackets(default))),
         None => column::defaulting(&column.name, column.nullable.then_some("NULL")),
     }
+}
+
+/// The clause that makes a column as visible as it is in the catalog.
+pub(crate) fn visibility(column: &Column) -> String {
+    let word = if Attributes::of(column).invisible { "INVISIBLE" } else { "VISIBLE" };
+    format!("ALTER COLUMN {} SET {word}", q(&column.name))
 }
 
 /// True for an expression such as `(1)` or `('[]')`, which MySQL prints as `(_utf8mb4'[]')`.

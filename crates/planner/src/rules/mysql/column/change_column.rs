@@ -180,6 +180,14 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
         .of_columns(&[&there.name]))
 }
 
+/// ALTER COLUMN SET VISIBLE, SET INVISIBLE. Unlike MODIFY, it keeps the column's comment.
+pub(crate) fn visibility(rule: &mut Rule<'_>, found: &Found, name: &str, is_visible: bool) -> Planned {
+    apply_clause::set_visibility(rule.table_mut(found), name, is_visible);
+    let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
+    let step = rule.instant(found, format!("visibility of {}", found.shown(name)), Phase::Expand, clauses);
+    Ok(on(found, vec![step.why("Changes the server's catalog only.")]).with_hazard(hazard!(OtherColumns(found))))
+}
+
 #[cfg(test)]
 mod tests {
     use super::is_widening;

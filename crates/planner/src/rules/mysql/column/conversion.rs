@@ -48,17 +48,17 @@ fn holds_characters(from: &str, to: &str) -> bool {
         || (from == "latin1" && matches!(to, "utf8mb3" | "ucs2" | "utf16" | "utf32"))
 }
 
-/// Labels are converted as the server keeps them, and those with other characters than those of ASCII are not found again.
-pub(crate) fn refuse_labels(found: &Found, becomes: &Table) -> Result<(), Refused> {
-    let is_plain = |column: &Column| {
-        column.data_type.is_ascii() || !["enum", "set"].contains(&types::parts(&column.data_type).0)
-    };
-    for there in found.table.columns.iter().filter(|column| !is_plain(column)) {
+/// [`check`] for each column of a copied table. There labels are converted as the server keeps them, and those outside ASCII are not
+/// found again.
+pub(crate) fn check_copy(found: &Found, becomes: &Table) -> Result<(), Refused> {
+    for there in &found.table.columns {
         let Some(made) = schema::column(becomes, &there.name) else { continue };
+        let has_labels = ["enum", "set"].contains(&types::parts(&there.data_type).0);
         let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
-        if charsets[0] != charsets[1] {
+        if has_labels && !there.data_type.is_ascii() && charsets[0] != charsets[1] {
             return Err(refusal!(LabelsInOtherCharset(found.shown(&there.name))));
         }
+        check(found, there, becomes, made)?;
     }
     Ok(())
 }

@@ -58,7 +58,7 @@ pub(crate) fn refuse_other_default(change: &Redefinition<'_>) -> Result<(), Refu
 /// The two columns while both are there.
 struct Both<'a> {
     change: Redefinition<'a>,
-    /// The new one: it may be NULL. A default it has only where it tells a value that was left out from NULL.
+    /// The new one: it may be NULL. It has its default where the triggers can tell that from a value that a client gave.
     coming: New,
     /// The old one: it may be NULL too, so that it can be left out in the end.
     going: New,
@@ -81,9 +81,10 @@ impl<'a> Both<'a> {
             true => Position::After(new.name.clone()),
             false => schema::position(&found.table, &there.name),
         };
-        let coming = loose(new.clone(), !new.not_null && there.nullable);
-        let going = loose(New { position: Some(position), ..New::of(there) }, true);
         let is_copy = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
+        let stays_not_null = is_copy && new.not_null && !there.nullable && !types::is_timestamp(&new.data_type);
+        let coming = loose(new.clone(), stays_not_null || (!new.not_null && there.nullable));
+        let going = loose(New { position: Some(position), ..New::of(there) }, true);
         Self { change, coming, going, using, back, is_copy }
     }
 
@@ -192,6 +193,7 @@ impl<'a> Both<'a> {
         all.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
         let loses_null = there.nullable && there.default.is_some() && self.coming.default.is_none();
         all.extend(loses_null.then(|| hazard!(ExplicitNullLost(old, shown))));
+        all.extend((new.default != self.coming.default).then(|| hazard!(DefaultComesLate(new.name))));
         all.extend(new.comment.is_none().then(|| hazard!(CommentLost(old, q(&there.name), q(&new.name)))));
         all.extend(Attributes::of(there).on_update.map(|_| hazard!(TimestampMoves(old, shown))));
         all
@@ -226,7 +228,10 @@ impl<'a> Both<'a> {
         let [old, new] = [going, coming].map(|column| format!("NEW.{}", q(&column.name)));
         let [using, back] = [&self.using, &self.back].map(|expression| sync::over_new(&with, expression));
         let (mut declared, mut is_left_out) = initial(&found.table, coming, "lockstep_default");
-        if last.default != coming.default && types::is_stable(last.default.as_deref()) {
+        if last.not_null && coming.default.is_some() {
+            // An ORM may write the NULL that it read before the backfill.
+            is_left_out = format!("{new} IS NULL OR {is_left_out}");
+        } else if last.default != coming.default && types::is_stable(last.default.as_deref()) {
             // The new column gets its default while clients can still name the old one.
             let (of_new, lacks_new) = initial(&found.table, last, "lockstep_new");
             let (of_old, lacks_old) = initial(&found.table, going, "lockstep_old");

@@ -62,13 +62,12 @@ impl Keys {
     pub(crate) fn of(found: &Found, column: &str, other: &str) -> Result<Self, Refused> {
         let mut indexes = Vec::new();
         for (name, index) in &found.table.indexes {
-            let key = Key::of(index).ok_or_else(|| refusal!(UnreadableDefinition(format!("index {}", name))))?;
+            let unreadable = || refusal!(UnreadableDefinition(format!("index {}", name)));
+            let key = Key::of(index).ok_or_else(unreadable)?;
             match includes(&key.columns(), column) {
                 true if key.blocks() => return Err(refusal!(IndexRebuildBlocks(name, found))),
                 true => indexes.push(key.with_column(column, other)),
-                false if key.has_expression() && mentions(&index.definition, column) => {
-                    return Err(refusal!(UnreadableDefinition(format!("index {}", name))));
-                }
+                false if key.has_expression() && mentions(&index.definition, column) => return Err(unreadable()),
                 false => {}
             }
         }

@@ -21,8 +21,8 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     let may_order = key.is_unique() && schema::may_order_rows(&found.table, &columns);
     let orders = may_order && schema::clustered_by(&found.table).is_none();
     let forward = rule.alter(found, key.adding(), if orders { Algorithm::Inplace } else { Algorithm::NoCopy });
-    let given_up = given_up(rule.target.engine, &found.table, key);
-    let revert = undone(&found.name, &given_up, key).into_iter().flat_map(|clause| match orders {
+    let (given_up, two_names) = (given_up(&found.table, key), !rule.is_mysql() && !orders);
+    let revert = undone(&found.name, &given_up, key, two_names).into_iter().flat_map(|clause| match orders {
         true => vec![rule.alter(found, clause, Algorithm::Copy)],
         false if given_up.is_empty() => vec![rule.alter(found, clause, Algorithm::NoCopy)],
         false => constraint::unchecked(rule, &found.name, &clause),
@@ -62,7 +62,7 @@ fn building(rule: &Rule<'_>, found: &Found, known: &Index) -> Algorithm {
 
 /// Foreign keys whose index the server itself made and gives up when the new one serves as well, each with that index. One that a person
 /// made stays; which it was cannot be seen.
-pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(ForeignKey, &'a str)> {
+pub(crate) fn given_up<'a>(table: &'a Table, key: &Key) -> Vec<(ForeignKey, &'a str)> {
     let is_given_up = |(name, index): &(&String, &Index)| {
         let columns = Key::of(index).map(|index| index.columns()).unwrap_or_default();
         let begins = text::same_list(&columns, key.columns().get(..columns.len()).unwrap_or_default());
@@ -71,25 +71,28 @@ pub(crate) fn given_up<'a>(engine: Engine, table: &'a Table, key: &Key) -> Vec<(
     };
     let with_index = |foreign: ForeignKey| {
         let (name, _) = constraint::made_for(table, &foreign).find(is_given_up)?;
-        Some((foreign, name.as_str()))
+        // Of two keys with one index, the one whose name it has brings it back.
+        (*name == foreign.name || !table.constraints.contains_key(name)).then_some((foreign, name.as_str()))
     };
-    schema::foreign_keys(table).filter(|_| engine == Engine::Mariadb).filter_map(with_index).collect()
+    schema::foreign_keys(table).filter_map(with_index).collect()
 }
 
 /// What drops a new index, as the clauses of one statement or two. Foreign keys are recreated with it, so that the server makes their
 /// indexes again, too: under another name first, as one name cannot go and come in one statement. The server calls the index by what
-/// stands where a constraint's name does.
-fn undone(table_name: &str, given_up: &[(ForeignKey, &str)], key: &Key) -> Vec<String> {
+/// stands where a constraint's name does. Only MariaDB, when it does not copy the table, takes `two_names`: another one for the key.
+/// Otherwise a twin with the index's name comes and goes.
+pub(crate) fn undone(table: &str, given_up: &[(ForeignKey, &str)], key: &Key, two_names: bool) -> Vec<String> {
     let (mut first, mut second) = (Vec::new(), Vec::new());
     for (foreign, index) in given_up {
-        let own = &foreign.name;
-        let between = name::own("again", &[table_name, own]);
-        let add = |index: &str, own: &str| {
-            let definition = foreign.definition().replacen("FOREIGN KEY ", &format!("FOREIGN KEY {} ", q(own)), 1);
-            format!("ADD CONSTRAINT {} {definition}", q(index))
-        };
-        first.push(format!("DROP FOREIGN KEY {}, {}", q(own), add(&between, &between)));
-        second.push(format!("DROP FOREIGN KEY {}, {}", q(&between), add(index, own)));
+        let (twin, between) = (foreign.named(index), foreign.named(&own("again", &[table, &foreign.name])));
+        if !two_names && foreign.name != *index {
+            first.push(twin.adding());
+            second.push(twin.dropping());
+        } else {
+            let definition = foreign.definition().replacen("KEY ", &format!("KEY {} ", q(&foreign.name)), 1);
+            first.extend([foreign.dropping(), between.adding()]);
+            second.extend([between.dropping(), format!("ADD CONSTRAINT {} {definition}", q(index))]);
+        }
     }
     first.push(key.dropping());
     [first, second].into_iter().filter(|clauses| !clauses.is_empty()).map(|clauses| clauses.join(", ")).collect()

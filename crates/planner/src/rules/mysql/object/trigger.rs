@@ -3,10 +3,10 @@
 //! A trigger belongs to its table and moves with it. So the copy gets a stand-in with the same body, which does nothing for rows that are brought
 //! over. No statement renames a trigger: while the stand-in and the trigger are exchanged, a bridge fires whenever neither exists.
 //!
-//! A trigger that is created again keeps its `sql_mode`, its place in the order, and its definer. Definers differ from node to node and are no
-//! part of a schema: the adapter puts them in.
+//! A trigger that is created again keeps its `sql_mode`, its place in the order, its definer and its collation. The last two differ from node to
+//! node and are no part of a schema: the adapter puts them in.
 
-use crate::rules::mysql::object::{in_mode, without_mode};
+use crate::rules::mysql::object::{dropping, in_mode, without_mode};
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::text::executable;
 use std::collections::BTreeMap;
@@ -47,21 +47,14 @@ impl<'a> Trigger<'a> {
         executable(without_mode(self.action))
     }
 
-    /// The clause that puts it back in its place among the triggers of `table`.
-    fn place(&self, table: &Table) -> String {
-        let next =
-            Trigger::all(table).into_iter().find(|next| next.when == self.when && next.number > self.number);
-        next.map(|next| format!("PRECEDES {} ", q(next.name))).unwrap_or_default()
-    }
-
     /// The statements that create it.
     fn create(&self, engine: Engine, on: &str, place: &str) -> Vec<String> {
-        let (name, when, body) = (q(self.name), self.when, self.body());
-        in_mode(
-            engine,
-            self.action,
-            format!("CREATE TRIGGER {name} {when} ON {} FOR EACH ROW {place}{body}", q(on)),
-        )
+        self.create_as(engine, &format!("TRIGGER {}", q(self.name)), on, &format!("{place}{}", self.body()))
+    }
+
+    /// `head` is a definer, the word `TRIGGER` and a name; `action` is what follows `FOR EACH ROW`.
+    fn create_as(&self, engine: Engine, head: &str, on: &str, action: &str) -> Vec<String> {
+        in_mode(engine, self.action, format!("CREATE {head} {} ON {} FOR EACH ROW {action}", self.when, q(on)))
     }
 
     fn name_on_copy(&self) -> String {
@@ -72,12 +65,9 @@ impl<'a> Trigger<'a> {
         own("bridge", &[self.name])
     }
 
-    /// Another trigger, which runs this one's body if `condition` holds. `head` is its definer, the word `TRIGGER` and its name.
+    /// Another trigger, which runs this one's body if `condition` holds.
     fn create_like(&self, engine: Engine, head: &str, on: &str, place: &str, condition: &str) -> Vec<String> {
-        let (when, on, body) = (self.when, q(on), self.body());
-        let create =
-            format!("CREATE {head} {when} ON {on} FOR EACH ROW {place}IF {condition} THEN {body}; END IF");
-        in_mode(engine, self.action, create)
+        self.create_as(engine, head, on, &format!("{place}IF {condition} THEN {}; END IF", self.body()))
     }
 
     /// The one that stands in for it on the copy, which has the name `on` at the moment.
@@ -92,13 +82,15 @@ impl<'a> Trigger<'a> {
         let bridge = self.name_of_bridge();
         let [at_from, at_bridge] = [from, &bridge].map(|other| format!("FOLLOWS {} ", q(other)));
         let [table, own, stand_in] = [on, self.name, &self.name_on_copy()].map(literal);
+        // The trigger's own character set may lack characters of these names.
         let is_alone = format!(
             "NOT EXISTS (SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND \
-             EVENT_OBJECT_TABLE = {table} AND TRIGGER_NAME IN ({own}, {stand_in}))"
+             EVENT_OBJECT_TABLE = _utf8mb4{table} AND TRIGGER_NAME IN (_utf8mb4{own}, _utf8mb4{stand_in}))"
         );
         let head = format!("{} TRIGGER {}", same_definer(from), q(&bridge));
         let create = if from == self.name { Self::create_on_copy } else { Self::create };
         let first = self.create_like(engine, &head, on, &at_from, &is_alone);
+        let drop = |name: &str| vec![dropping("trigger", name)];
         let all = [first, drop(from), create(self, engine, on, &at_bridge), drop(&bridge)].concat();
         match engine {
             // MySQL would answer the bridge from the client's snapshot, so no client may meet it.
@@ -116,18 +108,14 @@ fn same_definer(trigger: &str) -> String {
     format!("/* definer of trigger 0x{name} */")
 }
 
-fn drop(trigger: &str) -> Vec<String> {
-    vec![format!("DROP TRIGGER {}", q(trigger))]
-}
-
-/// The clause that puts a new trigger before all others of `table` that fire `when`.
+/// The clause that puts a trigger behind the first `number` of the application's that fire `when`, and before the others.
 ///
-/// MariaDB prepares a client's statement again only if the first of them is new. Otherwise the statement does not open the tables that
-/// the new trigger uses, and fails: "Table doesn't exist".
-pub(crate) fn first_place(table: &Table, when: &str) -> String {
-    let mut others = Trigger::all(table).into_iter();
-    let first = others.find(|other| other.when == when && !crate::name::is_helper(other.name));
-    first.map(|first| format!("PRECEDES {} ", q(first.name))).unwrap_or_default()
+/// A new one needs the number 0: MariaDB prepares a client's statement again only if the first trigger is new. Otherwise the statement does
+/// not open the tables that the new trigger uses, and fails: "Table doesn't exist".
+pub(crate) fn place(table: &Table, when: &str, number: usize) -> String {
+    let mut others = Trigger::all(table).into_iter().filter(|other| !crate::name::is_helper(other.name));
+    let next = others.find(|other| other.when == when && other.number > number);
+    next.map(|next| format!("PRECEDES {} ", q(next.name))).unwrap_or_default()
 }
 
 /// Puts a trigger into the catalog. `action` is what follows `FOR EACH ROW`.
@@ -145,7 +133,7 @@ pub(crate) fn add(table: &mut Table, name: &str, when: &str, mut action: Reader<
 /// Takes a trigger of the table `on` out of the catalog. Returns the statements that bring it back.
 pub(crate) fn remove(engine: Engine, table: &mut Table, on: &str, name: &str) -> Vec<String> {
     let (gone, kept): (Vec<_>, Vec<_>) = Trigger::all(table).into_iter().partition(|known| known.name == name);
-    let back = gone.iter().flat_map(|trigger| trigger.create(engine, on, &trigger.place(table))).collect();
+    let back = gone.iter().flat_map(|one| one.create(engine, on, &place(table, one.when, one.number))).collect();
     table.triggers = numbered(&kept);
     back
 }
@@ -200,10 +188,10 @@ pub(crate) fn quietly(body: &str) -> String {
 pub(crate) fn named(engine: Engine, table: &Table, name: &str, old: &str) -> Option<Draft> {
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     for trigger in Trigger::all(table) {
-        forward.extend([drop(trigger.name), trigger.exchange(engine, name, &trigger.name_on_copy())].concat());
-        let back =
-            [trigger.exchange(engine, name, trigger.name), trigger.create(engine, old, &trigger.place(table))];
-        revert.splice(0..0, back.concat());
+        forward.push(dropping("trigger", trigger.name));
+        forward.extend(trigger.exchange(engine, name, &trigger.name_on_copy()));
+        let on_old = trigger.create(engine, old, &place(table, trigger.when, trigger.number));
+        revert.splice(0..0, [trigger.exchange(engine, name, trigger.name), on_old].concat());
     }
     Some(
         (!forward.is_empty())

@@ -130,7 +130,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
         match clause {
             Clause::Change { from, .. } | Clause::RenameColumn { from, .. } => _ = now.column(from)?,
             Clause::DropColumn { name, if_exists: false } => _ = now.column(name)?,
-            Clause::Default { column, .. } => _ = now.column(column)?,
+            Clause::Default { column, .. } | Clause::Visibility { column, .. } => _ = now.column(column)?,
             Clause::AddColumn { new, if_not_exists: false } => now.refuse_taken(&new.name)?,
             _ => {}
         }
@@ -255,6 +255,7 @@ fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: boo
         Clause::RenameIndex { from, to } => index::rename(rule, found, from, to),
         Clause::RenameTable { to } => rename_table::one(rule, &found.name, to),
         Clause::Default { column, value } => change_column::default(rule, found, column, value.as_deref()),
+        Clause::Visibility { column, is_visible } => change_column::visibility(rule, found, column, *is_visible),
         Clause::Convert(collation) => charset::convert(rule, found, collation),
         Clause::Option { name, value } => table_option::plan(rule, found, name, value),
         Clause::Partition(text) | Clause::Repartition { text, .. } => table_option::partition(found, text),

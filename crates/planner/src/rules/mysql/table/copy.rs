@@ -24,8 +24,6 @@ pub(crate) struct Copy<'a> {
     pub(crate) form: Vec<String>,
     /// Columns of both that identify a row.
     pub(crate) key: Vec<String>,
-    /// What people call it.
-    pub(crate) label: String,
 }
 
 /// In the order in which they are made: a row that goes is noticed before any row comes.
@@ -159,7 +157,7 @@ impl Copy<'_> {
             _ => put_new,
         };
         let body = if self.from.table.triggers.is_empty() { body } else { trigger::quietly(&body) };
-        let place = trigger::first_place(&self.from.table, &format!("AFTER {event}"));
+        let place = trigger::place(&self.from.table, &format!("AFTER {event}"), 0);
         let create = format!(
             "CREATE TRIGGER {} AFTER {event} ON {} FOR EACH ROW {place}BEGIN {body}; END",
             q(&self.trigger_name(event)),
@@ -172,10 +170,6 @@ impl Copy<'_> {
             return format!("SET STATEMENT sql_mode = {mode} FOR {create}");
         }
         create
-    }
-
-    fn drop_triggers(&self) -> Vec<String> {
-        EVENTS.iter().rev().map(|event| format!("DROP TRIGGER {}", q(&self.trigger_name(event)))).collect()
     }
 
     /// True when both number their rows.
@@ -197,7 +191,7 @@ impl Copy<'_> {
 
     /// Steps that make the second table, fill it, and prove that it holds the same.
     pub(crate) fn steps(&self, attach: Vec<Draft>) -> TableCopy {
-        let compare = Draft::proof(format!("compare {}", self.label), vec![self.is_whole()])
+        let compare = Draft::proof(format!("compare a copy of {}", self.from), vec![self.is_whole()])
             .goes_through(self.from.rows)
             .why("Nothing goes on unless the copy holds every row exactly as it is.");
         TableCopy { make: self.made(), fill: self.filled(), attach, compare }
@@ -210,17 +204,18 @@ impl Copy<'_> {
         forward.extend(self.same_count());
         forward.extend(trigger::on_copy(self.target.engine, &self.from.table, from, &self.to));
         forward.extend(self.triggers());
-        let mut revert = self.drop_triggers();
-        revert.extend(trigger::drop_probe(&self.from.table, from));
+        let drops = EVENTS.iter().rev().map(|event| format!("DROP TRIGGER {}", q(&self.trigger_name(event))));
+        let mut revert = Vec::from_iter(drops.chain(trigger::drop_probe(&self.from.table, from)));
         revert.push(format!("DROP TABLE {to}"));
         let why = "A second table takes the other form while it is empty. Triggers bring every write over.";
-        self.from.ddl(format!("make {}", self.label), Phase::Expand, forward, revert).why(why).unmerged()
+        self.from.ddl(format!("make a copy of {from}"), Phase::Expand, forward, revert).why(why).unmerged()
     }
 
     fn filled(&self) -> Draft {
         let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| q(&from.name)));
         let write = RowWrite::Insert { select, end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)) };
-        backfill::fill(self.from, &self.label, self.from.batches(self.key.clone(), write, None))
+        let batches = self.from.batches(self.key.clone(), write, None);
+        backfill::fill(self.from, &format!("a copy of {}", self.from), batches)
             .why("Rows are copied in short transactions, each of a few rows in the order of the key.")
     }
 

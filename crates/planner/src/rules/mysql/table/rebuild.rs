@@ -46,13 +46,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
     let (becomes, form) = form(rule.target.engine, found, clauses, &names.copy)?;
     refuse_keys(found, &becomes, &key)?;
-    conversion::refuse_labels(found, &becomes)?;
-    for there in &found.table.columns {
-        schema::column(&becomes, &there.name)
-            .map_or(Ok(()), |made| conversion::check(found, there, &becomes, made))?;
-    }
-    let (to, label) = (names.copy.clone(), format!("a copy of {name}"));
-    let come = Copy { target: rule.target, from: found, to, becomes: &becomes, form, key, label };
+    conversion::check_copy(found, &becomes)?;
+    let come = Copy { target: rule.target, from: found, to: names.copy.clone(), becomes: &becomes, form, key };
     refuse_computed_in_utc(&come)?;
     let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
     let (children, changed) = (children(rule, found, &becomes)?, changed_types(found, &becomes));
@@ -285,18 +280,20 @@ impl Names {
         let rename = format!("RENAME TABLE {} TO {}, {} TO {}", q(table), q(old), q(copy), q(table));
         let why = "One statement: no client finds the name missing, and no write falls in between. What is written from then on is not \
                    in the old form any more.";
-        let mut swap = self.for_good(&format!("{} takes the name", come.label), rename, why);
+        let mut swap = self.for_good(&format!("a copy of {table} takes the name"), rename, why);
         swap.require([come.is_as_long(), self.nobody_reads_what_was()]);
+        swap.step.is_point_of_no_return = true;
         swap
     }
 
-    /// A transaction that began before the copy was whole would not see all of its rows.
+    /// A transaction that began before the copy was whole would not see all of its rows. One in another database may yet
+    /// read the table by its full name, and counts if it keeps its snapshot.
     fn nobody_reads_what_was(&self) -> Assertion {
         let violations_query = format!(
             "SELECT CONCAT(p.USER, '@', p.HOST, ' has a transaction open since ', t.trx_started) AS problem, \
              CONCAT('end it, or: KILL ', p.ID) AS remedy FROM information_schema.INNODB_TRX AS t JOIN information_schema.PROCESSLIST AS \
-             p ON p.ID = t.trx_mysql_thread_id WHERE COALESCE(p.DB, DATABASE()) = DATABASE() AND p.ID <> CONNECTION_ID() \
-             AND t.trx_started <= (SELECT \
+             p ON p.ID = t.trx_mysql_thread_id WHERE (COALESCE(p.DB, DATABASE()) = DATABASE() \
+             OR t.trx_isolation_level = 'REPEATABLE READ') AND p.ID <> CONNECTION_ID() AND t.trx_started <= (SELECT \
              CONVERT_TZ(CREATE_TIME, @@session.time_zone, 'SYSTEM') FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );
