@@ -527,21 +527,24 @@ impl Stand {
         Ok((schema, rows))
     }
 
+    /// The swap of a copy waits for older transactions on the whole server, where other goldens run.
+    pub(crate) async fn wait_for_neighbours(&self, step: &lockstep_core::Step) {
+        let is_free = || async {
+            let obstacles = self.database.preflight(step, &Limits::default()).await;
+            if obstacles.is_empty() { Ok(()) } else { Err(format!("{obstacles:?}")) }
+        };
+        if step.is_point_of_no_return {
+            crate::wait::until("older transactions have ended", is_free).await;
+        }
+    }
+
     /// What was seen after each step.
     pub(crate) async fn forward(&mut self, plan: &Plan) -> Result<Vec<(Schema, Rows)>> {
         let mut seen = Vec::new();
         for step in &plan.change.steps {
-            let is_free = async || {
-                let obstacles = self.database.preflight(step, &Limits::default()).await;
-                ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
-                Ok(())
-            };
-            if step.is_point_of_no_return {
-                // The swap of a copy waits for transactions on the whole server, where other goldens run.
-                crate::wait::until("older transactions have ended", || is_free()).await;
-            } else {
-                is_free().await?;
-            }
+            self.wait_for_neighbours(step).await;
+            let obstacles = self.database.preflight(step, &Limits::default()).await;
+            ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
             self.execute(&step.name, &step.forward).await.with_context(|| format!("`{}`", step.name))?;
             seen.push(self.look().await?);
         }

@@ -110,6 +110,7 @@ impl Scene {
         let meanwhile = AtWork { old: before.old && after.old, new: before.new && stays };
         if forward {
             for node in [&self.ahead, &self.behind] {
+                node.stand.wait_for_neighbours(&step).await;
                 prove(&node.agent, &step.preconditions).await.with_context(|| format!("before `{name}`"))?;
             }
         }
