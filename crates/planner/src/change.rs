@@ -25,16 +25,10 @@ pub fn plan_change(target: Target, change: &Change, catalog: &mut Catalog) -> Re
 }
 
 fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
-    let File { shown, text, .. } = &change.file;
-    let spec = plan_file::parse(shown, &change.name, text)?;
+    let spec = plan_file::parse(&change.file.shown, &change.name, &change.file.text)?;
     *catalog = Catalog::unknown();
-    Ok(Plan {
-        change: spec,
-        notes: Vec::new(),
-        statements: Vec::new(),
-        left_out: Vec::new(),
-        remarks: vec!["its steps were written by hand: nothing is known of what they cost".to_owned()],
-    })
+    let remarks = vec!["its steps were written by hand: nothing is known of what they cost".to_owned()];
+    Ok(Plan { change: spec, notes: Vec::new(), statements: Vec::new(), left_out: Vec::new(), remarks })
 }
 
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
@@ -71,6 +65,7 @@ fn lacks_revert(script: &Script) -> bool {
 mod tests {
     use super::plan_change;
     use crate::catalog::{Catalog, Known};
+    use crate::draft::statements_of;
     use crate::plan::{Error, Plan, Target};
     use crate::source::{self, Change, File};
     use lockstep_core::Engine;
@@ -97,9 +92,7 @@ mod tests {
     fn what_undoes_a_single_opaque_statement_is_taken_from_beside_it() {
         let down = ("1_a.down.sql", "-- back\nPRAGMA user_version = 0; PRAGMA application_id = 0;");
         let plan = planned(&[("1_a.up.sql", OPAQUE), down]).unwrap();
-        let Some(Action::Statements { statements, .. }) = &plan.change.steps[0].revert else {
-            panic!("no revert")
-        };
+        let statements = statements_of(plan.change.steps[0].revert.as_ref().unwrap());
         assert_eq!(statements, &["PRAGMA user_version = 0", "PRAGMA application_id = 0"]);
         assert_eq!(plan.remarks, ["what undoes the statement was taken from m/1_a.down.sql"]);
     }

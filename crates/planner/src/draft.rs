@@ -67,8 +67,6 @@ impl Mode {
 /// What a step is for, where another part of the planner must know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// It only notifies clients.
-    Switch,
     /// It inserts, updates or deletes rows.
     RowWrite,
     /// Nothing is known of what it does.
@@ -87,7 +85,7 @@ pub(crate) const EVERYTHING: &str = "*";
 /// A step that only tells clients something.
 pub(crate) fn switch(phase: Phase, name: impl Display) -> Draft {
     let why = "Clients are told, and acknowledge; the next step waits until none is left that does not know.";
-    Draft::traceless(name, phase, Action::Nothing).role(Role::Switch).requires_understanding().why(why)
+    Draft::traceless(name, phase, Action::Nothing).requires_understanding().why(why)
 }
 
 /// One statement or several.
@@ -579,10 +577,7 @@ impl Drafts {
         add_missing(&mut self.hazards, more.hazards);
         add_missing(&mut self.prevented, more.prevented);
         more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));
-        self.as_written = match (self.as_written.take(), more.as_written) {
-            (Some(one), Some(other)) => Some(one.and(other)),
-            (one, other) => one.or(other),
-        };
+        self.as_written = self.as_written.take().into_iter().chain(more.as_written).reduce(Impact::and);
     }
 }
 

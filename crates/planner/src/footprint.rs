@@ -48,11 +48,10 @@ pub(crate) fn of(
 
 /// The tables and other objects that `now` has, and `before` has not.
 pub(crate) fn created(before: &Catalog, now: &Catalog) -> Vec<Object> {
-    let (made, before, now) = (now.created_tables(), &before.schema, &now.schema);
-    let tables = now.tables.keys().chain(made).filter(|name| !before.tables.contains_key(*name));
-    let is_new =
-        |object: &Object| before.objects.get(&object.kind).is_none_or(|known| !known.contains_key(&object.name));
-    let objects = others(now).map(|(object, _)| object).filter(is_new);
+    let tables = now.schema.tables.keys().chain(now.created_tables());
+    let tables = tables.filter(|name| !before.schema.tables.contains_key(*name));
+    let is_new = |object: &Object| before.object(&object.kind, &object.name).is_none();
+    let objects = others(&now.schema).map(|(object, _)| object).filter(is_new);
     tables.map(|name| Object::whole("table", name)).chain(objects).collect()
 }
 
@@ -140,7 +139,9 @@ impl Claims<'_> {
         let switches_all_triggers = words.has("trigger") && (words.has("user") || words.has("all"));
         // A copy holds the columns that the table had when it was planned.
         let needs_whole = verb == "alter" && (makes_table || switches_all_triggers);
-        let subject = self.subject(&statement.sql, &tables);
+        // A statement is about the first table that it names.
+        let table_named = |word: &str| tables.keys().find(|name| bare(name).to_lowercase() == word);
+        let subject = statement.sql.to_lowercase().split(is_between).find_map(table_named).cloned();
         if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
             self.add_consequences(table, verb == "update" || verb == "insert");
         }
@@ -168,7 +169,9 @@ impl Claims<'_> {
             self.reads.extend(keys);
         }
         if self.engine == Engine::Sqlite && (words.has("rename") || words.has("drop")) {
-            self.reads.extend(self.definitions_that_sqlite_checks());
+            // SQLite reads all views and triggers when a column or table gets another name, or goes.
+            let is_read = |one: &&Object| one.kind == "view" || (one.kind == "trigger" && one.table.is_some());
+            self.reads.extend(self.definitions.keys().filter(is_read).cloned());
         }
         // Changes that leave no trace in the schema, such as a new owner, still conflict: the last one wins.
         let leaves_trace = |name: &String| self.writes.iter().any(|object| object.table.as_ref() == Some(name));
@@ -334,14 +337,6 @@ impl Claims<'_> {
         }
     }
 
-    /// The table that a statement is about: the first one that it names.
-    fn subject(&self, sql: &str, tables: &BTreeMap<String, BTreeSet<String>>) -> Option<String> {
-        let sql = sql.to_lowercase();
-        let words: Vec<&str> = sql.split(is_between).collect();
-        let place = |name: &String| words.iter().position(|word| *word == bare(name).to_lowercase());
-        tables.keys().filter_map(|name| Some((place(name)?, name))).min().map(|(_, name)| name.clone())
-    }
-
     /// What makes columns of a table unique: a foreign key needs one of these.
     fn keys(&self, name: &str) -> Vec<Object> {
         let Some(table) = self.before.schema.tables.get(name) else { return Vec::new() };
@@ -353,15 +348,6 @@ impl Claims<'_> {
         let primary = table.constraints.values().filter(|known| known.kind == ConstraintKind::PrimaryKey);
         let columns = primary.flat_map(|key| &key.columns).map(|column| Object::part("column", name, column));
         constraints.chain(indexes.map(|(own, _)| Object::part("index", name, own))).chain(columns).collect()
-    }
-
-    /// SQLite reads all views and triggers when a column or table gets another name, or goes.
-    fn definitions_that_sqlite_checks(&self) -> Vec<Object> {
-        let views = self.before.objects("view").map(|(view, _)| Object::whole("view", view));
-        let triggers = self.before.schema.tables.iter().flat_map(|(table, known)| {
-            known.triggers.keys().map(move |trigger| Object::part("trigger", table, trigger))
-        });
-        views.chain(triggers).collect()
     }
 
     /// Copies of tables and the like, which exist for some steps only. They are made beside the tables that they serve.

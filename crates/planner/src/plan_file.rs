@@ -141,7 +141,7 @@ fn step(table: StepTable) -> Result<Step, String> {
     let run = |statements| Action::Statements { statements, transactional };
     let forward = match (table.execute, table.backfill, table.assert) {
         (Some(statements), None, None) => run(statements),
-        (None, Some(backfill), None) => Action::Backfill(backfill.try_into()?),
+        (None, Some(batches), None) => Action::Backfill(backfill(batches)?),
         (None, None, Some(tables)) => Action::Assert { assertions: assertions(tables) },
         (None, None, None) => Action::Nothing,
         _ => return Err("it has more than one of `execute`, `backfill` and `assert`: make a step of each".into()),
@@ -171,102 +171,87 @@ fn assertions(tables: Vec<AssertionTable>) -> Vec<Assertion> {
     tables.into_iter().map(|table| assertion(table.name, table.violations)).collect()
 }
 
-impl TryFrom<BackfillTable> for Backfill {
-    type Error = String;
-
-    fn try_from(table: BackfillTable) -> Result<Self, String> {
-        let write = match (table.set, table.delete) {
-            (Some(set), false) => RowWrite::Set(set),
-            (None, true) => RowWrite::Delete,
-            _ => return Err("its backfill needs either `set` or `delete = true`".to_owned()),
-        };
-        Ok(Self {
-            table: table.table,
-            key: table.key,
-            write,
-            only_where: table.only_where,
-            batch_rows_max: table.batch_rows.unwrap_or(BATCH_ROWS_DEFAULT),
-        })
-    }
+fn backfill(table: BackfillTable) -> Result<Backfill, String> {
+    let BackfillTable { table, key, set, delete, only_where, batch_rows } = table;
+    let write = match (set, delete) {
+        (Some(set), false) => RowWrite::Set(set),
+        (None, true) => RowWrite::Delete,
+        _ => return Err("its backfill needs either `set` or `delete = true`".to_owned()),
+    };
+    Ok(Backfill { table, key, write, only_where, batch_rows_max: batch_rows.unwrap_or(BATCH_ROWS_DEFAULT) })
 }
 
 #[cfg(test)]
 mod tests {
-    use super::parse;
+    use super::{Error, Spec, Step, parse};
     use lockstep_core::limits::Kind;
 
-    /// Parses a plan with one step of these lines, and prints what came of it in one line.
-    fn check(step_lines: &str, expected: &str) {
-        let text = format!("engine = \"sqlite\"\n[[step]]\n{step_lines}\n");
-        let shown = match parse("0001_x.toml", "0001_x", &text) {
+    /// A plan that begins with a step `a` of this phase, followed by these lines.
+    fn parsed(phase: &str, lines: &str) -> Result<Spec, Error> {
+        parse("1_x.toml", "1_x", &format!("engine = 'sqlite'\n[[step]]\nname = 'a'\nphase = '{phase}'\n{lines}\n"))
+    }
+
+    /// Looks for a text in the error, or in one line about the step.
+    fn check(phase: &str, lines: &str, expected: &str) {
+        let shown = match parsed(phase, lines).map(|mut spec| spec.steps.remove(0)) {
             Err(error) => error.to_string(),
-            Ok(spec) => {
-                let step = &spec.steps[0];
-                format!(
-                    "{} {} | {:?} | revert {:?} | requires {:?} | approval {}",
-                    spec.name, step.phase, step.forward, step.revert, step.requires, step.needs_approval
-                )
+            Ok(Step { forward, revert, requires, needs_approval, .. }) => {
+                format!("{forward:?} | revert {revert:?} | requires {requires:?} | approval {needs_approval}")
             }
         };
-        assert!(shown.contains(expected), "\n   plan: {step_lines}\n    got: {shown}\nexpected: {expected}");
+        assert!(shown.contains(expected), "\n   plan: {lines}\n    got: {shown}\nexpected: {expected}");
     }
 
     #[test]
     fn statements_need_a_revert_or_say_that_there_is_none() {
-        let add = "name = 'a'\nphase = 'expand'\nexecute = ['ALTER TABLE t ADD COLUMN c']";
-        check(add, "step 1 (`a`): say how to undo it with `revert = [...]`");
-        check(&format!("{add}\nirreversible = true"), "revert None");
+        let add = "execute = ['ALTER TABLE t ADD COLUMN c']";
+        check("expand", add, "step 1 (`a`): say how to undo it with `revert = [...]`");
+        check("expand", &format!("{add}\nirreversible = true"), "revert None");
         let reverted = format!("{add}\nrevert = ['ALTER TABLE t DROP COLUMN c']");
-        check(&reverted, "statements: [\"ALTER TABLE t DROP COLUMN c\"]");
-        check(&format!("{reverted}\nirreversible = true"), "drop one of the two");
+        check("expand", &reverted, "statements: [\"ALTER TABLE t DROP COLUMN c\"]");
+        check("expand", &format!("{reverted}\nirreversible = true"), "drop one of the two");
     }
 
     #[test]
     fn a_contract_needs_approval_and_understanding_unless_the_plan_says_otherwise() {
-        let contract = "name = 'a'\nphase = 'contract'\nexecute = ['DROP TABLE t']\nirreversible = true";
-        check(contract, "requires Understands | approval true");
-        check(&format!("{contract}\napproval = false\nrequires = 'nothing'"), "requires Nothing | approval false");
-        check("name = 'a'\nphase = 'switch_reads'", "requires Nothing | approval false");
+        let drop = "execute = ['DROP TABLE t']\nirreversible = true";
+        check("contract", drop, "requires Understands | approval true");
+        let unguarded = format!("{drop}\napproval = false\nrequires = 'nothing'");
+        check("contract", &unguarded, "requires Nothing | approval false");
+        check("switch_reads", "", "requires Nothing | approval false");
     }
 
     #[test]
     fn backfill_and_assertions_leave_no_trace_in_the_schema() {
-        let backfill =
-            |write| format!("name = 'a'\nphase = 'backfill'\nbackfill = {{ table = 't', key = ['id'], {write} }}");
-        check(&backfill("set = 'c = 1'"), "batch_rows_max: 1000 }) | revert Some(Nothing)");
+        let backfill = |write| format!("backfill = {{ table = 't', key = ['id'], {write} }}");
+        check("backfill", &backfill("set = 'c = 1'"), "batch_rows_max: 1000 }) | revert Some(Nothing)");
         let delete = backfill("delete = true") + "\nirreversible = true";
-        check(&delete, "write: Delete, only_where: None, batch_rows_max: 1000 }) | revert None");
-        check(&backfill("where = 'c'"), "needs either `set` or `delete = true`");
-        let proof = "name = 'a'\nphase = 'validate'\nassert = [{ name = 'no nulls', violations = 'SELECT 1' }]";
-        check(proof, "revert Some(Nothing)");
+        check("backfill", &delete, "write: Delete, only_where: None, batch_rows_max: 1000 }) | revert None");
+        check("backfill", &backfill("where = 'c'"), "needs either `set` or `delete = true`");
+        check("validate", "assert = [{ name = 'no nulls', violations = 'SELECT 1' }]", "revert Some(Nothing)");
     }
 
     #[test]
     fn limits_are_read_with_their_units_and_refused_by_table() {
-        let step = "name = 'a'\nphase = 'switch_reads'";
-        let text = |limits: &str| format!("engine = \"sqlite\"\n[[step]]\n{step}\n{limits}\n");
         let limits = "[throttle]\nreplication_lag = '10s'\nload = 'off'\n[thresholds]\nlock_waiters = 50";
-        let spec = parse("a.toml", "a", &text(limits)).expect("a plan");
+        let spec = parsed("switch_reads", limits).expect("a plan");
         assert_eq!(spec.limits.throttle, [(Kind::ReplicationLag, Some(10_000_000)), (Kind::Load, None)].into());
         assert_eq!(spec.limits.thresholds, [(Kind::LockWaiters, Some(50))].into());
-        check(
-            &format!("{step}\n[throttle]\nreplication_lag = 10"),
-            "[throttle]: `replication_lag` is \"10\"; it must be a value such as 500ms or 5s, or \"off\"",
-        );
-        check(&format!("{step}\n[thresholds]\nlag = '10s'"), "[thresholds]: there is no reading `lag`");
-        check(&format!("{step}\n[throttle]\ncost = '300%'"), "`cost` cannot throttle");
+        let no_unit =
+            "[throttle]: `replication_lag` is \"10\"; it must be a value such as 500ms or 5s, or \"off\"";
+        check("switch_reads", "[throttle]\nreplication_lag = 10", no_unit);
+        check("switch_reads", "[thresholds]\nlag = '10s'", "[thresholds]: there is no reading `lag`");
+        check("switch_reads", "[throttle]\ncost = '300%'", "`cost` cannot throttle");
     }
 
     #[test]
     fn what_cannot_be_meant_is_an_error_that_names_the_place() {
-        check("name = 'a'\nphase = 'widen'", "unknown variant `widen`");
-        check("name = 'a'\nphase = 'expand'\nexecutes = []", "unknown field `executes`");
-        check("name = 'a'\nphase = 'switch_reads'\nexecute = ['SELECT 1']\nrevert = []", "carries no statements");
-        check("name = 'a'\nphase = 'expand'\nexecute = []\nrevert = []", "it has no statements");
-        check(
-            "name = 'a'\nphase = 'expand'\nexecute = ['x']\nassert = []",
-            "it has more than one of `execute`, `backfill` and `assert`",
-        );
-        check("name = 'a'\nphase = 'expand'\n[[step]]\nname = 'a'\nphase = 'expand'", "its name is taken");
+        check("widen", "", "unknown variant `widen`");
+        check("expand", "executes = []", "unknown field `executes`");
+        check("switch_reads", "execute = ['SELECT 1']\nrevert = []", "carries no statements");
+        check("expand", "execute = []\nrevert = []", "it has no statements");
+        let two_actions = "execute = ['x']\nassert = []";
+        check("expand", two_actions, "it has more than one of `execute`, `backfill` and `assert`");
+        check("expand", "[[step]]\nname = 'a'\nphase = 'expand'", "its name is taken");
     }
 }

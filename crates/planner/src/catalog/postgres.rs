@@ -97,14 +97,10 @@ impl Catalog {
     /// `None` for any other type.
     pub(crate) fn domain(&self, name: &str) -> Option<Domain<'_>> {
         let text = self.object("type", name)?.strip_prefix("domain ")?;
-        let (base, not_null) =
-            (&text[..outside_quotes(text, " ").unwrap_or(text.len())], text.to_lowercase().contains(" not null"));
-        Some(Domain {
-            base,
-            not_null,
-            is_checked: not_null || text.contains(" CHECK "),
-            has_default: text.contains(" default "),
-        })
+        let base = &text[..outside_quotes(text, " ").unwrap_or(text.len())];
+        let not_null = text.to_lowercase().contains(" not null");
+        let is_checked = not_null || text.contains(" CHECK ");
+        Some(Domain { base, not_null, is_checked, has_default: text.contains(" default ") })
     }
 
     /// True for a composite type, and for that of a table's rows.

@@ -72,11 +72,10 @@ impl<'a> Options<'a> {
             query: option(DEFINITION).filter(|text| *text != FOREIGN),
             is_foreign: option(DEFINITION) == Some(FOREIGN),
             has_row_security: option(ROW_SECURITY).is_some(),
-            replica_identity: match option(REPLICA_IDENTITY) {
-                Some("full") => Identity::Full,
-                Some("nothing") => Identity::Nothing,
-                Some(other) => other.strip_prefix("index ").map_or(Identity::Default, Identity::Index),
-                None => Identity::Default,
+            replica_identity: match option(REPLICA_IDENTITY).unwrap_or_default() {
+                "full" => Identity::Full,
+                "nothing" => Identity::Nothing,
+                other => other.strip_prefix("index ").map_or(Identity::Default, Identity::Index),
             },
             engine: option(ENGINE),
             collation: option(COLLATION),

@@ -18,7 +18,8 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
     let mut outdated: BTreeMap<&String, (usize, usize)> = BTreeMap::new();
     for (statement, drafts) in drafted {
         let steps = placed(statement.line, &drafts.steps);
-        if let Some((function, (segment, line))) = function_of(drafts).and_then(|key| outdated.remove_entry(key)) {
+        let replaced = drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function");
+        if let Some((function, (segment, line))) = replaced.and_then(|made| outdated.remove_entry(&made.name)) {
             if !can_overtake(&segments[segment..]) {
                 return Err((statement.line, refusal!(FunctionReplacedTooLate(function, line))));
             }
@@ -46,11 +47,6 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
     keep_needed_steps_first(&mut done);
     number_equal_names(&mut done);
     Ok(done)
-}
-
-/// The function that a statement creates or replaces.
-fn function_of(drafts: &Drafts) -> Option<&String> {
-    drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function").map(|made| &made.name)
 }
 
 /// True when a step can run before the switch of the first segment: nothing after that makes what the step may need.

@@ -264,7 +264,7 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
             drafts.warn(Hazard::AnnouncedTooEarly);
         }
         let Drafts { as_written, prevented, hazards, .. } = drafts;
-        let names_column = statement.directives.iter().any(|one| matches!(one, Directive::As { .. }));
+        let names_column = statement.conversion().is_some();
         Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, names_column }
     };
     drafted.into_iter().map(explain_one).collect()

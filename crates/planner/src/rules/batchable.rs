@@ -30,8 +30,41 @@ pub(crate) fn whole_because<D: Dialect>(
     assigned: &[String],
 ) -> Option<String> {
     let (catalog, statement, table, known) = (&*rule.catalog, rule.statement, &found.to_string(), &found.table);
-    Written { engine: D::ENGINE, catalog, statement, table, known, assigned }
-        .whole_because(&found.batch_key().ok()?)
+    let written = Written { engine: D::ENGINE, catalog, statement, table, known, assigned };
+    let key = found.batch_key().ok()?;
+    let changed = written.changed();
+    if let Some(column) = key.iter().find(|key| changed.contains(&key.to_lowercase())) {
+        return Some(format!("it changes {column}, by which batches would be cut"));
+    }
+    if let Some(name) = written.checked_at_end(&changed) {
+        return Some(format!("{name} may hold only once all rows are changed"));
+    }
+    if written.is_undone_by_row() {
+        return Some("what undoes it would also change rows that an unfinished run has not reached".into());
+    }
+    let words = written.words(&statement.sql);
+    let own = bare(table);
+    if let Some(function) = written.evaluated_once(&words) {
+        return Some(format!(
+            "each batch would get another value of {function}, unless a literal takes its place"
+        ));
+    }
+    let called: BTreeSet<String> = written.behind(&words).into_iter().collect();
+    let tables: BTreeSet<String> = catalog.schema.tables.keys().map(|table| bare(table)).collect();
+    let read: BTreeSet<String> =
+        relations(&words).chain(called.iter().cloned()).filter(|word| tables.contains(word)).collect();
+    if called.contains(&own) || (read.contains(&own) && written.reads_what_it_writes(&words)) {
+        return Some(format!("which rows it means, or what they get, depends on other rows of {table}"));
+    }
+    let fired: BTreeSet<String> = written.fired(|_| true).into_iter().collect();
+    if fired.contains(&own) || !fired.is_disjoint(&read) {
+        return Some(format!("a trigger of {table} changes what it reads"));
+    }
+    let follows = |(other, known): (&String, &Table)| {
+        (other == table || read.contains(&bare(other))) && written.follows(known, other == table)
+    };
+    let deletes_more = assigned.is_empty() && catalog.schema.tables.iter().any(follows);
+    deletes_more.then(|| format!("a foreign key to {table} changes what it reads"))
 }
 
 /// An UPDATE or DELETE of a table.
@@ -49,43 +82,6 @@ struct Written<'a> {
 impl Written<'_> {
     fn words(&self, sql: &str) -> Vec<String> {
         plain_words(self.engine, sql)
-    }
-
-    /// `key` has the columns by which batches would be cut.
-    fn whole_because(&self, key: &[String]) -> Option<String> {
-        let changed = self.changed();
-        if let Some(column) = key.iter().find(|key| changed.contains(&key.to_lowercase())) {
-            return Some(format!("it changes {column}, by which batches would be cut"));
-        }
-        if let Some(name) = self.checked_at_end(&changed) {
-            return Some(format!("{name} may hold only once all rows are changed"));
-        }
-        if self.is_undone_by_row() {
-            return Some("what undoes it would also change rows that an unfinished run has not reached".into());
-        }
-        let words = self.words(&self.statement.sql);
-        let (own, table) = (bare(self.table), self.table);
-        if let Some(function) = self.evaluated_once(&words) {
-            return Some(format!(
-                "each batch would get another value of {function}, unless a literal takes its place"
-            ));
-        }
-        let called: BTreeSet<String> = self.behind(&words).into_iter().collect();
-        let tables: BTreeSet<String> = self.catalog.schema.tables.keys().map(|table| bare(table)).collect();
-        let read: BTreeSet<String> =
-            relations(&words).chain(called.iter().cloned()).filter(|word| tables.contains(word)).collect();
-        if called.contains(&own) || (read.contains(&own) && self.reads_what_it_writes(&words)) {
-            return Some(format!("which rows it means, or what they get, depends on other rows of {table}"));
-        }
-        let fired: BTreeSet<String> = self.fired(|_| true).into_iter().collect();
-        if fired.contains(&own) || !fired.is_disjoint(&read) {
-            return Some(format!("a trigger of {table} changes what it reads"));
-        }
-        let follows = |(other, known): (&String, &Table)| {
-            (other == table || read.contains(&bare(other))) && self.follows(known, other == table)
-        };
-        let deletes_more = self.assigned.is_empty() && self.catalog.schema.tables.iter().any(follows);
-        deletes_more.then(|| format!("a foreign key to {table} changes what it reads"))
     }
 
     /// The columns that an UPDATE changes, in lower case: by itself, by `ON UPDATE`, by a trigger, and those computed from them.
@@ -113,7 +109,7 @@ impl Written<'_> {
 
     /// A constraint between rows of the table that is checked after the statement, and not after each row.
     fn checked_at_end(&self, changed: &BTreeSet<String>) -> Option<&String> {
-        let found = self.known.constraints.iter().find(|(_, constraint)| {
+        self.known.constraints.iter().find_map(|(name, constraint)| {
             let words = self.words(&constraint.definition);
             let from = |word: &str| &words[words.iter().position(|one| one == word).unwrap_or(words.len())..];
             let columns = match constraint.kind {
@@ -122,9 +118,8 @@ impl Written<'_> {
                 _ if from("deferrable").is_empty() => &[],
                 _ => &words[..],
             };
-            columns.iter().any(|word| changed.contains(word))
-        });
-        found.map(|(name, _)| name)
+            columns.iter().any(|word| changed.contains(word)).then_some(name)
+        })
     }
 
     /// A function that the whole statement evaluates once, and each batch again. The time in a condition is none: a batch then finds the rows

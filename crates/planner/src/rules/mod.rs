@@ -76,13 +76,10 @@ mod tests {
 
     #[test]
     fn calls_are_told_from_tables_of_the_same_name() {
-        for (sql, expected) in [
-            ("INSERT INTO users (team) VALUES (LAST_INSERT_ID( ))", Some("last_insert_id")),
-            ("INSERT INTO users (team) VALUES (currval('teams_id_seq'))", Some("currval")),
-            ("INSERT INTO changes (id) VALUES (1)", None),
-            ("UPDATE users SET my_changes = 1", None),
-        ] {
-            assert_eq!(asks_its_session(Engine::Mysql, sql).as_deref(), expected, "{sql}");
-        }
+        let asks = |sql| asks_its_session(Engine::Mysql, sql);
+        assert_eq!(asks("INSERT INTO users (team) VALUES (LAST_INSERT_ID( ))").unwrap(), "last_insert_id");
+        assert_eq!(asks("INSERT INTO users (team) VALUES (currval('teams_id_seq'))").unwrap(), "currval");
+        assert_eq!(asks("INSERT INTO changes (id) VALUES (1)"), None);
+        assert_eq!(asks("UPDATE users SET my_changes = 1"), None);
     }
 }

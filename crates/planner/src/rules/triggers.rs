@@ -131,35 +131,30 @@ fn is_set(sets: &str, column: &str) -> bool {
 mod tests {
     use super::{Event, fires};
 
+    /// As PostgreSQL prints a trigger with this head.
+    fn trigger(head: &str) -> String {
+        format!("CREATE TRIGGER {head} ON public.t FOR EACH ROW EXECUTE FUNCTION f()")
+    }
+
     #[test]
     fn a_backfill_fires_triggers_of_its_column() {
-        for (definition, expected) in [
-            ("CREATE TRIGGER a BEFORE UPDATE ON public.t FOR EACH ROW EXECUTE FUNCTION f()", true),
-            ("create trigger a after insert or update on t for each row execute function f()", true),
-            (
-                "CREATE TRIGGER on_update AFTER INSERT OR DELETE ON public.t FOR EACH ROW EXECUTE FUNCTION f()",
-                false,
-            ),
-            ("CREATE TRIGGER a BEFORE UPDATE OF b, c ON public.t FOR EACH ROW EXECUTE FUNCTION f()", true),
-            ("CREATE TRIGGER a BEFORE UPDATE OF c ON public.t FOR EACH ROW EXECUTE FUNCTION f()", false),
-            ("CREATE TRIGGER a BEFORE UPDATE ON public.t FOR EACH ROW EXECUTE FUNCTION f() (disabled)", false),
-            ("BEFORE UPDATE FOR EACH ROW SET NEW.a = 1", true),
-            ("CREATE TRIGGER a UPDATE OF b ON t BEGIN SELECT 1; END", true),
-        ] {
-            assert_eq!(fires(definition, Event::Update, "\"b\" = 1"), expected, "{definition}");
-        }
+        let is_fired = |definition: &str| fires(definition, Event::Update, "\"b\" = 1");
+        assert!(is_fired(&trigger("a BEFORE UPDATE")));
+        assert!(is_fired("create trigger a after insert or update on t for each row execute function f()"));
+        assert!(!is_fired(&trigger("on_update AFTER INSERT OR DELETE")));
+        assert!(is_fired(&trigger("a BEFORE UPDATE OF b, c")));
+        assert!(!is_fired(&trigger("a BEFORE UPDATE OF c")));
+        assert!(!is_fired(&(trigger("a BEFORE UPDATE") + " (disabled)")));
+        assert!(is_fired("BEFORE UPDATE FOR EACH ROW SET NEW.a = 1"));
+        assert!(is_fired("CREATE TRIGGER a UPDATE OF b ON t BEGIN SELECT 1; END"));
     }
 
     #[test]
     fn a_written_update_fires_triggers_of_all_its_columns() {
-        let definition = "CREATE TRIGGER a BEFORE UPDATE OF c ON public.t FOR EACH ROW EXECUTE FUNCTION f()";
-        for (sql, expected) in [
-            ("UPDATE t SET b = 1, c = 2", true),
-            ("UPDATE t SET \"c\"=b + 1", true),
-            ("UPDATE t SET b = c", false),
-        ] {
-            assert_eq!(fires(definition, Event::Update, sql), expected, "{sql}");
-        }
+        let definition = &trigger("a BEFORE UPDATE OF c");
+        assert!(fires(definition, Event::Update, "UPDATE t SET b = 1, c = 2"));
+        assert!(fires(definition, Event::Update, "UPDATE t SET \"c\"=b + 1"));
+        assert!(!fires(definition, Event::Update, "UPDATE t SET b = c"));
         assert!(!fires(definition, Event::Insert, "INSERT INTO t VALUES (1)"));
     }
 }

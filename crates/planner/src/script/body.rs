@@ -1,41 +1,28 @@
 //! Bodies between BEGIN and END, in which a semicolon does not end the statement.
 
 use lockstep_core::Engine;
+use lockstep_sql::is_mysql;
 
 /// How deep in bodies between BEGIN and END the text is after `word`; `words` are those of the statement so far.
 pub(super) fn depth_after(engine: Engine, depth: usize, words: &[String], word: &str) -> usize {
-    if lockstep_sql::is_mysql(engine) {
-        return of_routine(depth, words, word);
-    }
-    let is_in_body = depth > 0;
     let is_create = words.first().is_some_and(|first| first == "create");
-    match word {
-        "begin" if is_in_body => depth + 1,
+    let follows = |before: &str| words.last().is_some_and(|last| last == before);
+    match (word, is_mysql(engine)) {
+        // MySQL and MariaDB: `END IF`, `END LOOP` and the like end what is not counted, and `END CASE` begins nothing.
+        ("if" | "loop" | "while" | "repeat", true) if follows("end") && makes_routine(words) => depth + 1,
+        ("case", true) if follows("end") => depth,
+        ("begin" | "case", _) if depth > 0 => depth + 1,
+        ("end", _) => depth.saturating_sub(1),
+        ("begin", true) if makes_routine(words) => 1,
         // A trigger of SQLite.
-        "begin" if is_create && words.iter().any(|word| word == "trigger") => 1,
+        ("begin", false) if is_create && words.iter().any(|word| word == "trigger") => 1,
         // A function of PostgreSQL whose body is SQL: BEGIN ATOMIC.
-        "atomic" if is_create && words.last().is_some_and(|last| last == "begin") => 1,
-        "case" if is_in_body => depth + 1,
-        "end" if is_in_body => depth - 1,
+        ("atomic", false) if is_create && follows("begin") => 1,
         _ => depth,
     }
 }
 
-/// A trigger, routine or event of MySQL and MariaDB. `END IF`, `END LOOP` and the like end what is not counted; `END CASE` and the
-/// `END` of a CASE that is an expression end what is.
-fn of_routine(depth: usize, words: &[String], word: &str) -> usize {
-    let follows_end = words.last().is_some_and(|last| last == "end");
-    match word {
-        "begin" if depth > 0 => depth + 1,
-        "begin" if makes_routine(words) => 1,
-        "case" if depth > 0 && !follows_end => depth + 1,
-        "if" | "loop" | "while" | "repeat" if follows_end && makes_routine(words) => depth + 1,
-        "end" if depth > 0 => depth - 1,
-        _ => depth,
-    }
-}
-
-/// True when what is created has a body.
+/// True for a trigger, routine or event of MySQL and MariaDB: it has a body.
 fn makes_routine(words: &[String]) -> bool {
     const KINDS: [&str; 6] = ["table", "trigger", "procedure", "function", "event", "view"];
     let creates = words.first().is_some_and(|first| first == "create" || first == "alter");

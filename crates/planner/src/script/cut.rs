@@ -204,7 +204,7 @@ fn refuse_directives(comments: &[(usize, String)]) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::cut;
-    use lockstep_core::Engine;
+    use lockstep_core::Engine::{self, Mariadb, Mysql, Postgres, Sqlite};
     use proptest::prelude::*;
 
     /// Text as found in migrations, and text as nobody would write it.
@@ -220,7 +220,7 @@ mod tests {
     }
 
     fn engine() -> impl Strategy<Value = Engine> {
-        prop::sample::select(vec![Engine::Postgres, Engine::Sqlite, Engine::Mariadb, Engine::Mysql])
+        prop::sample::select(vec![Postgres, Sqlite, Mariadb, Mysql])
     }
 
     proptest! {
@@ -268,19 +268,18 @@ mod tests {
 
     #[test]
     fn statements_end_at_semicolons_that_are_not_inside_of_something() {
-        let postgres = Engine::Postgres;
-        check(postgres, "a; b\n;\n\nc", &["1: a", "1: b", "4: c"]);
-        check(postgres, "a ';' \";\" b; c", &["1: a ';' \";\" b", "1: c"]);
-        check(postgres, "a E'\\';' b; c", &["1: a E'\\';' b", "1: c"]);
-        check(postgres, "a $$;$$ $x$ ; $$ $x$; b", &["1: a $$;$$ $x$ ; $$ $x$", "1: b"]);
-        check(postgres, "a /* ; /* ; */ ; */; b -- ;\nc", &["1: a /* ; /* ; */ ; */", "1: b -- ;~c"]);
-        check(postgres, "select a$1; b", &["1: select a$1", "1: b"]);
-        check(Engine::Sqlite, "a [;] `;`; b", &["1: a [;] `;`", "1: b"]);
+        check(Postgres, "a; b\n;\n\nc", &["1: a", "1: b", "4: c"]);
+        check(Postgres, "a ';' \";\" b; c", &["1: a ';' \";\" b", "1: c"]);
+        check(Postgres, "a E'\\';' b; c", &["1: a E'\\';' b", "1: c"]);
+        check(Postgres, "a $$;$$ $x$ ; $$ $x$; b", &["1: a $$;$$ $x$ ; $$ $x$", "1: b"]);
+        check(Postgres, "a /* ; /* ; */ ; */; b -- ;\nc", &["1: a /* ; /* ; */ ; */", "1: b -- ;~c"]);
+        check(Postgres, "select a$1; b", &["1: select a$1", "1: b"]);
+        check(Sqlite, "a [;] `;`; b", &["1: a [;] `;`", "1: b"]);
     }
 
     #[test]
     fn mysql_and_mariadb_have_quotes_comments_and_delimiters_of_their_own() {
-        for engine in [Engine::Mysql, Engine::Mariadb] {
+        for engine in [Mysql, Mariadb] {
             check(engine, "a '\\';' \"\\\";\" `;``;`; b", &["1: a '\\';' \"\\\";\" `;``;`", "1: b"]);
             check(engine, "a # ;\n; b -- ;\n; c--1; d", &["1: a # ;", "2: b -- ;", "3: c--1", "3: d"]);
             check(engine, "# near\n-- lockstep: x\na", &["3: a [near] [lockstep: x]"]);
@@ -306,16 +305,16 @@ mod tests {
     fn bodies_are_kept_whole() {
         let trigger = "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE WHEN 1 THEN 2 END; SELECT 1; END";
         let function = "CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; SELECT 2; END";
-        for (engine, whole) in [(Engine::Sqlite, trigger), (Engine::Postgres, function)] {
+        for (engine, whole) in [(Sqlite, trigger), (Postgres, function)] {
             check(engine, &format!("{whole}; b"), &[&format!("1: {whole}"), "1: b"]);
         }
-        check(Engine::Postgres, "BEGIN; a; END; b", &["1: BEGIN", "1: a", "1: END", "1: b"]);
+        check(Postgres, "BEGIN; a; END; b", &["1: BEGIN", "1: a", "1: END", "1: b"]);
     }
 
     #[test]
     fn comments_right_above_belong_to_the_statement() {
         check(
-            Engine::Postgres,
+            Postgres,
             "-- far\n\n-- near\n-- lockstep: x\na;\n-- own\nb",
             &["5: a [near] [lockstep: x]", "7: b [own]"],
         );
@@ -323,37 +322,32 @@ mod tests {
 
     #[test]
     fn line_ends_of_every_kind_are_line_ends() {
-        check(Engine::Postgres, "-- far\r\n\r\n-- near\r\na;\r\nb", &["4: a [near]", "5: b"]);
-        check(Engine::Postgres, "a -- ;\rb; c", &["1: a -- ;\rb", "1: c"]);
-        check(Engine::Postgres, "/* only */ -- comments\n", &[]);
+        check(Postgres, "-- far\r\n\r\n-- near\r\na;\r\nb", &["4: a [near]", "5: b"]);
+        check(Postgres, "a -- ;\rb; c", &["1: a -- ;\rb", "1: c"]);
+        check(Postgres, "/* only */ -- comments\n", &[]);
+    }
+
+    fn refused(engine: Engine, text: &str, expected: &str) {
+        let error = cut(engine, text).unwrap_err().to_string();
+        assert!(error.contains(expected), "{text}\n{error}");
     }
 
     #[test]
     fn what_is_no_sql_is_named() {
-        for (engine, text, expected) in [
-            (Engine::Postgres, "a;\n\\set x 1\nb", "line 2: `\\set` is a command of psql"),
-            (Engine::Postgres, "select 1 \\gexec", "line 1: `\\gexec` is a command of psql"),
-            (Engine::Sqlite, "a;\n.mode csv\n", "line 2: `.mode` is a command of the sqlite3 shell"),
-            (Engine::Postgres, "COPY a (b) FROM stdin;\n1'\n\\.\n", "line 1: COPY ... FROM stdin"),
-        ] {
-            let error = cut(engine, text).unwrap_err().to_string();
-            assert!(error.contains(expected), "{text}\n{error}");
-        }
-        check(Engine::Postgres, "\\restrict x\na;\n\n\\unrestrict x\n", &["2: a"]);
-        check(Engine::Postgres, "select '\\d', \"\\d\"", &["1: select '\\d', \"\\d\""]);
+        refused(Postgres, "a;\n\\set x 1\nb", "line 2: `\\set` is a command of psql");
+        refused(Postgres, "select 1 \\gexec", "line 1: `\\gexec` is a command of psql");
+        refused(Sqlite, "a;\n.mode csv\n", "line 2: `.mode` is a command of the sqlite3 shell");
+        refused(Postgres, "COPY a (b) FROM stdin;\n1'\n\\.\n", "line 1: COPY ... FROM stdin");
+        check(Postgres, "\\restrict x\na;\n\n\\unrestrict x\n", &["2: a"]);
+        check(Postgres, "select '\\d', \"\\d\"", &["1: select '\\d', \"\\d\""]);
     }
 
     #[test]
     fn what_is_not_closed_is_named() {
-        for (text, expected) in [
-            ("a;\n'b", "line 2: the string that begins here is not closed"),
-            ("a /* b", "line 1: the comment that begins here is not closed"),
-            ("a $x$ b $y$", "line 1: the string that begins here is not closed"),
-            ("a;\n-- lockstep: backfill a = 1\n", "line 2: the directive stands above no statement"),
-            ("-- lockstep: backfill a = 1\n\na", "line 1: the directive stands above no statement"),
-        ] {
-            let error = cut(Engine::Postgres, text).unwrap_err().to_string();
-            assert!(error.contains(expected), "{text}\n{error}");
-        }
+        refused(Postgres, "a;\n'b", "line 2: the string that begins here is not closed");
+        refused(Postgres, "a /* b", "line 1: the comment that begins here is not closed");
+        refused(Postgres, "a $x$ b $y$", "line 1: the string that begins here is not closed");
+        refused(Postgres, "a;\n-- lockstep: backfill a = 1\n", "line 2: the directive stands above no statement");
+        refused(Postgres, "-- lockstep: backfill a = 1\n\na", "line 1: the directive stands above no statement");
     }
 }

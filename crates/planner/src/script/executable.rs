@@ -42,26 +42,21 @@ pub(super) fn unwrapped(engine: Engine, sql: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::unwrapped;
-    use lockstep_core::Engine;
+    use lockstep_core::Engine::{Mariadb, Mysql};
 
     #[test]
     fn what_is_run_is_unwrapped_and_what_is_not_stays_a_comment() {
         let squeezed = |engine, sql: &str| unwrapped(engine, sql).split_whitespace().collect::<Vec<_>>().join(" ");
-        for (sql, mariadb, mysql) in [
-            ("/*!40101 SET NAMES utf8 */", "SET NAMES utf8", "SET NAMES utf8"),
-            (
-                "/*!50003 CREATE*/ /*!50017 DEFINER=`a`@`*/`*/ x",
-                "CREATE DEFINER=`a`@`*/` x",
-                "CREATE DEFINER=`a`@`*/` x",
-            ),
-            ("a /*!80000 b */ c", "a /*!80000 b */ c", "a b c"),
-            ("a /*M!100100 b */", "a b", "a /*M!100100 b */"),
-            ("a '/*! b */'", "a '/*! b */'", "a '/*! b */'"),
-            ("a /* ' */ /*! b */ /* ' */", "a /* ' */ b /* ' */", "a /* ' */ b /* ' */"),
-            ("a /* b */", "a /* b */", "a /* b */"),
-        ] {
-            assert_eq!(squeezed(Engine::Mariadb, sql), mariadb, "{sql}");
-            assert_eq!(squeezed(Engine::Mysql, sql), mysql, "{sql}");
+        for engine in [Mariadb, Mysql] {
+            assert_eq!(squeezed(engine, "/*!40101 SET NAMES utf8 */"), "SET NAMES utf8");
+            let definer = "/*!50003 CREATE*/ /*!50017 DEFINER=`a`@`*/`*/ x";
+            assert_eq!(squeezed(engine, definer), "CREATE DEFINER=`a`@`*/` x");
+            assert_eq!(squeezed(engine, "a '/*! b */'"), "a '/*! b */'");
+            assert_eq!(squeezed(engine, "a /* ' */ /*! b */ /* ' */"), "a /* ' */ b /* ' */");
+            assert_eq!(squeezed(engine, "a /* b */"), "a /* b */");
         }
+        let on_both = |sql| [Mariadb, Mysql].map(|engine| squeezed(engine, sql));
+        assert_eq!(on_both("a /*!80000 b */ c"), ["a /*!80000 b */ c", "a b c"]);
+        assert_eq!(on_both("a /*M!100100 b */"), ["a b", "a /*M!100100 b */"]);
     }
 }

@@ -68,6 +68,19 @@ mod tests {
     use super::parse;
     use lockstep_core::Engine;
 
+    /// What is kept, then what is left out, or the error.
+    pub(super) fn check(engine: Engine, text: &str, expected: &str) {
+        let shown = match parse(engine, text) {
+            Ok(script) => {
+                let kept: Vec<_> = script.statements.iter().map(|statement| statement.sql.as_str()).collect();
+                let left_out: Vec<_> = script.left_out.iter().map(|left_out| left_out.sql.as_str()).collect();
+                format!("{} | {}", kept.join("; "), left_out.join("; "))
+            }
+            Err(error) => error.to_string(),
+        };
+        assert!(shown.starts_with(expected), "{text}\n     got: {shown}\nexpected: {expected}");
+    }
+
     #[test]
     fn a_byte_order_mark_is_no_part_of_the_first_statement() {
         let script = parse(Engine::Postgres, "\u{feff}SELECT 1").unwrap();
@@ -82,8 +95,7 @@ mod tests {
         };
         assert!(parse(Engine::Postgres, &above("email")).is_ok());
         assert!(parse(Engine::Postgres, &above("\"Email\"")).is_ok());
-        let error = parse(Engine::Postgres, &above("emial")).unwrap_err().to_string();
-        assert!(error.starts_with("line 2: the directive is about column emial, which"), "{error}");
+        check(Engine::Postgres, &above("emial"), "line 2: the directive is about column emial, which");
     }
 
     #[test]
@@ -98,7 +110,6 @@ mod tests {
 
     #[test]
     fn text_that_is_no_text_is_named() {
-        let error = parse(Engine::Postgres, "SELECT\n 1\0").unwrap_err().to_string();
-        assert!(error.starts_with("line 2: a NUL character"), "{error}");
+        check(Engine::Postgres, "SELECT\n 1\0", "line 2: a NUL character");
     }
 }

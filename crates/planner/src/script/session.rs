@@ -63,10 +63,7 @@ const RESETS: &[&str] = &[
 ///
 /// A transaction that is not ended, or given up; a setting on which the statements after it could depend; a directive above
 /// something that is not run.
-pub(super) fn leave_out<'a>(
-    engine: Engine,
-    pieces: Vec<Piece<'a>>,
-) -> Result<(Vec<Piece<'a>>, Vec<LeftOut>), Error> {
+pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<Piece<'_>>, Vec<LeftOut>), Error> {
     check_transactions(&pieces)?;
     let zone_matters = engine != Engine::Sqlite
         && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(engine, &piece.sql));
@@ -196,38 +193,21 @@ fn setting(sql: &str) -> (String, Option<String>) {
 
 #[cfg(test)]
 mod tests {
-    use crate::script::parse;
-    use lockstep_core::Engine;
-
-    /// What is kept, then what is left out, or the error.
-    fn check(engine: Engine, text: &str, expected: &str) {
-        let shown = match parse(engine, text) {
-            Ok(script) => {
-                let kept: Vec<_> = script.statements.iter().map(|statement| statement.sql.as_str()).collect();
-                let left_out: Vec<_> = script.left_out.iter().map(|left_out| left_out.sql.as_str()).collect();
-                format!("{} | {}", kept.join("; "), left_out.join("; "))
-            }
-            Err(error) => error.to_string(),
-        };
-        assert!(shown.starts_with(expected), "{text}\n     got: {shown}\nexpected: {expected}");
-    }
+    use crate::script::tests::check;
+    use lockstep_core::Engine::{Postgres, Sqlite};
 
     #[test]
     fn transactions_are_left_out() {
-        for engine in [Engine::Postgres, Engine::Sqlite] {
+        for engine in [Postgres, Sqlite] {
             check(engine, "BEGIN; a; b; COMMIT;", "a; b | BEGIN; COMMIT");
             check(engine, "begin transaction; a; end transaction", "a | begin transaction; end transaction");
             check(engine, "a; BEGIN; b; COMMIT; BEGIN; c; COMMIT; d", "a; b; c; d | BEGIN; COMMIT; BEGIN; COMMIT");
             check(engine, "-- remark\nBEGIN;\na;\nCOMMIT;\n-- end", "a | BEGIN; COMMIT");
         }
-        check(Engine::Postgres, "start transaction isolation level serializable; a; commit work", "a | start");
+        check(Postgres, "start transaction isolation level serializable; a; commit work", "a | start");
+        check(Postgres, "SET lock_timeout='1s'; BEGIN; a; COMMIT;", "a | SET lock_timeout='1s'; BEGIN; COMMIT");
         check(
-            Engine::Postgres,
-            "SET lock_timeout='1s'; BEGIN; a; COMMIT;",
-            "a | SET lock_timeout='1s'; BEGIN; COMMIT",
-        );
-        check(
-            Engine::Sqlite,
+            Sqlite,
             "PRAGMA foreign_keys=off; BEGIN; a; COMMIT; PRAGMA foreign_keys=on",
             "PRAGMA foreign_keys=off; a; PRAGMA foreign_keys=on | BEGIN; COMMIT",
         );
@@ -235,17 +215,13 @@ mod tests {
 
     #[test]
     fn any_other_transaction_is_refused_where_it_stands() {
-        for (text, expected) in [
-            ("BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` does not go with"),
-            ("BEGIN;\na;\nCOMMIT;\nb;\nCOMMIT", "line 5: `COMMIT` does not go with"),
-            ("BEGIN;\na", "line 1: `BEGIN` does not go with"),
-            ("a;\nCOMMIT", "line 2: `COMMIT` does not go with"),
-            ("BEGIN;\na;\nSAVEPOINT x;\nb;\nCOMMIT", "line 3: `SAVEPOINT x` does not go with"),
-            ("BEGIN;\na;\nROLLBACK", "line 3: `ROLLBACK` does not go with"),
-            ("a; COMMIT PREPARED 'x'", "line 1: `COMMIT PREPARED 'x'` does not go with"),
-        ] {
-            check(Engine::Postgres, text, expected);
-        }
+        check(Postgres, "BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` does not go with");
+        check(Postgres, "BEGIN;\na;\nCOMMIT;\nb;\nCOMMIT", "line 5: `COMMIT` does not go with");
+        check(Postgres, "BEGIN;\na", "line 1: `BEGIN` does not go with");
+        check(Postgres, "a;\nCOMMIT", "line 2: `COMMIT` does not go with");
+        check(Postgres, "BEGIN;\na;\nSAVEPOINT x;\nb;\nCOMMIT", "line 3: `SAVEPOINT x` does not go with");
+        check(Postgres, "BEGIN;\na;\nROLLBACK", "line 3: `ROLLBACK` does not go with");
+        check(Postgres, "a; COMMIT PREPARED 'x'", "line 1: `COMMIT PREPARED 'x'` does not go with");
     }
 
     #[test]
@@ -267,7 +243,7 @@ mod tests {
             "SET ROLE NONE",
             "SET CONSTRAINTS \"b_a\" IMMEDIATE",
         ] {
-            check(Engine::Postgres, &format!("{text}; a"), &format!("a | {text}"));
+            check(Postgres, &format!("{text}; a"), &format!("a | {text}"));
         }
         for (text, remedy) in [
             ("SET search_path = app", "write the schema before each name instead"),
@@ -279,20 +255,14 @@ mod tests {
             ("SET TIME ZONE 'UTC'; UPDATE a SET b = c", "write each time with its zone"),
         ] {
             let setting = text.split(';').next().unwrap_or(text);
-            let expected =
-                format!("line 1: `{setting}` would have to hold for what comes after it, and a session does not");
-            check(Engine::Postgres, &format!("{text}; a"), &expected);
-            let error = parse(Engine::Postgres, text).unwrap_err().to_string();
-            assert!(error.contains(remedy), "{error}");
+            let why = "would have to hold for what comes after it, and a session does not outlast a step";
+            check(Postgres, &format!("{text}; a"), &format!("line 1: `{setting}` {why}: {remedy}"));
         }
     }
 
     #[test]
     fn directives_above_what_is_not_run_are_refused() {
-        check(
-            Engine::Postgres,
-            "-- lockstep: irreversible\nBEGIN;\na;\nCOMMIT",
-            "line 1: the directive stands above a statement that is not run",
-        );
+        let text = "-- lockstep: irreversible\nBEGIN;\na;\nCOMMIT";
+        check(Postgres, text, "line 1: the directive stands above a statement that is not run");
     }
 }

@@ -92,7 +92,7 @@ fn modes_of(value: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use crate::script::parse;
+    use crate::script::{parse, tests::check};
     use lockstep_core::Engine;
 
     #[test]
@@ -122,8 +122,7 @@ mod tests {
             "SET sql_mode = REPLACE(@@sql_mode, 'ANSI_QUOTES', '')",
             "SET foreign_key_checks = 0, @x = 1",
         ] {
-            let error = parse(Engine::Mariadb, &format!("a;\n{text}")).unwrap_err().to_string();
-            assert!(error.starts_with(&format!("line 2: `{text}` would have to hold")), "{error}");
+            check(Engine::Mariadb, &format!("a;\n{text}"), &format!("line 2: `{text}` would have to hold"));
         }
     }
 }

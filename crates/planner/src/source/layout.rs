@@ -49,27 +49,18 @@ pub(super) fn place(path: &str) -> Option<(Number, String, Part)> {
 
 /// The name of a file without what says its kind, and its kind; `None` when it is of another kind.
 pub(super) fn kind(file: &str) -> Option<(&str, Part)> {
-    let (stem, part) = match file.rsplit_once('.')? {
-        (stem, "toml") => (stem, Part::Toml),
-        ("down", "sql") => ("down", Part::Down),
-        (stem, "sql") => match stem.rsplit_once('.') {
-            Some((stem, "up")) => (stem, Part::Up),
-            Some((stem, "down")) => (stem, Part::Down),
-            _ => (stem, Part::Up),
-        },
-        _ => return None,
-    };
+    if file == "down.sql" {
+        return Some(("down", Part::Down));
+    }
+    let endings = [(".toml", Part::Toml), (".down.sql", Part::Down), (".up.sql", Part::Up), (".sql", Part::Up)];
+    let (stem, part) = endings.into_iter().find_map(|(ending, part)| Some((file.strip_suffix(ending)?, part)))?;
     (!stem.is_empty()).then_some((stem, part))
 }
 
 /// The number that a name begins with; `None` when it has none, or nothing behind it.
 pub(super) fn number(name: &str) -> Option<Number> {
     let (number, rest) = name.split_once('_')?;
-    let mut groups = number.split('-');
-    let are_digits = groups.all(|group| !group.is_empty() && group.bytes().all(|byte| byte.is_ascii_digit()));
-    if !are_digits || rest.is_empty() {
-        return None;
-    }
-    let digits: String = number.replace('-', "").trim_start_matches('0').to_owned();
-    Some(Number(digits.len(), digits))
+    let is_digits = |group: &str| !group.is_empty() && group.bytes().all(|byte| byte.is_ascii_digit());
+    let digits = number.replace('-', "").trim_start_matches('0').to_owned();
+    (number.split('-').all(is_digits) && !rest.is_empty()).then_some(Number(digits.len(), digits))
 }

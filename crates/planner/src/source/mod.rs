@@ -102,6 +102,9 @@ pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     change(folder.unwrap_or(stem), part, file, None)
 }
 
+/// What does a change, and what undoes it.
+type Parts = (Option<(Part, File)>, Option<File>);
+
 /// The changes of a folder, in order. Files whose names begin with a dot are ignored.
 ///
 /// # Errors
@@ -123,13 +126,6 @@ pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
     if changes.is_empty() {
         return Err(Error::Empty(shown.to_owned()));
     }
-    in_order(changes)
-}
-
-/// What does a change, and what undoes it.
-type Parts = (Option<(Part, File)>, Option<File>);
-
-fn in_order(changes: BTreeMap<(Number, String), Parts>) -> Result<Vec<Change>, Error> {
     let mut before: Option<(Number, String)> = None;
     let mut ordered = Vec::with_capacity(changes.len());
     for ((number, name), (up, down)) in changes {

@@ -19,8 +19,7 @@ pub(crate) fn forbid_null(shown: &str) -> Draft {
 
 /// What takes the values out of an existing column again. Only a directive can say.
 pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refused> {
-    let reverts = rule.statement.revert_or(Refused::UnknownFilledRows)?;
-    Ok(reverts.map(together))
+    Ok(rule.statement.revert_or(Refused::UnknownFilledRows)?.map(together))
 }
 
 /// [`Triggers`] accept a row for which the expression has no value. A literal always has one.

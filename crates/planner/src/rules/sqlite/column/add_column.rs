@@ -26,7 +26,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     if !found.is_new && matches!(Attributes::of(&column).generated, Some((_, true))) {
         return Err(Refused::AddStoredColumn);
     }
-    let is_tested = has(ConstraintKind::Check) || (column.generated.is_some() && !column.nullable);
+    let has_condition = has(ConstraintKind::Check) || (column.generated.is_some() && !column.nullable);
+    let is_tested = has_condition && !found.is_new;
     let mut becomes = found.table.clone();
     becomes.columns.append(&mut added.columns);
     becomes.constraints.append(&mut added.constraints);
@@ -35,7 +36,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     }
     let add =
         found.step(format!("add {shown}"), Phase::Expand, rule.statement.sql.clone(), found.drop_column(name));
-    let add = if is_tested && !found.is_new {
+    let add = if is_tested {
         add.scans(found.rows).why("SQLite tests every row against the new condition while writes wait.")
     } else {
         add.why("Only the definition is written; rows that are there get the default when they are read.")
@@ -47,9 +48,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     }
     rule.catalog.create_column(&found.name, &name.to_lowercase());
     let drafts = on(&found, [add].into_iter().chain(fill).collect());
-    Ok(drafts
-        .instead_of((is_tested && !found.is_new).then(|| LOCK.scanning(&found, found.rows)))
-        .with_hazards(hazard))
+    Ok(drafts.instead_of(is_tested.then(|| LOCK.scanning(&found, found.rows))).with_hazards(hazard))
 }
 
 /// Batches that give rows which are there another value than the default.

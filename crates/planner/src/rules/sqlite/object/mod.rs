@@ -23,13 +23,10 @@ pub(crate) fn drop_view(rule: &mut Rule<'_>, head: &Head) -> Planned {
     let (name, leave) = (&head.name, Some(Phase::SwitchReads));
     let Some((known, definition)) = rule.view(name) else { return drop_unknown(rule, head, leave) };
     let is_on_it = |text: &str| Head::read(text).is_some_and(|trigger| trigger.table.eq_ignore_ascii_case(name));
-    let triggers = rule.catalog.objects("trigger").filter(|(_, text)| is_on_it(text));
-    let (mut gone, mut revert) = (Vec::new(), Vec::new());
-    for (kind, (name, text)) in
-        [("view", (known, definition))].into_iter().chain(triggers.map(|one| ("trigger", one)))
-    {
-        gone.push((kind, name.clone()));
-        revert.push(definition_of(name, text));
+    let (mut gone, mut revert) = (vec![("view", known.clone())], vec![definition_of(known, definition)]);
+    for (trigger, text) in rule.catalog.objects("trigger").filter(|(_, text)| is_on_it(text)) {
+        gone.push(("trigger", trigger.clone()));
+        revert.push(definition_of(trigger, text));
     }
     if let Some(user) = user_of(rule.catalog, &[name], |kind, user| !gone.contains(&(kind, user.to_owned()))) {
         return Err(refusal!(DropUsed(user, format!("view {name}"))));

@@ -169,10 +169,9 @@ impl Copy {
         let (view, trigger) = (self.helper("copy"), self.helper("copy_row"));
         let (key, row) = (quoted_list(&self.key), is_row(&self.key, "NEW"));
         let insert = self.insert(&format!("{row} AND NOT EXISTS (SELECT 1 FROM {} WHERE {row})", quote(&self.to)));
-        let mut statements = self.triggers();
-        statements.push(format!("CREATE VIEW {view} AS SELECT {key}, 0 AS {COPIED} FROM {}", quote(&self.from)));
-        statements.push(format!("CREATE TRIGGER {trigger} INSTEAD OF UPDATE ON {view} BEGIN {insert}; END"));
-        statements
+        let create_view = format!("CREATE VIEW {view} AS SELECT {key}, 0 AS {COPIED} FROM {}", quote(&self.from));
+        let create_trigger = format!("CREATE TRIGGER {trigger} INSTEAD OF UPDATE ON {view} BEGIN {insert}; END");
+        [self.triggers(), vec![create_view, create_trigger]].concat()
     }
 
     /// Drops them.

@@ -323,11 +323,6 @@ impl Affinity {
             () => Self::Numeric,
         }
     }
-
-    /// True when it turns text into numbers where it can.
-    pub(crate) fn is_number(self) -> bool {
-        !matches!(self, Self::Text | Self::Blob)
-    }
 }
 
 /// What makes a table's indexes and triggers.

@@ -121,7 +121,8 @@ impl Sequence {
         if let Some(window) = expressions.iter().find(|one| tokens(one).windows(2).any(is_window)) {
             return Err(refusal!(CopyWithWindow(window)));
         }
-        let is_number = |column: &Column| Affinity::of(column).is_number();
+        // Such a column turns text into numbers where it can.
+        let is_number = |column: &Column| !matches!(Affinity::of(column), Affinity::Text | Affinity::Blob);
         let value = |(column, expression): (String, String)| match column_of(old, expression.trim_matches('"')) {
             None => Ok(Value { column, expression }),
             Some(from) if !is_number(from) && column_of(new, &column).is_some_and(is_number) => {

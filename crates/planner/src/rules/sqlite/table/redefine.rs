@@ -66,12 +66,10 @@ impl Redefinition<'_> {
             draft.step.requires = ClientRequirement::Nothing;
         }
         let why = "The copy takes the table's place in one transaction";
-        match self.becomes.indexes.is_empty() {
-            true => draft.why(format!("{why}; readers see the one or the other.")),
-            false => {
-                draft.scans(self.found.rows).why(format!("{why}. Its indexes are built in it, under their names."))
-            }
+        if self.becomes.indexes.is_empty() {
+            return draft.why(format!("{why}; readers see the one or the other."));
         }
+        draft.scans(self.found.rows).why(format!("{why}. Its indexes are built in it, under their names."))
     }
 
     /// The way back from the new definition to the old one; `None` when rows could stand in its way.
