@@ -63,6 +63,15 @@ async fn what_is_wrong_shows_before_anything_is_touched() {
     );
 
     let statement = |sql: &str| Action::Statements { statements: vec![sql.to_owned()], transactional: true };
+    let with_grant = ["ALTER TABLE users ADD COLUMN mail text", "GRANT TRUNCATE ON users TO shop_app"];
+    let found = findings(&stand, change(steps.clone(), &with_grant)).await;
+    assert!(matches!(&found[..], [Problem::RightsDiffer { .. }]), "{found:?}");
+
+    // What only a rollback leaves is no difference in the end.
+    steps[0].revert = Some(statement("ALTER TABLE users DROP COLUMN mail, ADD COLUMN trace int"));
+    let found = findings(&stand, change(steps.clone(), &with_grant[..1])).await;
+    assert!(matches!(&found[..], [Problem::LeavesTraces { .. }]), "{found:?}");
+
     steps[0].revert = Some(statement("COMMENT ON TABLE users IS 'left'"));
     let found = findings(&stand, change(steps.clone(), &[])).await;
     let [Problem::LeavesTraces { differences }, Problem::StepFails { reason, .. }] = &found[..] else {

@@ -67,6 +67,11 @@ pub enum Problem {
         /// What differs, a line each.
         differences: Vec<String>,
     },
+    /// In the end only owners or rights are not what the statements make of them, run by the agent's role.
+    RightsDiffer {
+        /// What differs, a line each.
+        differences: Vec<String>,
+    },
     /// After a rollback the schema is not what it was.
     LeavesTraces {
         /// What differs, a line each.
@@ -91,6 +96,13 @@ impl fmt::Display for Problem {
                 write!(
                     formatter,
                     "the schema will differ from what the statements make of it: {}",
+                    differences.join("; ")
+                )
+            }
+            Self::RightsDiffer { differences } => {
+                write!(
+                    formatter,
+                    "owners or rights will differ from what the statements give: {}",
                     differences.join("; ")
                 )
             }

@@ -69,6 +69,19 @@ impl Blueprint {
         });
         missing.chain(other).collect()
     }
+
+    /// The same without owners and rights, as PostgreSQL writes them.
+    #[must_use]
+    pub fn without_rights(&self) -> Self {
+        let sets_owner = |line: &&str| line.starts_with("ALTER ") && line.contains(" OWNER TO ");
+        let unowned = |sql: &String| sql.lines().filter(|line| !sets_owner(line)).collect::<Vec<_>>().join("\n");
+        let objects = self.objects.iter().filter(|object| !object.kind.ends_with("ACL"));
+        let objects = objects.map(|object| Object {
+            statements: object.statements.iter().map(unowned).collect(),
+            ..object.clone()
+        });
+        Self { objects: objects.collect(), ..self.clone() }
+    }
 }
 
 impl std::fmt::Display for Object {

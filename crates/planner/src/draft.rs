@@ -263,6 +263,8 @@ pub(crate) struct Drafts {
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
+    /// The line that creates the object whose rights or row security it sets.
+    pub(crate) protects: Option<usize>,
 }
 
 impl Draft {

@@ -2,6 +2,7 @@
 
 use crate::Impossible;
 use lockstep_core::progress::Progress;
+use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
@@ -35,6 +36,19 @@ impl Look {
             (Self::Blueprint(found), Self::Blueprint(wanted)) => found.differences(wanted),
             _ => Vec::new(),
         }
+    }
+
+    /// What is wrong with it as the end of a change whose statements give `wanted`.
+    pub(crate) fn problem(&self, wanted: &Self) -> Option<Problem> {
+        let differences = Some(self.differences(wanted)).filter(|differences| !differences.is_empty())?;
+        Some(match (self, wanted) {
+            (Self::Blueprint(found), Self::Blueprint(wanted))
+                if found.without_rights().differences(&wanted.without_rights()).is_empty() =>
+            {
+                Problem::RightsDiffer { differences }
+            }
+            _ => Problem::EndsOtherwise { differences },
+        })
     }
 }
 

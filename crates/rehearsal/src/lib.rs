@@ -10,7 +10,7 @@ mod sample;
 
 use copy::{Copy, Look};
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
-use lockstep_core::step::Action;
+use lockstep_core::step::{Action, Step};
 use lockstep_database::stage::{Refusal, Stage};
 use lockstep_database::{Database, Error};
 use place::Place;
@@ -93,8 +93,19 @@ async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>)
     let wanted = as_they_stand(&mut stage, changes).await?;
     let mut copy = Copy::of(&mut stage).await?;
     let mut findings = Vec::new();
-    for (change, wanted) in changes.iter().zip(wanted) {
-        let found = one(&mut copy, change, wanted.as_ref()).await?;
+    for (position, (change, wanted)) in changes.iter().zip(wanted).enumerate() {
+        let mut found = one(&mut copy, change).await?;
+        if let [Problem::LeavesTraces { .. }] = &found[..] {
+            // They would show in the end as well, although no node will have them.
+            drop(copy);
+            copy = Copy::of(&mut stage).await?;
+            for change in &changes[..=position] {
+                found.extend(forward(&mut copy, &change.steps).await?);
+            }
+        }
+        if let Some(wanted) = wanted.filter(|_| !found.iter().any(Problem::is_failure)) {
+            found.extend(copy.look().await?.problem(&wanted));
+        }
         let failure = found.iter().find(|problem| problem.is_failure()).cloned();
         findings.extend(found.into_iter().map(|problem| Finding { change: change.name.clone(), problem }));
         let Some(failure) = failure else { continue };
@@ -131,15 +142,13 @@ async fn as_they_stand(stage: &mut Stage, changes: &[Change]) -> Result<Vec<Opti
 }
 
 /// Forward as far as there is a way back, back, and forward to the end.
-async fn one(copy: &mut Copy, change: &Change, wanted: Option<&Look>) -> Result<Vec<Problem>, Impossible> {
+async fn one(copy: &mut Copy, change: &Change) -> Result<Vec<Problem>, Impossible> {
     let before = copy.look().await?;
     let turn = change.steps.iter().position(|step| step.revert.is_none()).unwrap_or(change.steps.len());
     let (there_and_back, _) = change.steps.split_at(turn);
     let mut problems = Vec::new();
-    for step in there_and_back {
-        if let Err(reason) = copy.execute(step, &step.forward).await? {
-            return Ok(vec![Problem::StepFails { step: step.name.clone(), reason }]);
-        }
+    if let Some(failure) = forward(copy, there_and_back).await? {
+        return Ok(vec![failure]);
     }
     for step in there_and_back.iter().rev() {
         let revert = step.revert.as_ref().unwrap_or(&Action::Nothing);
@@ -151,17 +160,16 @@ async fn one(copy: &mut Copy, change: &Change, wanted: Option<&Look>) -> Result<
     if !stays.is_empty() {
         problems.push(Problem::LeavesTraces { differences: stays });
     }
-    for step in &change.steps {
-        if let Err(reason) = copy.execute(step, &step.forward).await? {
-            problems.push(Problem::StepFails { step: step.name.clone(), reason });
-            return Ok(problems);
-        }
-    }
-    if let Some(wanted) = wanted {
-        let differs = copy.look().await?.differences(wanted);
-        if !differs.is_empty() {
-            problems.push(Problem::EndsOtherwise { differences: differs });
-        }
-    }
+    problems.extend(forward(copy, &change.steps).await?);
     Ok(problems)
+}
+
+/// Executes steps up to the first one that fails.
+async fn forward(copy: &mut Copy, steps: &[Step]) -> Result<Option<Problem>, Impossible> {
+    for step in steps {
+        if let Err(reason) = copy.execute(step, &step.forward).await? {
+            return Ok(Some(Problem::StepFails { step: step.name.clone(), reason }));
+        }
+    }
+    Ok(None)
 }

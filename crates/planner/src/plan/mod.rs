@@ -252,16 +252,17 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
 }
 
 /// Explains each statement. Applications learn the phase of the change, not of each statement, so a table or column that is only
-/// created after the first switch is a hazard.
+/// created after the first switch is a hazard. So is one that gets its rights only then.
 fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained> {
-    let creating = drafted.iter().filter(|(_, drafts)| drafts.makes_names);
-    let creating_lines: BTreeSet<usize> = creating.map(|(statement, _)| statement.line).collect();
     let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
+    let is_late = |line: usize| steps.iter().position(|draft| draft.lines.contains(&line)) > Some(first_switch);
     let explain_one = |(statement, mut drafts): (&Statement, Drafts)| {
         let line = statement.line;
-        let first_step = steps.iter().position(|draft| draft.lines.contains(&line));
-        if creating_lines.contains(&line) && first_step.is_some_and(|first| first > first_switch) {
+        if drafts.makes_names && is_late(line) {
             drafts.warn(Hazard::AnnouncedTooEarly);
+        }
+        if let Some(created) = drafts.protects.filter(|created| is_late(line) && !is_late(*created)) {
+            drafts.warn(hazard!(ProtectedLate(created)));
         }
         let Drafts { as_written, prevented, hazards, .. } = drafts;
         let names_column = statement.conversion().is_some();

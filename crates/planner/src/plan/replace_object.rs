@@ -18,7 +18,11 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
     for number in 0..drafted.len() {
         for mut draft in take(&mut drafted[number].1.steps) {
             draft.lines.insert(drafted[number].0.line);
-            match host(drafted, &steps, &draft) {
+            let about = steps_about(drafted, &steps, &draft);
+            if let Some(first) = about.first() {
+                drafted[number].1.protects = Some(drafted[steps[*first].0].0.line);
+            }
+            match about.last().copied().filter(|at| can_host(&steps[*at..])) {
                 Some(at) => merge(&mut steps[at].1, draft),
                 None => steps.push((number, draft)),
             }
@@ -53,16 +57,21 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
     Ok(())
 }
 
-/// The earlier step that takes in one that protects a new object: the last one that creates or changes the object.
-fn host(drafted: &[(&Statement, Drafts)], steps: &[(usize, Draft)], draft: &Draft) -> Option<usize> {
-    let Some(Effect::Protects(name)) = &draft.effect else { return None };
-    let at = steps.iter().rposition(|(number, earlier)| {
+/// For a step that protects a new object: the positions of the steps that create or change the object.
+fn steps_about(drafted: &[(&Statement, Drafts)], steps: &[(usize, Draft)], draft: &Draft) -> Vec<usize> {
+    let Some(Effect::Protects(name)) = &draft.effect else { return Vec::new() };
+    let is_about = |(number, earlier): &(usize, Draft)| {
         drafted[*number].1.touches.contains(name) || earlier.made().is_some_and(|made| made.name == *name)
-    })?;
+    };
+    (0..steps.len()).filter(|at| is_about(&steps[*at])).collect()
+}
+
+/// True when a change of rights can overtake these steps, and join the first.
+fn can_host(steps: &[(usize, Draft)]) -> bool {
     let may_bear_on_it = |role| matches!(role, Some(Role::Opaque | Role::SchemaRights));
-    let Step { phase, forward, .. } = &steps[at].1.step;
+    let Step { phase, forward, .. } = &steps[0].1.step;
     let fits = *phase == Phase::Expand && matches!(forward, Action::Statements { transactional: true, .. });
-    (fits && !steps[at..].iter().any(|(_, later)| may_bear_on_it(later.role))).then_some(at)
+    fits && !steps.iter().any(|(_, later)| may_bear_on_it(later.role))
 }
 
 fn dropped(draft: &Draft) -> Option<&Object> {

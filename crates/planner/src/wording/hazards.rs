@@ -103,7 +103,7 @@ messages! {
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
-         row type fail; Rails needs `self.primary_key` in the model";
+         row type fail; ONLY no longer leaves child tables out; Rails needs `self.primary_key` in the model";
     OmittingFails(column): "from here on, a write that gives {column} no value fails";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
@@ -113,6 +113,7 @@ messages! {
          (docs/guide/prepared.md)";
     PreparedSelectAll(table): "a prepared `SELECT * FROM {table}` fails until it is prepared again: name the columns, or \
          prepare nothing (for Rails, psycopg, JDBC and PgBouncer: docs/guide/prepared.md)";
+    ProtectedLate(line): "this runs only after the switch, and what line {line} creates is usable long before: move it up behind that line";
     PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
          a replica identity";
     ReadersWait(view): "{view} cannot be read until the new one is filled and indexed: if that takes long, create it under \

@@ -63,6 +63,7 @@ impl From<Finding> for v1::RehearsalFinding {
             Problem::EndsOtherwise { differences } => {
                 Message::EndsOtherwise(v1::SchemaDifferences { differences })
             }
+            Problem::RightsDiffer { differences } => Message::RightsDiffer(v1::SchemaDifferences { differences }),
             Problem::LeavesTraces { differences } => Message::LeavesTraces(v1::SchemaDifferences { differences }),
         };
         Self { change: finding.change, problem: Some(problem) }
@@ -85,6 +86,7 @@ impl TryFrom<Message> for Problem {
             Message::StepFails(v1::StepFailure { step, reason }) => Self::StepFails { step, reason },
             Message::RevertFails(v1::StepFailure { step, reason }) => Self::RevertFails { step, reason },
             Message::EndsOtherwise(v1::SchemaDifferences { differences }) => Self::EndsOtherwise { differences },
+            Message::RightsDiffer(v1::SchemaDifferences { differences }) => Self::RightsDiffer { differences },
             Message::LeavesTraces(v1::SchemaDifferences { differences }) => Self::LeavesTraces { differences },
         })
     }

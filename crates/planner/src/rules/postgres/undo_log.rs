@@ -65,14 +65,19 @@ fn restoring(statement: &str) -> String {
 }
 
 /// Keeps the owner, rights and comments of an object that `drop` takes away, and that `back` creates again. Returns what runs before
-/// the drop, and `back` with what restores them. Nothing is kept of other kinds of objects.
+/// the drop, and `back` with what restores them and fills a materialized view. Nothing is kept of other kinds of objects.
 pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str, back: Vec<String>) -> Noted {
     let tokens = lex(drop);
     let mut words = Reader::new(&tokens);
-    words.one_of(&["DROP MATERIALIZED", "DROP"]);
+    let is_materialized = words.one_of(&["DROP MATERIALIZED", "DROP"]) == Some("DROP MATERIALIZED");
     let (kind, name) = (words.take(1).text(), literal(&words.text()));
+    let refresh = is_materialized.then(|| refreshing(&words.text()));
     let (class, id) = match &*kind {
-        "VIEW" | "SEQUENCE" => ("pg_class", format!("{name}::regclass")),
+        // A cast to regclass needs a right on the schema, which may be somebody else's.
+        "VIEW" | "SEQUENCE" => {
+            let address = "ARRAY[(parse_ident(relnamespace::regnamespace::text))[1], relname]";
+            ("pg_class", format!("(SELECT oid FROM pg_class WHERE {address} = parse_ident({name}))"))
+        }
         "FUNCTION" => ("pg_proc", format!("{name}::regprocedure")),
         "TYPE" | "DOMAIN" => ("pg_type", format!("{name}::regtype")),
         "SCHEMA" => ("pg_namespace", format!("{name}::regnamespace")),
@@ -89,7 +94,16 @@ pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str, back: Vec<String>) -> Not
         _ => return (Vec::new(), back),
     };
     let keep = noting(rule, &format!("lockstep.keep({}, '{class}', {id})", literal(drop)));
-    (keep, [back, vec![restoring(drop)]].concat())
+    (keep, back.into_iter().chain([restoring(drop)]).chain(refresh).collect())
+}
+
+/// Fills a materialized view, given as SQL, with the rows that its owner may see. No policy filters silently for the agent's own role.
+pub(crate) fn refreshing(view: &str) -> String {
+    sync::do_block(&format!(
+        "BEGIN PERFORM set_config('row_security', (pg_get_userbyid(relowner) <> current_user)::text, true) FROM pg_catalog.pg_class \
+         WHERE oid = {}::regclass; REFRESH MATERIALIZED VIEW {view}; SET LOCAL row_security = off; END",
+        literal(view)
+    ))
 }
 
 /// If this change has run `drop`: the statement that gives the object's successor the same owner, which is the first line of the note.

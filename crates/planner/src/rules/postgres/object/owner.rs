@@ -47,22 +47,22 @@ pub(crate) fn guard(rule: &mut Rule<'_>, words: Reader<'_>, drafts: &mut Drafts)
     let is_agent = |role: &str| name::is_listed("current_user current_role session_user", &role.to_lowercase());
     let mut later = rule.later.iter().filter_map(|later| handed_over(rule, Reader::new(&lex(&later.sql))));
     let named = later.rfind(|(owned, _)| !exists && owned.key() == acting.key());
+    let named =
+        named.filter(|(_, role)| !is_agent(role)).map(|(owned, role)| owned.alter(format!("OWNER TO {role}")));
     let former = undo_log::former_owner(rule.catalog, &acting.drop()).filter(|_| acting.kind == "table");
-    match (named, &mut draft.step.forward) {
-        (Some((owned, role)), Action::Statements { statements, transactional: true }) if !is_agent(&role) => {
-            let is_emptied = acting.kind == "table" && statements.last_mut().is_some_and(without_data);
-            statements.push(owned.alter(format!("OWNER TO {role}")));
-            // A refresh reads as the owner.
-            statements.extend(is_emptied.then(|| format!("REFRESH {}", acting.sql())));
-        }
-        (_, forward) => {
-            if let Action::Statements { statements, .. } = forward {
-                statements.extend(former);
-            }
-            let name = format!("{} does not bypass row security", acting.key());
-            draft.require([catalog_assertion(name, bypassing(rule, &acting, exists))]);
+    let is_named = named.is_some();
+    if let (Some(owner), Action::Statements { statements, transactional: true }) =
+        (named.or(former), &mut draft.step.forward)
+    {
+        let is_emptied = acting.kind == "table" && statements.last_mut().is_some_and(without_data);
+        statements.push(owner);
+        statements.extend(is_emptied.then(|| undo_log::refreshing(&acting.name.sql())));
+        if is_named {
+            return;
         }
     }
+    let name = format!("{} does not bypass row security", acting.key());
+    draft.require([catalog_assertion(name, bypassing(rule, &acting, exists))]);
 }
 
 /// The object that the statement lets act with its owner's rights, and true if it existed before this change.

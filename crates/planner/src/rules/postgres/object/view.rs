@@ -129,7 +129,7 @@ fn drop_and_back(rule: &Rule<'_>, name: &Name, materialized: bool) -> (String, O
         return (format!("DROP VIEW {sql}"), back);
     }
     let indexes = table.indexes.values().map(|index| index.definition.clone());
-    let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query}"));
+    let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query} WITH NO DATA"));
     (format!("DROP MATERIALIZED VIEW {sql}"), made.map(|made| [made].into_iter().chain(indexes).collect()))
 }
 

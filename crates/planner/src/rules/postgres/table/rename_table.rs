@@ -30,9 +30,9 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     let from = &found.name;
     let functions = dependents::functions_of_renamed(rule, from, to)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
-    // Row policies need a view that acts as its caller (from PostgreSQL 15 on). Such a view demands the right to read all its columns.
-    let is_invoker = Options::of(&found.table).has_row_security;
-    if is_invoker && rule.target.version < 15 {
+    // From PostgreSQL 15 on, the table's own rights and policies decide. Such a view demands the right to read all its columns.
+    let is_invoker = rule.target.version >= 15;
+    if !is_invoker && Options::of(&found.table).has_row_security {
         return Err(refusal!(RenameWithRowSecurity(from)));
     }
     let invoker = if is_invoker { " WITH (security_invoker = true)" } else { "" };

@@ -147,9 +147,10 @@ pub(crate) fn keys(table: &Table, kind: ConstraintKind) -> impl Iterator<Item = 
 
 /// Writes a CREATE TABLE.
 pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> {
-    // Primary and foreign keys of one column are written with that column.
+    // Keys and checks of one column are written with that column: otherwise SQLite could not drop it.
     let is_inline = |key: &&Constraint| match (key.kind, &key.columns[..]) {
         (PrimaryKey, [own]) => table.columns.iter().any(|column| column.name == *own),
+        (Check, _) => table.columns.iter().filter(|column| text::uses(&key.definition, &column.name)).count() == 1,
         (kind, columns) => kind == ForeignKey && columns.len() == 1,
     };
     let (inline, others): (Vec<_>, Vec<_>) = table.constraints.values().partition(is_inline);
@@ -189,6 +190,9 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
             return Err(refusal!(Unwritable(format!("{} {option}", column.name))));
         }
         parts.push(option);
+    }
+    for check in keys.iter().filter(|key| key.kind == Check && text::uses(&key.definition, &column.name)) {
+        parts.push(write_constraint(check)?);
     }
     for key in own(ForeignKey) {
         parts.push(write_references(key)?);

@@ -1,0 +1,11 @@
+-- Where the rights of a new table have to wait behind the drop of a column, the plan says so.
+-- hazard: what line 1 creates is usable long before
+-- one way
+
+CREATE TABLE docs (id int PRIMARY KEY, body text);
+
+-- change
+CREATE TABLE notes (id int PRIMARY KEY, body text);
+ALTER TABLE docs DROP COLUMN body;
+ALTER TABLE notes ADD FOREIGN KEY (id) REFERENCES docs (id);
+REVOKE ALL ON notes FROM shop_app;
