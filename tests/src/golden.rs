@@ -382,6 +382,19 @@ fn same_steps(one: &Plan, other: &Plan) -> Result<()> {
     Ok(())
 }
 
+/// Checks what must hold before a step. The swap of a copy is checked until it holds, as an agent does: it waits for older transactions on the
+/// whole server, where other goldens run.
+pub(crate) async fn check_before<Check>(step: &lockstep_core::Step, check: impl Fn() -> Check) -> Result<()>
+where
+    Check: Future<Output = Result<()>>,
+{
+    if !step.is_point_of_no_return {
+        return check().await;
+    }
+    crate::wait::until("older transactions have ended", check).await;
+    Ok(())
+}
+
 /// Runs statements as whoever owns the tables.
 pub(crate) async fn run_script(connection: &Connection, engine: Engine, text: &str) -> Result<()> {
     if engine == Engine::Postgres {
@@ -527,24 +540,16 @@ impl Stand {
         Ok((schema, rows))
     }
 
-    /// The swap of a copy waits for older transactions on the whole server, where other goldens run.
-    pub(crate) async fn wait_for_neighbours(&self, step: &lockstep_core::Step) {
-        let is_free = || async {
-            let obstacles = self.database.preflight(step, &Limits::default()).await;
-            if obstacles.is_empty() { Ok(()) } else { Err(format!("{obstacles:?}")) }
-        };
-        if step.is_point_of_no_return {
-            crate::wait::until("older transactions have ended", is_free).await;
-        }
-    }
-
     /// What was seen after each step.
     pub(crate) async fn forward(&mut self, plan: &Plan) -> Result<Vec<(Schema, Rows)>> {
         let mut seen = Vec::new();
         for step in &plan.change.steps {
-            self.wait_for_neighbours(step).await;
-            let obstacles = self.database.preflight(step, &Limits::default()).await;
-            ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
+            let is_free = || async {
+                let obstacles = self.database.preflight(step, &Limits::default()).await;
+                ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
+                Ok(())
+            };
+            check_before(step, is_free).await?;
             self.execute(&step.name, &step.forward).await.with_context(|| format!("`{}`", step.name))?;
             seen.push(self.look().await?);
         }

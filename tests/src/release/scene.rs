@@ -7,7 +7,7 @@ use super::node::{AtWork, Node};
 use super::proof;
 use super::witness::{self, Witness};
 use super::work::Release;
-use crate::golden::{Golden, Ground, Stand, run_script};
+use crate::golden::{Golden, Ground, Stand, check_before, run_script};
 use anyhow::{Context as _, Result};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use lockstep_core::{Engine, Step};
@@ -110,8 +110,8 @@ impl Scene {
         let meanwhile = AtWork { old: before.old && after.old, new: before.new && stays };
         if forward {
             for node in [&self.ahead, &self.behind] {
-                node.stand.wait_for_neighbours(&step).await;
-                prove(&node.agent, &step.preconditions).await.with_context(|| format!("before `{name}`"))?;
+                let proof = || prove(&node.agent, &step.preconditions);
+                check_before(&step, proof).await.with_context(|| format!("before `{name}`"))?;
             }
         }
         let parts = moments(&self.ahead.stand, &action).await?;
