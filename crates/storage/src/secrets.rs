@@ -5,8 +5,12 @@ use crate::{Store, barrier};
 use std::fs::{DirBuilder, File};
 use std::io::{ErrorKind, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::sync::{Mutex, PoisonError};
 
 const DIRECTORY: &str = "secrets";
+
+/// Two writers of one file would share its temporary file.
+static WRITING: Mutex<()> = Mutex::new(());
 
 impl Store {
     /// The content of a private file; `None` when there is none.
@@ -29,6 +33,7 @@ impl Store {
     ///
     /// [`Error::Io`].
     pub fn put_secret(&self, name: &str, content: &str) -> Result<(), Error> {
+        let _alone = WRITING.lock().unwrap_or_else(PoisonError::into_inner);
         let directory = self.directory().join(DIRECTORY);
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
         made.map_err(|error| Error::io("create", &directory, error))?;
@@ -88,5 +93,18 @@ mod tests {
         store.remove_secret("key").expect("deleted");
         store.remove_secret("key").expect("nothing to delete");
         assert_eq!(store.secret("key").expect("read"), None);
+    }
+
+    /// The first agent of a cluster certifies itself when it starts, and may renew an expired certificate at the same moment.
+    #[test]
+    fn two_threads_can_replace_one_secret() {
+        let directory = tempfile::tempdir().expect("a temporary directory");
+        let store = &Store::open(directory.path(), OpenOptions::default()).expect("a store");
+        std::thread::scope(|scope| {
+            for content in ["one", "other"] {
+                scope.spawn(move || (0..50).for_each(|_| store.put_secret("key", content).expect("replaced")));
+            }
+        });
+        assert!(matches!(store.secret("key").expect("read").as_deref(), Some("one" | "other")));
     }
 }
