@@ -87,8 +87,6 @@ pub async fn run(engine: Engine, seed: u64, length: Duration) {
     cluster.expect_error("clocks disagree");
     cluster.expect_error("is an older copy");
     cluster.expect_error("No space left on device");
-    // What openraft says to calls that were under way when its store failed.
-    cluster.expect_error("failed to receive from RaftCore");
     prepare_machines(&mut cluster).await;
     let clients: Vec<Traffic> =
         (0..2).map(|number| cluster.traffic(&format!("client-{number}"), Release::New)).collect();

@@ -86,8 +86,10 @@ impl<W: Write> Write for OneLine<W> {
 }
 
 /// What the Raft library says of calls that fail, many times a second, and of each election: `lockstep_consensus` logs what a person
-/// needs of it. Its ERROR for a membership change that a new leader goes on with: we get it as a result, and try again.
-const HANDLED_HERE: &str = "openraft=error,openraft::raft::api::management=off";
+/// needs of it. The modules that are off repeat as ERROR what we get as a result: a membership change that a new leader takes over, or a
+/// call that is under way when Raft stops. Why it stops is logged by its core.
+const HANDLED_HERE: &str =
+    "openraft=error,openraft::raft=off,openraft::core::heartbeat=off,openraft::core::sm::handle=off";
 
 /// The level as configured, which may ask for more of the library; else what it must be.
 pub(crate) fn filter(level: &str) -> Result<EnvFilter, String> {
@@ -105,6 +107,7 @@ pub(crate) fn filter(level: &str) -> Result<EnvFilter, String> {
 mod tests {
     use super::*;
     use std::sync::Mutex;
+    use tracing::{Level, enabled};
 
     #[test]
     fn an_event_is_one_line_without_control_characters() {
@@ -139,14 +142,24 @@ mod tests {
     }
 
     #[test]
-    fn what_is_handled_here_is_not_logged_by_the_library() {
+    fn the_library_logs_why_raft_stops_and_not_each_call_that_fails() {
+        let log = tracing_subscriber::registry().with(filter("info").unwrap());
+        tracing::subscriber::with_default(log, || {
+            assert!(enabled!(target: "openraft::core::raft_core", Level::ERROR));
+            assert!(enabled!(target: "openraft::core::sm::worker", Level::ERROR));
+            assert!(!enabled!(target: "openraft::core::raft_core", Level::WARN));
+            assert!(!enabled!(target: "openraft::raft::api::management", Level::ERROR));
+            assert!(!enabled!(target: "openraft::raft::raft_inner", Level::ERROR));
+            assert!(!enabled!(target: "openraft::raft::stream_append", Level::ERROR));
+            assert!(!enabled!(target: "openraft::core::heartbeat::worker", Level::ERROR));
+        });
+    }
+
+    #[test]
+    fn the_level_may_ask_for_more_of_the_library() {
         let directives = |level| -> Vec<String> {
             filter(level).unwrap().to_string().split(',').map(ToOwned::to_owned).collect()
         };
-        let found = directives("info");
-        for expected in ["openraft=error", "openraft::raft::api::management=off", "info"] {
-            assert!(found.iter().any(|directive| directive == expected), "{found:?}");
-        }
         let found = directives("info,openraft=debug");
         assert!(found.contains(&"openraft=debug".to_owned()), "{found:?}");
         assert!(!found.contains(&"openraft=error".to_owned()), "{found:?}");

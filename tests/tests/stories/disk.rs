@@ -11,9 +11,6 @@ pub(crate) async fn an_agent_ends_when_its_disk_is_full(engine: Engine) {
     let tables = toml::Table::from_iter([("throttle".to_owned(), throttle.into())]);
     let mut cluster = Cluster::start_configured(engine, 3, 100, tables).await;
     cluster.expect_error("No space left on device");
-    // What openraft says to calls that were under way when its store failed.
-    cluster.expect_error("failed to receive from RaftCore");
-    cluster.expect_error("RaftCore stopped");
     let full = cluster.follower().await;
     cluster.kill(&full);
     cluster.agent(&full).move_to_small_disk().expect("this is root");
