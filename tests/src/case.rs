@@ -90,10 +90,11 @@ impl Case {
             return Ok(());
         }
         let plan = plan?;
-        let hazards: Vec<&String> = plan
+        let hazards: Vec<String> = plan
             .statements
             .iter()
             .flat_map(|statement| statement.prevented.iter().chain(&statement.hazards))
+            .map(ToString::to_string)
             .collect();
         for expected in self.expected("hazard") {
             ensure!(

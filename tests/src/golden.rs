@@ -17,7 +17,7 @@ use lockstep_core::footprint::Scope;
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal;
 use lockstep_core::schema::Column;
-use lockstep_core::step::Action;
+use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection, Value};
 use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience};
@@ -308,10 +308,10 @@ impl Golden {
             return Ok(());
         };
         let statements = match &self.plain {
-            Some(plain) => {
+            Some(plain) if plan.statements.iter().all(|statement| statement.renames.is_empty()) => {
                 script::parse(ground.target.engine, plain)?.statements.into_iter().map(|one| one.sql).collect()
             }
-            None => plan.statements.iter().map(|statement| statement.sql.clone()).collect(),
+            _ => plan.plain_statements(),
         };
         let change = rehearsal::Change { name: self.name.clone(), steps: plan.change.steps, statements };
         let found = lockstep_rehearsal::rehearse(&*stand.database, &[change], REHEARSAL).await?.findings;
@@ -363,7 +363,7 @@ fn same_steps(one: &Plan, other: &Plan) -> Result<()> {
             Action::Statements { statements, transactional } => format!("{} {transactional}", statements.len()),
             other => format!("{other:?}"),
         };
-        let step = |step: &lockstep_core::Step| {
+        let step = |step: &Step| {
             format!(
                 "{} {} | {} | {:?} | {:?} | {} | {:?}",
                 step.phase,
@@ -382,16 +382,19 @@ fn same_steps(one: &Plan, other: &Plan) -> Result<()> {
     Ok(())
 }
 
-/// Checks what must hold before a step. The swap of a copy is checked until it holds, as an agent does: it waits for older transactions on the
-/// whole server, where other goldens run.
-pub(crate) async fn check_before<Check>(step: &lockstep_core::Step, check: impl Fn() -> Check) -> Result<()>
+/// Checks what must hold before a step. What the swap of a copy asks of the server is waited for, as an agent does: older transactions must
+/// end on the whole server, where other goldens run. What it asks of rows must hold at once.
+pub(crate) async fn check_before<Check>(step: &Step, check: impl Fn(Step) -> Check) -> Result<()>
 where
     Check: Future<Output = Result<()>>,
 {
-    if !step.is_point_of_no_return {
-        return check().await;
+    let is_awaited = |assertion: &Assertion| step.is_point_of_no_return && assertion.names_remedies;
+    let (awaited, at_once): (Vec<_>, _) = step.preconditions.iter().cloned().partition(is_awaited);
+    check(Step { preconditions: at_once, ..step.clone() }).await?;
+    if !awaited.is_empty() {
+        let step = Step { preconditions: awaited, ..step.clone() };
+        crate::wait::until("older transactions have ended", || check(step.clone())).await;
     }
-    crate::wait::until("older transactions have ended", check).await;
     Ok(())
 }
 
@@ -544,8 +547,9 @@ impl Stand {
     pub(crate) async fn forward(&mut self, plan: &Plan) -> Result<Vec<(Schema, Rows)>> {
         let mut seen = Vec::new();
         for step in &plan.change.steps {
-            let is_free = || async {
-                let obstacles = self.database.preflight(step, &Limits::default()).await;
+            let database = &self.database;
+            let is_free = |step: Step| async move {
+                let obstacles = database.preflight(&step, &Limits::default()).await;
                 ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
                 Ok(())
             };

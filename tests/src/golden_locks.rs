@@ -1,9 +1,9 @@
 //! What a planned step locks, read inside its transaction, against what the plan announced. PostgreSQL only.
 
 use anyhow::{Context as _, Result, ensure};
-use lockstep_core::step::Action;
+use lockstep_core::step::{Action, Assertion};
 use lockstep_database::plain::{Connection, Value};
-use lockstep_planner::{Plan, plan::Note};
+use lockstep_planner::{Hazard, Plan, plan::Note};
 use std::collections::BTreeSet;
 
 /// Modes by how much they block, as statements say them.
@@ -21,9 +21,6 @@ const MODES: [&str; 8] = [
 /// Locks below are those of usual reads and writes.
 const SHARE_UPDATE_EXCLUSIVE: usize = 3;
 
-/// What a rollback does that is announced as a hazard and not as a lock.
-const REWRITES: &str = "a rollback rewrites";
-
 /// Runs the steps of a plan forward and, where all have a way back, back again, and compares.
 ///
 /// # Errors
@@ -36,15 +33,17 @@ pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
         let blocks = note.impact.locks.iter().any(|lock| rank(lock.mode) > SHARE_UPDATE_EXCLUSIVE);
         let reads_rows = note.impact.scans || note.impact.rewrites;
         ensure!(!(blocks && reads_rows), "`{}` is announced to read rows while it blocks writes", step.name);
-        let proven_empty = step.preconditions.iter().any(|proof| proof.name.ends_with(" is empty"));
+        let proven_empty = step.preconditions.iter().any(proves_empty);
         let allowed = Allowed { note, is_revert: false, targets: &step.targets, may_rewrite: proven_empty };
         run(connection, &step.forward, &allowed, &mut seen).await.with_context(|| format!("`{}`", step.name))?;
     }
     if plan.change.steps.iter().any(|step| step.revert.is_none()) {
         return Ok(());
     }
-    let may_rewrite =
-        plan.statements.iter().flat_map(|statement| &statement.hazards).any(|hazard| hazard.contains(REWRITES));
+    // That is announced as a hazard, and not as a lock.
+    let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
+    let may_rewrite = hazards
+        .any(|hazard| matches!(hazard, Hazard::RollbackRewrites(..) | Hazard::RollbackRewritesNarrower(..)));
     for (step, note) in plan.change.steps.iter().zip(&plan.notes).rev() {
         let allowed = Allowed { note, is_revert: true, targets: &step.targets, may_rewrite };
         let revert = step.revert.as_ref().unwrap_or(&Action::Nothing);
@@ -53,6 +52,11 @@ pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
             .with_context(|| format!("the revert of `{}`", step.name))?;
     }
     Ok(())
+}
+
+/// True when any row of a table is a violation.
+fn proves_empty(proof: &Assertion) -> bool {
+    proof.violations_query.strip_prefix("SELECT * FROM ").is_some_and(|table| !table.contains(" WHERE "))
 }
 
 /// What the plan says of a step.

@@ -40,6 +40,12 @@ macro_rules! stories_of_agents {
     };
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn another_schema_than_the_statements_give_is_not_submitted() {
+    let engine = lockstep_database::local_mysql::chosen();
+    stories::migrations::another_schema_than_the_statements_give_is_not_submitted(engine).await;
+}
+
 // Where whoever waits for a table stands in a queue.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reader_in_the_way_is_named_on_postgres() {

@@ -73,7 +73,10 @@ async fn send_requests(applications: &mut [Application]) -> Result<()> {
 async fn check(ground: &Ground, database: &str, change: &str, last: Phase) -> Result<()> {
     let (mut stand, plan) = Golden::of(database, PEOPLE, change).stand(ground, database).await?;
     let hazards = &plan.statements[0].hazards;
-    ensure!(hazards.iter().any(|hazard| hazard.contains("prepared `SELECT *")), "no warning: {hazards:?}");
+    ensure!(
+        hazards.iter().any(|hazard| matches!(hazard, lockstep_planner::Hazard::PreparedSelectAll(_))),
+        "no warning: {hazards:?}"
+    );
 
     let direct = stand.application_dsn();
     let pooler = Pooler::start(&direct, "pool_mode = transaction").await;

@@ -73,8 +73,11 @@ impl Blueprint {
     /// The same without owners and rights, as PostgreSQL writes them.
     #[must_use]
     pub fn without_rights(&self) -> Self {
-        let sets_owner = |line: &&str| line.starts_with("ALTER ") && line.contains(" OWNER TO ");
-        let unowned = |sql: &String| sql.lines().filter(|line| !sets_owner(line)).collect::<Vec<_>>().join("\n");
+        // It is the last statement of an object. Any line before may be part of a function's body.
+        let unowned = |sql: &String| match sql.rsplit_once("\n\n") {
+            Some((definition, last)) if sets_owner(last) => definition.trim_end().to_owned(),
+            _ => sql.clone(),
+        };
         let objects = self.objects.iter().filter(|object| !object.kind.ends_with("ACL"));
         let objects = objects.map(|object| Object {
             statements: object.statements.iter().map(unowned).collect(),
@@ -101,6 +104,10 @@ impl Object {
     }
 }
 
+fn sets_owner(statement: &str) -> bool {
+    statement.starts_with("ALTER ") && statement.contains(" OWNER TO ") && statement.lines().count() == 1
+}
+
 fn without(lines: &[String], others: &[String]) -> Vec<String> {
     lines.iter().filter(|line| !others.contains(line)).cloned().collect()
 }
@@ -114,6 +121,19 @@ fn shown(lines: &[String]) -> String {
 #[cfg(test)]
 mod tests {
     use super::{Blueprint, Object};
+
+    #[test]
+    fn an_owner_in_the_body_of_a_function_is_part_of_its_definition() {
+        let function = |inside: &str, owner: &str| {
+            let sql = format!(
+                "CREATE FUNCTION f() RETURNS void AS $$\n\nALTER TABLE t OWNER TO {inside};\n$$;\n\n\nALTER FUNCTION f() OWNER TO {owner};"
+            );
+            let object = Object { kind: "FUNCTION".to_owned(), name: "f()".to_owned(), statements: vec![sql] };
+            Blueprint { objects: vec![object], ..Blueprint::default() }.without_rights()
+        };
+        assert!(function("one", "shop").differences(&function("one", "lockstep")).is_empty());
+        assert_eq!(function("one", "shop").differences(&function("other", "shop")).len(), 1);
+    }
 
     #[test]
     fn differences_name_what_differs() {

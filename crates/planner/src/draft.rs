@@ -252,9 +252,9 @@ pub(crate) struct Drafts {
     /// What the statement would have cost as written; `None` when it runs unchanged.
     pub(crate) as_written: Option<Impact>,
     /// What a person should know, e.g. that prepared statements see another type.
-    pub(crate) hazards: Vec<String>,
+    pub(crate) hazards: Vec<Hazard>,
     /// What it would have broken as written, and the steps do not.
-    pub(crate) prevented: Vec<String>,
+    pub(crate) prevented: Vec<Hazard>,
     /// Tables that it touches, as the catalog names them, or `*` for all: decides what may be done out of the file's order.
     pub(crate) touches: Vec<String>,
     /// The columns of these tables that it changes, makes or drops, under all their names. `None`: any.
@@ -265,6 +265,8 @@ pub(crate) struct Drafts {
     pub(crate) outdates: Vec<String>,
     /// The line that creates the object whose rights or row security it sets.
     pub(crate) protects: Option<usize>,
+    /// As [`crate::plan::Explained::renames`].
+    pub(crate) renames: Vec<String>,
 }
 
 impl Draft {
@@ -499,7 +501,7 @@ impl Drafts {
     pub(crate) fn warn(&mut self, hazard: Hazard) {
         let is_prevented =
             matches!(hazard, Hazard::BreaksClients(_) | Hazard::BreaksOmittingClients(_) | Hazard::HoldsRowLocks);
-        if is_prevented { &mut self.prevented } else { &mut self.hazards }.push(hazard.to_string());
+        if is_prevented { &mut self.prevented } else { &mut self.hazards }.push(hazard);
     }
 
     /// As [`Self::warn`].
@@ -586,6 +588,7 @@ impl Drafts {
         };
         self.steps.extend(more.steps);
         self.outdates.extend(more.outdates);
+        self.renames.extend(more.renames);
         add_missing(&mut self.hazards, more.hazards);
         add_missing(&mut self.prevented, more.prevented);
         more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));

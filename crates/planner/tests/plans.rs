@@ -95,7 +95,10 @@ fn a_call_that_may_write_needs_approval() {
         let plan = planned(Target { engine, version }, "call", &text).unwrap();
         let asks =
             plan.change.steps.iter().any(|step| step.needs_approval && step.approval_reason.contains("may write"));
-        let warns = plan.statements[1].hazards.iter().any(|hazard| hazard.contains("may write"));
+        let warns = plan.statements[1]
+            .hazards
+            .iter()
+            .any(|hazard| matches!(hazard, lockstep_planner::Hazard::CallMayWrite(_)));
         assert_eq!((asks, warns), (expected, expected), "{statement}");
     };
     for (statement, expected) in [

@@ -1,4 +1,4 @@
--- A view can be replaced although another one reads it from a schema that is closed to the agent.
+-- A view can be replaced although another one reads it from a schema that is closed to the agent, if the file does without a rollback.
 -- one way
 
 CREATE TABLE items (id int PRIMARY KEY, size int);
@@ -6,6 +6,7 @@ CREATE VIEW listed AS SELECT id FROM items;
 -- administrator: CREATE SCHEMA closed; CREATE VIEW closed.mine AS SELECT id FROM public.listed;
 
 -- change
+-- lockstep: irreversible
 CREATE OR REPLACE VIEW listed AS SELECT id, size FROM items;
 
 -- afterwards

@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use lockstep_core::{Engine, Step};
 use lockstep_database::plain::Value;
-use lockstep_planner::{Catalog, Plan, Target};
+use lockstep_planner::{Catalog, Hazard, Plan, Target};
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
@@ -71,7 +71,7 @@ impl Scene {
         let behind = Node::begin(golden, ground, "behind", &forms, &witness, seed).await?;
         let loses_values = golden.forgets();
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
-        let needs_values = hazards.any(|hazard| hazard.contains("going back needs a value"));
+        let needs_values = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues(..)));
         Ok(Some(Self { plan, forms, ahead, behind, loses_values, needs_values, fits: Vec::new() }))
     }
 
@@ -110,7 +110,7 @@ impl Scene {
         let meanwhile = AtWork { old: before.old && after.old, new: before.new && stays };
         if forward {
             for node in [&self.ahead, &self.behind] {
-                let proof = || prove(&node.agent, &step.preconditions);
+                let proof = |step: Step| async move { prove(&node.agent, &step.preconditions).await };
                 check_before(&step, proof).await.with_context(|| format!("before `{name}`"))?;
             }
         }

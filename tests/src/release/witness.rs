@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::{Engine, Schema};
 use lockstep_database::plain::{Connection, Value};
-use lockstep_planner::Plan;
+use lockstep_planner::{Hazard, Plan};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The name of everything that is attached begins with it.
@@ -171,7 +171,7 @@ impl Witness {
         };
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
         let is_fired_by_steps = hazards
-            .any(|hazard| hazard.contains(PREFIX) && hazard.contains("fires for every row"))
+            .any(|hazard| matches!(hazard, Hazard::BackfillFiresTrigger(trigger, _) if trigger.contains(PREFIX)))
             || golden.change.contains("-- lockstep: opaque");
         let is_updated = |name: &String| {
             let in_trigger = |text: &str| {

@@ -78,6 +78,38 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     cluster.finish().await;
 }
 
+/// MariaDB and MySQL: a renamed column loses its comment. The new name that `as` asks for is no difference, and excuses none.
+pub(crate) async fn another_schema_than_the_statements_give_is_not_submitted(engine: Engine) {
+    const TABLE: &str =
+        "CREATE TABLE notes (id int PRIMARY KEY, amount decimal(10,2), body text COMMENT 'as typed');";
+    const CENTS: &str =
+        "-- lockstep: as cents using amount * 100 back cents / 100\nALTER TABLE notes MODIFY amount bigint;";
+    let cluster = Cluster::start(engine, 1).await;
+    let file = |name: &str, sql: &str| {
+        let path = cluster.shards.directory().join(name);
+        std::fs::write(&path, sql).expect("the folder is ours");
+        path.to_str().expect("a plain path").to_owned()
+    };
+    assert_ok(&apply(&cluster, Path::new(&file("1_notes.sql", TABLE))).await);
+
+    let (exit, told) = cluster.program(&["change", "plan", "--rehearse", &file("2_cents.sql", CENTS)]).await;
+    assert!(exit == Some(0) && !told.contains("will differ"), "{exit:?}: {told}");
+
+    let both = file("2_both.sql", &format!("{CENTS}\nALTER TABLE notes RENAME COLUMN body TO words;"));
+    for command in [["change", "plan", "--rehearse", &both], ["change", "apply", "--yes", &both]] {
+        let (exit, told) = cluster.program(&command).await;
+        assert!(exit == Some(1) && told.contains("ends with another schema"), "{exit:?}: {told}");
+    }
+    let submitted = cluster.client().await.change("2_both").await;
+    assert_eq!(submitted.expect_err("nothing was submitted").kind(), Kind::NotFound);
+
+    let (exit, told) =
+        cluster.program(&["change", "apply", "--yes", "--detach", "--accept-differences", &both]).await;
+    assert_eq!(exit, Some(0), "{told}");
+    cluster.wait_for("2_both", Status::AwaitingApproval).await;
+    cluster.finish().await;
+}
+
 /// Each plans all files before the other has submitted any.
 pub(crate) async fn two_pipelines_apply_one_folder(engine: Engine) {
     let cluster = Cluster::start(engine, 1).await;

@@ -132,7 +132,7 @@ fn hazards(plan: &Plan, look: Look) -> Vec<String> {
         .reverts_by_hand
         .iter()
         .map(|revert| (revert.line, format!("{REVERT_BY_HAND}: {}", one_line(&revert.sql))));
-    let hazards = reverts.chain(plan.hazards().map(|(line, hazard)| (line, hazard.to_owned())));
+    let hazards = reverts.chain(plan.hazards().map(|(line, hazard)| (line, hazard.to_string())));
     hazards
         .map(|(line, hazard)| look.paint(Tone::Care, &hanging(&format!("  line {line}: "), &hazard, look.width)))
         .collect()
@@ -144,7 +144,7 @@ pub(super) const REVERT_BY_HAND: &str =
 /// What a statement would have done without Lockstep.
 pub(super) fn effect(statement: &Explained) -> (Tone, String) {
     let (tone, locks) = impact::as_written(statement.as_written.as_ref());
-    let prevented = statement.prevented.iter().cloned();
+    let prevented = statement.prevented.iter().map(ToString::to_string);
     (tone, std::iter::once(locks).chain(prevented).collect::<Vec<_>>().join("; "))
 }
 

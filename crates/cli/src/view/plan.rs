@@ -4,7 +4,7 @@ use lockstep_core::rehearsal::Problem;
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::draft::{Lock, Stall};
 use lockstep_planner::plan::Note;
-use lockstep_planner::script;
+use lockstep_planner::{Hazard, script};
 use serde::Serialize;
 
 /// A change that can be planned.
@@ -132,9 +132,9 @@ impl RevertByHand {
 
 impl Plan {
     /// What can go wrong in spite of Lockstep, each with the line of its statement.
-    pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &str)> {
+    pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &Hazard)> {
         let statements = self.planned.statements.iter();
-        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard.as_str())))
+        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard)))
     }
 
     /// Warnings about the databases that it would not reach.
@@ -152,11 +152,10 @@ impl Plan {
         matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
     }
 
-    /// True when the rehearsal ended with another schema than the statements give, and no directive asks for that.
+    /// True when the rehearsal ended with another schema than the statements give.
     pub(crate) fn differs(&self) -> bool {
         let Some(Rehearsal::Done { problems }) = &self.rehearsal else { return false };
         problems.iter().any(|problem| matches!(problem, Problem::EndsOtherwise { .. }))
-            && !self.planned.statements.iter().any(|statement| statement.names_column)
     }
 
     /// The locks that make applications wait while a step goes through a table that is not known to be small.

@@ -73,7 +73,10 @@ mod tests {
     #[test]
     fn each_concern_alone_asks_for_a_decision() {
         check(|_| {}, &[]);
-        check(|plan| plan.planned.statements[0].hazards.push("lost".to_owned()), &[Concern::Hazards(1)]);
+        check(
+            |plan| plan.planned.statements[0].hazards.push(lockstep_planner::Hazard::ValuesLost),
+            &[Concern::Hazards(1)],
+        );
         for (is_heavy, stall, expected) in [
             (true, Stall::Throughout, &[Concern::LongLocks(1)][..]),
             (true, Stall::Briefly, &[]),

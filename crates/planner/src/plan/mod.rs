@@ -43,6 +43,14 @@ pub struct Plan {
     pub remarks: Vec<String>,
 }
 
+impl Plan {
+    /// Statements that end with the same schema as the steps.
+    #[must_use]
+    pub fn plain_statements(&self) -> Vec<String> {
+        self.statements.iter().flat_map(|one| std::iter::once(&one.sql).chain(&one.renames)).cloned().collect()
+    }
+}
+
 /// Why a step is there, and what it costs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Note {
@@ -67,12 +75,12 @@ pub struct Explained {
     /// What it would have cost; `None` when it runs unchanged.
     pub as_written: Option<Impact>,
     /// What it would have broken, and the plan does not.
-    pub prevented: Vec<String>,
+    pub prevented: Vec<Hazard>,
     /// What can still go wrong.
-    pub hazards: Vec<String>,
-    /// True when the directive `as` names a column, so that the plan ends with another schema than the statement.
+    pub hazards: Vec<Hazard>,
+    /// Statements that follow it to give columns the names that the directive `as` asks for.
     #[serde(skip)]
-    pub names_column: bool,
+    pub renames: Vec<String>,
 }
 
 /// The file cannot be planned. Nothing was submitted.
@@ -247,7 +255,7 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
         draft.step.needs_approval |= !accepted;
         let name = &draft.step.name;
         let hazard = if accepted { hazard!(IrreversibleAccepted(name)) } else { hazard!(Irreversible(name)) };
-        drafts.hazards.push(hazard.to_string());
+        drafts.hazards.push(hazard);
     }
 }
 
@@ -264,9 +272,8 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
         if let Some(created) = drafts.protects.filter(|created| is_late(line) && !is_late(*created)) {
             drafts.warn(hazard!(ProtectedLate(created)));
         }
-        let Drafts { as_written, prevented, hazards, .. } = drafts;
-        let names_column = statement.conversion().is_some();
-        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, names_column }
+        let Drafts { as_written, prevented, hazards, renames, .. } = drafts;
+        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, renames }
     };
     drafted.into_iter().map(explain_one).collect()
 }

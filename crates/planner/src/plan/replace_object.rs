@@ -41,11 +41,11 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
             if is_long && ["policy", "trigger"].contains(&object.kind) {
                 return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays(object))));
             }
-            let hazard = hazard!(AbsentMeanwhile(object, drafted[steps[at + gap].0].0.line)).to_string();
+            let hazard = hazard!(AbsentMeanwhile(object, drafted[steps[at + gap].0].0.line));
             let step = &mut steps[at].1.step;
             if step.forward != Action::Nothing {
                 step.needs_approval = true;
-                step.approval_reason.clone_from(&hazard);
+                step.approval_reason = hazard.to_string();
             }
             add_missing(&mut drafted[steps[at].0].1.hazards, [hazard]);
         }

@@ -8,9 +8,17 @@ impl Display for Hazard {
     }
 }
 
+impl From<Hazard> for String {
+    fn from(hazard: Hazard) -> Self {
+        hazard.to_string()
+    }
+}
+
 messages! {
     /// A risk of a statement, or why nothing is done for it.
-    enum Hazard[1];
+    #[derive(serde::Serialize)]
+    #[serde(into = "String")]
+    pub enum Hazard[1];
 
     // Several engines.
     Absent(kind, name): "there is no {kind} {name}: nothing is done";
@@ -103,7 +111,7 @@ messages! {
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
-         row type fail; ONLY no longer leaves child tables out; Rails needs `self.primary_key` in the model";
+         row type fail; ONLY no longer leaves partitions out; Rails needs `self.primary_key` in the model";
     OmittingFails(column): "from here on, a write that gives {column} no value fails";
     OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";

@@ -6,10 +6,11 @@
 /// Declares an enum from entries `Variant(fields): "sentence with {fields}", ...;`. The number of sentences is in square brackets.
 macro_rules! messages {
     (@type $field:ident) => { Box<str> };
-    ($(#[$doc:meta])* enum $name:ident[$count:literal]; $($variant:ident $(($($field:ident),+))?: $($text:literal),+;)+) => {
+    ($(#[$doc:meta])* $visibility:vis enum $name:ident[$count:literal]; $($variant:ident $(($($field:ident),+))?: $($text:literal),+;)+) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq)]
-        pub(crate) enum $name {
+        #[allow(missing_docs, reason = "the sentence says what a variant and its fields mean")]
+        $visibility enum $name {
             $($variant $(($(messages!(@type $field)),+))?,)+
         }
 
@@ -38,4 +39,5 @@ macro_rules! hazard {
     ($variant:ident($($field:expr),+ $(,)?)) => { $crate::wording::Hazard::$variant($($field.to_string().into()),+) };
 }
 
-pub(crate) use {hazard, hazards::Hazard, refusal, refusals::Refused};
+pub use hazards::Hazard;
+pub(crate) use {hazard, refusal, refusals::Refused};

@@ -32,7 +32,7 @@ impl Refused {
 
 messages! {
     /// Its sentences are the reason and the remedy.
-    enum Refused[2];
+    pub(crate) enum Refused[2];
 
     // A rule does not know this form of its statement. The engine's dispatch tries another rule, or says more.
     Unreadable: "the planner does not understand this statement", "accept it as it is {AS_OPAQUE} above it";
@@ -197,6 +197,8 @@ messages! {
     RenameViewColumn(name):
         "clients could say neither the old nor the new name of a column of {name} until the change is through",
         "make a view of another name with the new column, and drop this one in a change of its own";
+    RenameWithHeirs(table): "other tables inherit from {table}, and under its old name ONLY would no longer leave their rows out",
+        "make the tables independent first (NO INHERIT), or accept the statement {AS_OPAQUE}";
     RenameWithRowSecurity(table): "before PostgreSQL 15, a view under the old name of {table} would bypass its row policies",
         "keep the name until all nodes run 15, or rename it by hand while no client uses it";
     ReplicaIdentity(index, table): "{index} is the replica identity of {table}",

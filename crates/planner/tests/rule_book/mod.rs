@@ -60,10 +60,10 @@ fn steps(text: &mut String, plan: &Plan) {
         let _ = writeln!(text, "{line}");
     }
     for prevented in plan.statements.iter().flat_map(|statement| &statement.prevented) {
-        let _ = writeln!(text, "\nPrevented: {}.", one_line(prevented));
+        let _ = writeln!(text, "\nPrevented: {}.", one_line(&prevented.to_string()));
     }
     for hazard in plan.statements.iter().flat_map(|statement| &statement.hazards) {
-        let _ = writeln!(text, "\nHazard: {}.", one_line(hazard));
+        let _ = writeln!(text, "\nHazard: {}.", one_line(&hazard.to_string()));
     }
 }
 

@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn another_schema_is_refused_unless_a_directive_asks_for_it() {
+    fn another_schema_in_the_end_is_refused() {
         let differences = vec!["VIEW names is missing".to_owned()];
         let mut plans = [sample::explained_plan()];
         let problems = vec![Problem::LeavesTraces { differences: differences.clone() }];
@@ -245,7 +245,5 @@ mod tests {
         assert!(refuse_differences(&plans).is_ok());
         plans[0].rehearsal = Some(Rehearsal::Done { problems: vec![Problem::EndsOtherwise { differences }] });
         assert_eq!(refuse_differences(&plans).unwrap_err().exit, Exit::Failed);
-        plans[0].planned.statements[0].names_column = true;
-        assert!(refuse_differences(&plans).is_ok());
     }
 }

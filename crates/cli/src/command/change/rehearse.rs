@@ -30,7 +30,7 @@ async fn add_outcome(client: &Client, plans: &mut [Plan], sample_rows: u64) {
     let changes = plans.iter().map(|plan| Change {
         name: plan.planned.change.name.clone(),
         steps: plan.planned.change.steps.clone(),
-        statements: plan.planned.statements.iter().map(|statement| statement.sql.clone()).collect(),
+        statements: plan.planned.plain_statements(),
     });
     match client.rehearse(changes.collect(), sample_rows).await {
         Err(error) => {

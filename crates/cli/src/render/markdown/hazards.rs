@@ -5,6 +5,7 @@ use crate::render::plan as terminal;
 use crate::view::{Basis, Plan};
 use lockstep_core::Step;
 use lockstep_core::objects::listed;
+use lockstep_planner::Hazard;
 
 /// How bad a hazard is; the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -64,7 +65,7 @@ pub(super) fn hazards(plan: &Plan) -> Vec<(Severity, String)> {
 
 /// Statements with the same hazard share an item.
 fn of_statements(plan: &Plan) -> Vec<(Severity, String)> {
-    let mut folded: Vec<(Severity, &str, Vec<usize>)> = Vec::new();
+    let mut folded: Vec<(Severity, &Hazard, Vec<usize>)> = Vec::new();
     for (line, hazard) in plan.hazards() {
         let severity = severity(plan, line);
         match folded.iter_mut().find(|(other, text, _)| (*other, *text) == (severity, hazard)) {
@@ -72,10 +73,10 @@ fn of_statements(plan: &Plan) -> Vec<(Severity, String)> {
             None => folded.push((severity, hazard, vec![line])),
         }
     }
-    let item = |(severity, hazard, mut lines): (Severity, &str, Vec<usize>)| {
+    let item = |(severity, hazard, mut lines): (Severity, &Hazard, Vec<usize>)| {
         lines.dedup();
         let label = if lines.len() == 1 { "Line" } else { "Lines" };
-        (severity, format!("{label} {}: {}", listed(&lines), prose(hazard)))
+        (severity, format!("{label} {}: {}", listed(&lines), prose(&hazard.to_string())))
     };
     folded.into_iter().map(item).collect()
 }

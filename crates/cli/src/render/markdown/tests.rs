@@ -5,6 +5,7 @@ use crate::view::{Basis, Conflict, Plan, Rehearsal, RevertByHand, sample};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Prediction};
+use lockstep_planner::Hazard;
 use lockstep_planner::{Catalog, Target};
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
@@ -59,7 +60,7 @@ fn comment_full_of(text: &str) -> String {
     check.conflict = Some(Conflict { change: text(), object: text(), ..sample::conflict() });
     plan.reverts_by_hand = vec![RevertByHand { line: 1, sql: text() }];
     for statement in &mut plan.planned.statements {
-        (statement.sql, statement.hazards) = (text(), vec![text()]);
+        (statement.sql, statement.hazards) = (text(), vec![Hazard::Skipped(text().into())]);
         statement.as_written.iter_mut().for_each(|impact| impact.locks[0].table = text());
     }
     plan.planned.notes.iter_mut().flat_map(|note| &mut note.impact.locks).for_each(|lock| lock.table = text());
@@ -124,7 +125,11 @@ fn a_long_comment_loses_statements_first_and_hazards_last() {
         assert!(comment.len() <= GITHUB_CHARS_MAX && comment.ends_with(super::SHORTENED), "{changes}");
         assert!(!comment.contains("<details>"), "{changes}");
         assert_eq!(comment.contains("With Lockstep"), has_steps, "{changes}");
-        assert_eq!(comment.matches("data is lost").count() == changes, has_all_hazards, "{changes}");
+        assert_eq!(
+            comment.matches(&Hazard::ValuesLost.to_string()).count() == changes,
+            has_all_hazards,
+            "{changes}"
+        );
     }
     for text in ["`", "🦀\n", "@ "] {
         let comment = comment_full_of(&text.repeat(20_000));

@@ -5,6 +5,7 @@ use crate::view::{Basis, ClusterCheck, Conflict, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
 use lockstep_core::{Engine, Source, Version};
+use lockstep_planner::Hazard;
 use lockstep_planner::draft::{Impact, Lock, Stall};
 use lockstep_planner::plan::{self, Explained, Note};
 use lockstep_planner::script::LeftOut;
@@ -126,13 +127,13 @@ fn steps() -> Vec<(Step, Note)> {
 }
 
 fn statements() -> Vec<Explained> {
-    let explained = |line, sql: &str, as_written: Option<Impact>, hazards: &[&str]| Explained {
+    let explained = |line, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
         line,
         sql: sql.to_owned(),
         as_written,
         prevented: Vec::new(),
-        hazards: hazards.iter().map(|hazard| (*hazard).to_owned()).collect(),
-        names_column: false,
+        hazards: hazards.to_vec(),
+        renames: Vec::new(),
     };
     let cost = |mode, rewrites, scans, rows_estimate| {
         Some(Impact { locks: vec![lock(mode)], scans, rewrites, rows_estimate })
@@ -142,10 +143,15 @@ fn statements() -> Vec<Explained> {
             3,
             "ALTER TABLE users\n  ADD COLUMN team integer NOT NULL DEFAULT next_team()",
             cost(EXCLUSIVE, true, true, Some(1_200_000)),
-            &["existing rows get their team while the backfill goes on, not at one moment"],
+            &[Hazard::TwoForms("users.team".into())],
         ),
         explained(6, "CREATE INDEX users_team ON users (team)", cost(("SHARE", "writes"), false, true, None), &[]),
-        explained(7, "ALTER TABLE users DROP COLUMN fax", cost(EXCLUSIVE, false, false, None), &["data is lost"]),
+        explained(
+            7,
+            "ALTER TABLE users DROP COLUMN fax",
+            cost(EXCLUSIVE, false, false, None),
+            &[Hazard::ValuesLost],
+        ),
         explained(9, "CREATE TABLE orders (id bigint)", None, &[]),
     ]
 }

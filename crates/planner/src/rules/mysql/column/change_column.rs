@@ -68,6 +68,7 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
     let bytes = bytes_max(charset_of(collation(found, made)));
     let keeps_values = there.data_type == made.data_type || is_widening(&there.data_type, &made.data_type, bytes);
     let needed = match of_collation(change) {
+        _ if !rule.is_mysql() && new.is_json != column::is_json(there) => Algorithm::Copy,
         _ if !keeps_values || (new.auto_increment && !Attributes::of(there).auto_increment) => Algorithm::Copy,
         Algorithm::Instant if rule.is_mysql() => Algorithm::Inplace,
         needed => needed,

@@ -24,6 +24,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
 /// A directive says what the new form is called, and how values go to and fro.
 pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, how: [&str; 3]) -> Planned {
     let [called, using, back] = how;
+    let renames =
+        vec![format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.sql(), q(&new.name), q(bare(called)))];
     let new = New { name: bare(called).to_owned(), ..new.clone() };
     if same(&new.name, &there.name) {
         return Err(Refused::SameNameForBothForms);
@@ -31,7 +33,7 @@ pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new:
     found.refuse_taken(&new.name)?;
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
     let hazard = hazard!(KeepsNewName(found.shown(&new.name)));
-    Ok(drafts.instead_of(COPY.rewriting(found, found.rows)).with_hazard(hazard))
+    Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazard(hazard))
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the

@@ -79,8 +79,9 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
+    let renames = vec![found.name.rename_column(from, to)];
     Ok(functions
-        .note_in(removal::of_name(found, found.shown(from), steps))
+        .note_in(Drafts { renames, ..removal::of_name(found, found.shown(from), steps) })
         .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))

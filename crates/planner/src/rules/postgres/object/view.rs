@@ -31,18 +31,32 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Plann
     let (key, query, old) = (new.key(), query(rule)?, new.replaced(rule, replaces)?);
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     // The server takes no column away from a view, and drops no view that another one reads.
-    for name in old.as_ref().map(|_| with_users(rule, &new.name)).unwrap_or_default() {
-        let (drop, back) = drop_and_back(rule, &name, false);
+    let directed = rule.revert_of(new.kind, &key).ok();
+    let recreated = if old.is_some() && directed.is_none() { with_users(rule, &new.name) } else { Vec::new() };
+    for name in &recreated {
+        let (drop, back) = drop_and_back(rule, name, false);
         let (keep, back) = undo_log::keeping(rule, &drop, back.unwrap_or_default());
         forward.extend(keep);
         revert = [vec![drop], revert, back].concat();
     }
-    let revert = if old.is_some() { Some(revert) } else { new.unmade(rule, replaces)? };
+    let revert = if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, replaces)? };
     object::put(rule, "view", &key, query);
     forward.push(syntax::qualified(&rule.statement.sql, "VIEW")?);
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
-    let made = new.made_by(expand(new, forward, revert, why));
-    Ok(anywhere(vec![made]).with_hazards(old.map(|_| hazard!(RollbackRecreatesView(key)))))
+    let mut made = new.made_by(expand(new, forward, revert, why));
+    made.require(recreated.iter().skip(1).map(may_recreate));
+    Ok(anywhere(vec![made]).with_hazards(recreated.first().map(|view| hazard!(RollbackRecreatesView(view)))))
+}
+
+/// Fails on a node where the agent may not act as the owner of the view.
+fn may_recreate(view: &Name) -> Assertion {
+    let query = format!(
+        "SELECT 'it belongs to ' || relowner::regrole AS problem, format('GRANT %s TO %I, or write `-- lockstep: revert STATEMENT` \
+         or `-- lockstep: irreversible` above the statement', relowner::regrole, current_user) AS remedy FROM pg_catalog.pg_class \
+         WHERE format('%s.%I', relnamespace::regnamespace, relname) = {} AND NOT pg_has_role(relowner, 'USAGE')",
+        literal(&view.key())
+    );
+    catalog_assertion(format!("a rollback may recreate view {view}"), query)
 }
 
 /// The triggers and rules of a view, which are dropped with it: kind, key and definition.

@@ -28,6 +28,9 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
 
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
     let from = &found.name;
+    if !found.table.is_partitioned() && !children(rule.catalog, &from.key()).is_empty() {
+        return Err(refusal!(RenameWithHeirs(from)));
+    }
     let functions = dependents::functions_of_renamed(rule, from, to)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
     // From PostgreSQL 15 on, the table's own rights and policies decide. Such a view demands the right to read all its columns.
