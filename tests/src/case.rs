@@ -12,6 +12,7 @@
 //! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile, `-- fails anyway: TEXT` of its statements if they run all the same,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
+//! `-- since: VERSION` says that older servers cannot do what the case is about.
 //!
 //! The owner of the tables runs the first part. Clients have the application's role, which only reads and writes rows. In any of these parts,
 //! a line `-- owner: STATEMENTS` or `-- administrator: STATEMENTS` is run by that role instead.
@@ -62,6 +63,10 @@ impl Case {
 
     fn expected<'a>(&'a self, what: &'a str) -> impl Iterator<Item = &'a str> {
         self.text.lines().filter_map(move |line| line.strip_prefix("-- ")?.strip_prefix(what)?.strip_prefix(": "))
+    }
+
+    fn is_for(&self, target: Target) -> bool {
+        self.expected("since").all(|version| target.version >= version.parse().expect("a version is a number"))
     }
 
     async fn find_nothing(&self, stand: &Stand, name: &str) -> Result<()> {
@@ -186,7 +191,8 @@ pub async fn run_all(target: Target) {
         let ended = ground.tidily(async |ground| case.run(ground).await).await;
         ended.err().map(|error| format!("{}: {error:#}", case.golden.name()))
     };
-    let cases = cases.into_iter().filter(|case| case.golden.name().contains(&wanted));
+    let cases =
+        cases.into_iter().filter(|case| case.golden.name().contains(&wanted) && case.is_for(ground.target));
     // These rights belong to the whole server.
     let is_alone = |case: &Case| [" ON PARAMETER ", " ON *.* "].iter().any(|right| case.text.contains(right));
     let (alone, together): (Vec<_>, Vec<_>) = cases.partition(is_alone);

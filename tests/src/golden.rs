@@ -73,7 +73,7 @@ UNION ALL SELECT format('%s.%I', attrelid::regclass, attname), setting, '', ''
 FROM pg_attribute JOIN pg_class ON pg_class.oid = attrelid JOIN pg_namespace ON pg_namespace.oid = relnamespace
     JOIN pg_type ON pg_type.oid = atttypid, unnest(attoptions || ARRAY[
         CASE WHEN attstorage <> typstorage THEN 'storage ' || attstorage::text END, 'statistics ' || nullif(attstattarget, -1)::text,
-        'compression ' || nullif(attcompression::text, '')
+        'compression ' || nullif(to_jsonb(pg_attribute) ->> 'attcompression', '')
     ]) AS setting
 WHERE nspname = 'public' AND relkind IN ('r', 'p') AND attnum > 0 AND NOT attisdropped AND setting IS NOT NULL";
 

@@ -1,7 +1,7 @@
 //! Every golden of the planner that plans is run on the real engine. See `lockstep_tests::golden`.
 //!
 //! PostgreSQL: on the release that is on this machine; `cargo xtask compatibility` puts each one that Lockstep knows in its place. MariaDB or
-//! MySQL: `cargo xtask compatibility-mysql`.
+//! MySQL: `cargo xtask compatibility mysql`.
 
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};

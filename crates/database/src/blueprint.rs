@@ -73,14 +73,9 @@ impl Blueprint {
     /// The same without owners and rights, as PostgreSQL writes them.
     #[must_use]
     pub fn without_rights(&self) -> Self {
-        // It is the last statement of an object. Any line before may be part of a function's body.
-        let unowned = |sql: &String| match sql.rsplit_once("\n\n") {
-            Some((definition, last)) if sets_owner(last) => definition.trim_end().to_owned(),
-            _ => sql.clone(),
-        };
         let objects = self.objects.iter().filter(|object| !object.kind.ends_with("ACL"));
         let objects = objects.map(|object| Object {
-            statements: object.statements.iter().map(unowned).collect(),
+            statements: object.statements.iter().map(|sql| without_owner(sql)).collect(),
             ..object.clone()
         });
         Self { objects: objects.collect(), ..self.clone() }
@@ -104,8 +99,14 @@ impl Object {
     }
 }
 
-fn sets_owner(statement: &str) -> bool {
-    statement.starts_with("ALTER ") && statement.contains(" OWNER TO ") && statement.lines().count() == 1
+/// The owner is set by an object's last statement: any line before may be part of a function's body. Only settings for the next object follow.
+fn without_owner(sql: &str) -> String {
+    let mut lines: Vec<&str> = sql.lines().collect();
+    let last = lines.iter().rposition(|line| !line.is_empty() && !line.starts_with("SET "));
+    if let Some(at) = last.filter(|at| lines[*at].starts_with("ALTER ") && lines[*at].contains(" OWNER TO ")) {
+        lines.remove(at);
+    }
+    lines.join("\n")
 }
 
 fn without(lines: &[String], others: &[String]) -> Vec<String> {
@@ -126,7 +127,8 @@ mod tests {
     fn an_owner_in_the_body_of_a_function_is_part_of_its_definition() {
         let function = |inside: &str, owner: &str| {
             let sql = format!(
-                "CREATE FUNCTION f() RETURNS void AS $$\n\nALTER TABLE t OWNER TO {inside};\n$$;\n\n\nALTER FUNCTION f() OWNER TO {owner};"
+                "CREATE FUNCTION f() RETURNS void AS $$\n\nALTER TABLE t OWNER TO {inside};\n$$;\n\n\n\
+                 ALTER FUNCTION f() OWNER TO {owner};\n\nSET default_tablespace = '';"
             );
             let object = Object { kind: "FUNCTION".to_owned(), name: "f()".to_owned(), statements: vec![sql] };
             Blueprint { objects: vec![object], ..Blueprint::default() }.without_rights()

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// Cluster tests stop an agent at exact points of its work; the code for that is in no other build.
-const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
+pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
 
 pub(crate) fn verify() -> Result<()> {
     cargo(&["fmt", "--all", "--check"], &[])?;

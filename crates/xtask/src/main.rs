@@ -5,7 +5,6 @@ mod chore;
 mod compatibility;
 mod deploy;
 mod mutants;
-mod mysql;
 mod release;
 mod rule;
 mod servers;
@@ -40,7 +39,7 @@ enum Chore {
     Deploy,
     /// Fetches releases of PostgreSQL, or MySQL, and runs on each what depends on the release
     Compatibility {
-        /// Which, e.g. `13 18`, or `mysql`; without, all of PostgreSQL that Lockstep knows
+        /// Which, e.g. `13 18`, `mysql` (8.4) or `mysql-9`; without, all
         releases: Vec<String>,
     },
     /// Checks the invariants in every history of a bounded cluster, and in 10,000 random ones with more faults

@@ -1,4 +1,5 @@
 -- A publication that filters rows by the column, or names it, goes on through a rename.
+-- since: 15
 
 CREATE TABLE events (id int PRIMARY KEY, kind text NOT NULL, body text);
 ALTER TABLE events REPLICA IDENTITY FULL;

@@ -1,4 +1,5 @@
 -- Statistics over expressions, partial indexes and checks go on with the new type.
+-- since: 14
 
 CREATE TABLE goods (id int PRIMARY KEY, price int CHECK (price >= 0), tax int);
 CREATE STATISTICS goods_sum ON (price + tax) FROM goods;

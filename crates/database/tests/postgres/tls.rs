@@ -56,6 +56,7 @@ impl Secure {
             "CREATE ROLE certified LOGIN IN ROLE pg_read_all_stats",
             "CREATE SCHEMA lockstep AUTHORIZATION certified",
             "CREATE ROLE open LOGIN",
+            "SET password_encryption = 'scram-sha-256'",
             "CREATE ROLE shared LOGIN PASSWORD 'secret'",
             "ALTER SYSTEM SET ssl_ca_file = 'root.crt'",
             "ALTER SYSTEM SET ssl = on",
