@@ -392,25 +392,10 @@ impl Draft {
         self
     }
 
-    /// Says what must hold of the data before any node begins.
-    pub(crate) fn only_if(self, name: impl Display, violations_query: String) -> Self {
-        self.with_precondition(assertion(name, violations_query))
-    }
-
-    /// Says what must hold of the catalog before any node begins. Each row of the query is a problem and its remedy.
-    pub(crate) fn only_if_catalog(self, name: impl Display, remedies_query: String) -> Self {
-        self.with_precondition(catalog_assertion(name, remedies_query))
-    }
-
-    /// As [`Self::only_if`].
+    /// Says what must hold before any node begins.
     pub(crate) fn with_precondition(mut self, assertion: Assertion) -> Self {
         self.step.preconditions.push(assertion);
         self
-    }
-
-    /// Says that it takes away only what the same change made.
-    pub(crate) fn of_own(self) -> Self {
-        Self { is_of_own: true, ..self }
     }
 
     /// Says that it makes something for later steps only. What follows belongs to it, until clients are told to use it.
@@ -449,7 +434,7 @@ impl Draft {
 
     /// Says which table of the same change it drops.
     pub(crate) fn drops(self, table: &str) -> Self {
-        Self { drops: Some(table.to_owned()), ..self.of_own() }
+        Self { drops: Some(table.to_owned()), is_of_own: true, ..self }
     }
 
     /// Says which object it makes.

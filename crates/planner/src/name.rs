@@ -13,6 +13,11 @@ pub fn quote(name: &str) -> String {
     lockstep_sql::quote(Engine::Postgres, name)
 }
 
+/// Quoted names with commas between. PostgreSQL and SQLite.
+pub(crate) fn quoted_list(names: &[String]) -> String {
+    joined(names, ", ", |name| quote(name))
+}
+
 /// The name, quoted so that it is taken as it is. MariaDB and MySQL.
 pub(crate) fn backquote(name: &str) -> String {
     lockstep_sql::quote(Engine::Mysql, name)
@@ -107,16 +112,21 @@ pub(crate) fn bare(name: &str) -> &str {
     name.rsplit('.').next().unwrap_or(name).trim_matches('"')
 }
 
+/// True for a letter, a digit or an underscore.
+pub(crate) fn is_of_word(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
 /// Every run of letters, digits and underscores in a text, even within quotes and comments.
 pub(crate) fn words_in(text: &str) -> Vec<&str> {
-    text.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty()).collect()
+    text.split(|c| !is_of_word(c)).filter(|word| !word.is_empty()).collect()
 }
 
 /// True when a text has the word, in any case, and not only as a part of a longer one.
 pub(crate) fn has_word(text: &str, word: &str) -> bool {
     let (text, word) = (text.to_lowercase(), word.to_lowercase());
-    let is_part = |character: char| character.is_alphanumeric() || character == '_';
-    let is_whole = |at: usize| !text[..at].ends_with(is_part) && !text[at + word.len()..].starts_with(is_part);
+    let is_whole =
+        |at: usize| !text[..at].ends_with(is_of_word) && !text[at + word.len()..].starts_with(is_of_word);
     text.match_indices(&word).any(|(at, _)| is_whole(at))
 }
 
@@ -127,7 +137,7 @@ pub(crate) fn is_listed(list: &str, word: &str) -> bool {
 
 /// The first word of a statement, in lower case.
 pub(crate) fn first_word(sql: &str) -> String {
-    sql.split(|c: char| !(c.is_alphanumeric() || c == '_')).next().unwrap_or_default().to_lowercase()
+    sql.split(|c| !is_of_word(c)).next().unwrap_or_default().to_lowercase()
 }
 
 #[cfg(test)]

@@ -46,9 +46,6 @@ pub(crate) trait Dialect: Clone {
         crate::draft::step(name, phase, forward, revert)
     }
 
-    /// The statement that renames a table within its schema.
-    fn rename_table(from: &Self::Name, to: &Self::Name) -> String;
-
     /// Columns by which batches can go through a table: its primary key, or a unique key without NULL.
     fn batch_key(table: &Table) -> Option<Vec<String>>;
 

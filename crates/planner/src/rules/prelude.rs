@@ -4,7 +4,7 @@ pub(crate) use crate::catalog::column::Attributes;
 pub(crate) use crate::catalog::table::Options;
 pub(crate) use crate::catalog::{Catalog, Known};
 pub(crate) use crate::draft::{
-    Draft, Drafts, Mode, Role, Sql, assertion, catalog_assertion, one_by_one, switch, together,
+    Draft, Drafts, Mode, Revert, Role, Sql, assertion, catalog_assertion, one_by_one, switch, together,
 };
 pub(crate) use crate::name::{self, joined, own};
 pub(crate) use crate::plan::Target;

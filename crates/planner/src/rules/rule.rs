@@ -30,6 +30,11 @@ impl<D: Dialect> Rule<'_, D> {
         (self.plan)(&mut Rule { statement, catalog: self.catalog, ..*self })
     }
 
+    /// What directives say undoes a change of something whose present state is not known.
+    pub(crate) fn revert_of(&self, kind: &str, name: impl Display) -> Result<Option<Vec<String>>, Refused> {
+        self.statement.revert_or(refusal!(UnknownPrevious(kind, name)))
+    }
+
     /// A table as far as it is known. An unknown one has no columns.
     pub(crate) fn assumed(&self, name: D::Name) -> Found<D> {
         let key = name.to_string();
@@ -61,10 +66,6 @@ impl<D: Dialect> Rule<'_, D> {
     /// The definition of an object that is no table.
     pub(crate) fn object(&self, kind: &str, name: &str) -> Option<String> {
         self.catalog.object(kind, name).cloned()
-    }
-
-    pub(crate) fn rows(&self, table: impl Display) -> Option<u64> {
-        self.catalog.rows(&table.to_string())
     }
 
     pub(crate) fn table_mut(&mut self, table: impl Display) -> &mut Table {
@@ -105,6 +106,11 @@ impl<D: Dialect> Found<D> {
     pub(crate) fn column(&self, column: &str) -> Result<&Column, Refused> {
         let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
         known.ok_or_else(|| refusal!(NoColumn(self, column)))
+    }
+
+    /// Refuses a name that one of its columns has.
+    pub(crate) fn refuse_taken(&self, name: &str) -> Result<(), Refused> {
+        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists(self.shown(name), name))))
     }
 
     /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.

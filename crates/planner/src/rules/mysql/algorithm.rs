@@ -104,7 +104,8 @@ impl Rule<'_> {
             "SELECT CONCAT(TOTAL_ROW_VERSIONS, ' row versions in use') AS problem, 'ALTER TABLE {quoted} FORCE' AS remedy FROM \
              information_schema.INNODB_TABLES WHERE NAME = CONCAT(DATABASE(), '/', '{table}') AND TOTAL_ROW_VERSIONS > {used_max}"
         );
-        draft.only_if_catalog(format!("{table} has room for {ROW_VERSIONS_FREE} more row versions"), query)
+        let name = format!("{table} has room for {ROW_VERSIONS_FREE} more row versions");
+        draft.with_precondition(catalog_assertion(name, query))
     }
 
     /// What a person should know where the server cannot be asked.

@@ -1,6 +1,5 @@
 //! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
 
-use crate::draft::Revert;
 use crate::name::backquote as q;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
@@ -27,10 +26,6 @@ impl Dialect for Mysql {
         step(name, phase, forward, revert)
     }
 
-    fn rename_table(from: &String, to: &String) -> String {
-        format!("RENAME TABLE {} TO {}", q(from), q(to))
-    }
-
     fn batch_key(table: &Table) -> Option<Vec<String>> {
         let unique = schema::keys(table).filter(|key| key.is_unique() && key.is_of_whole_columns());
         let filled = || unique.map(|key| key.columns()).find(|key| schema::are_not_null(table, key));
@@ -52,13 +47,6 @@ impl Rule<'_> {
     /// False for MariaDB.
     pub(crate) fn is_mysql(&self) -> bool {
         self.target.engine == Engine::Mysql
-    }
-}
-
-impl Found {
-    /// Refuses a name that one of its columns has.
-    pub(crate) fn refuse_taken(&self, name: &str) -> Result<(), Refused> {
-        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists(self.shown(name), name))))
     }
 }
 
@@ -89,4 +77,9 @@ pub(crate) fn table_names(reader: &mut Reader<'_>) -> Result<Vec<String>, Refuse
 /// A step whose statements run one by one.
 pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
     Draft { joins: true, ..Draft::autocommit(name, phase, forward, revert) }
+}
+
+/// The statement that renames a table.
+pub(crate) fn renaming(from: &str, to: &str) -> String {
+    format!("RENAME TABLE {} TO {}", q(from), q(to))
 }

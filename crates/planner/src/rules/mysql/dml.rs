@@ -91,7 +91,7 @@ fn whole(rule: &Rule<'_>, verb: &str, tables: Reader<'_>, because: &str, revert:
     let shown = if names.is_empty() { tables.text() } else { joined(&names, ", ", ToString::to_string) };
     let step =
         Draft::new(format!("{verb} {shown}"), Phase::Backfill, together(rule.statement.sql.clone()), revert);
-    let rows = names.iter().filter_map(|table| rule.rows(table)).max();
+    let rows = names.iter().filter_map(|table| rule.catalog.rows(table)).max();
     let why = format!("It runs at once, and its rows stay locked until it is through: {because}.");
     let step = step.holds_all(&names, ROWS).role(Role::RowWrite).scans(rows).why(why);
     anywhere(vec![step]).with_hazard(hazard!(LocksAllRows(because)))

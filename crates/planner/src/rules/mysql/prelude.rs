@@ -3,7 +3,7 @@
 pub(crate) use crate::name::backquote as q;
 pub(crate) use crate::rules::mysql::clause::{self, Clause};
 pub(crate) use crate::rules::mysql::column::{self, New, Position, types};
-pub(crate) use crate::rules::mysql::dialect::{Found, Rule, step, table_name, table_names};
+pub(crate) use crate::rules::mysql::dialect::{Found, Rule, renaming, step, table_name, table_names};
 pub(crate) use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind};
 pub(crate) use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE, ROWS};
 pub(crate) use crate::rules::mysql::schema;

@@ -1,6 +1,7 @@
 //! What depends on a table or a column. What the catalog shows is refused; the rest is checked on every node before the first step.
 
 use crate::catalog::table::Identity;
+use crate::name::is_of_word;
 use crate::rules::postgres::column::conversion::{Kind, kind};
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
@@ -77,10 +78,6 @@ fn row_helpers<'a>(rule: &'a Rule<'_>, found: &'a Found) -> Vec<(&'a String, &'a
         helpers.extend(called);
     }
     helpers
-}
-
-fn is_of_word(character: char) -> bool {
-    character.is_alphanumeric() || character == '_'
 }
 
 /// True when the text says `NEW.column` or `OLD.column`.

@@ -2,7 +2,6 @@
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Stall;
-use crate::name::quote as q;
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::syntax;
 use crate::rules::postgres::table_name::{Name, as_printed};
@@ -48,10 +47,6 @@ impl Dialect for Postgres {
 
     fn shown(column: &str) -> String {
         as_printed(column)
-    }
-
-    fn rename_table(from: &Name, to: &Name) -> String {
-        from.alter(format!("RENAME TO {}", q(&to.name)))
     }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
@@ -109,11 +104,6 @@ impl Rule<'_> {
         self.plan_another(&Statement { sql, kind, ..self.statement.clone() })
     }
 
-    /// What directives say undoes a change of something whose present state is not known.
-    pub(crate) fn revert_of(&self, kind: &str, name: impl Display) -> Result<Option<Vec<String>>, Refused> {
-        self.statement.revert_or(refusal!(UnknownPrevious(kind, name)))
-    }
-
     /// A table of which facts are needed.
     pub(crate) fn found(&self, name: Name) -> Result<Found, Refused> {
         match self.catalog.table(&name.key()) {
@@ -149,9 +139,8 @@ impl Rule<'_> {
         if let Some(constraint) = table.constraints.remove(from) {
             table.constraints.insert(to.to_owned(), constraint);
         } else if let Some(index) = table.indexes.remove(from) {
-            table
-                .indexes
-                .insert(to.to_owned(), IndexDefinition::edited(&index, |index| index.name = as_printed(to)));
+            let renamed = IndexDefinition::edited(&index, |index| index.name = as_printed(to));
+            table.indexes.insert(to.to_owned(), renamed);
         }
     }
 
@@ -193,11 +182,6 @@ pub(crate) fn clause(keyword: &str, value: Option<impl Display>) -> String {
 /// A text as a statement writes it.
 pub(crate) fn literal(text: &str) -> String {
     lockstep_sql::literal(Engine::Postgres, text)
-}
-
-/// Quoted column names with commas between.
-pub(crate) fn q_list(columns: &[String]) -> String {
-    joined(columns, ", ", |column| q(column))
 }
 
 /// SQL for an index of the table; NULL if there is none of that name.

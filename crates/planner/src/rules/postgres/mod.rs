@@ -19,6 +19,7 @@ mod table_name;
 mod undo_log;
 mod volatility;
 
+use crate::draft::add_missing;
 use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
@@ -83,8 +84,7 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
     for draft in &mut drafts.steps {
         partition_index::lock_partitions(rule.catalog, draft);
         // A foreign key, for one, is the matter of two tables.
-        let targets = draft.step.targets.iter().filter(|table| !drafts.touches.contains(table));
-        drafts.touches.extend(targets.cloned().collect::<Vec<_>>());
+        add_missing(&mut drafts.touches, draft.step.targets.clone());
     }
     Ok(drafts)
 }

@@ -2,10 +2,9 @@
 
 pub(crate) use crate::catalog::postgres::{Checking, IndexDefinition};
 pub(crate) use crate::draft::{EVERYTHING, Effect, step};
-pub(crate) use crate::name::quote as q;
+pub(crate) use crate::name::{quote as q, quoted_list as q_list};
 pub(crate) use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal,
-    q_list,
 };
 pub(crate) use crate::rules::postgres::syntax::{self, lex};
 pub(crate) use crate::rules::postgres::table_name::{Name, as_printed};

@@ -11,6 +11,9 @@ use lockstep_sql::Kind;
 /// Functions of the server that end sessions or change the server.
 const OF_THE_SERVER: &str = "pg_cancel_backend pg_promote pg_reload_conf pg_terminate_backend";
 
+/// First words of statements that count as unsafe, whatever follows them.
+const ALWAYS_UNSAFE: [&str; 6] = ["CREATE INDEX", "CREATE UNIQUE INDEX", "DROP", "REFRESH", "REINDEX", "REVOKE"];
+
 /// A query that calls a function of the application.
 pub(crate) fn query(rule: &Rule<'_>) -> Planned {
     let tokens = lex(&rule.statement.sql);
@@ -59,27 +62,14 @@ fn check(rule: &Rule<'_>, statement: &[Token]) -> Result<(), Refused> {
     if let Some(table) = written.filter(|table| table.may_be_system() && rule.lacks_table(table)) {
         return Err(refusal!(WritesCatalog(table.name)));
     }
-    let heads = [
-        "ALTER TABLE",
-        "ALTER",
-        "CREATE INDEX",
-        "CREATE UNIQUE INDEX",
-        "DROP",
-        "REFRESH",
-        "REINDEX",
-        "REVOKE",
-        "GRANT",
-    ];
-    let head = heads.into_iter().find(|head| words.is_word(head));
-    let is_unsafe = match head {
-        Some("ALTER TABLE") => {
-            has("add attach detach drop logged method null rename schema tablespace type unlogged")
-        }
-        Some("ALTER") => has("constraint drop null rename schema tablespace") || words.is_word("ALTER USER"),
-        Some("GRANT") => !has("on"),
-        other => other.is_some(),
+    let is_unsafe = |head: &&str| match *head {
+        "ALTER TABLE" => has("add attach detach drop logged method null rename schema tablespace type unlogged"),
+        "ALTER" => has("constraint drop null rename schema tablespace") || words.is_word("ALTER USER"),
+        "GRANT" => !has("on"),
+        _ => true,
     };
+    let head = ["ALTER TABLE", "ALTER", "GRANT"].into_iter().chain(ALWAYS_UNSAFE).find(|head| words.is_word(head));
     let of_server =
         statement.iter().find(|token| name::is_listed(OF_THE_SERVER, &token.value)).map(|token| &*token.text);
-    head.filter(|_| is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode(what))))
+    head.filter(is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode(what))))
 }

@@ -161,11 +161,7 @@ pub(crate) fn as_printed(identifier: &str) -> String {
     let mut bytes = identifier.bytes();
     let is_plain = bytes.next().is_some_and(|byte| byte.is_ascii_lowercase() || byte == b'_')
         && bytes.all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_');
-    if is_plain && KEYWORDS.split(' ').all(|keyword| keyword != identifier) {
-        identifier.to_owned()
-    } else {
-        q(identifier)
-    }
+    if is_plain && !name::is_listed(KEYWORDS, identifier) { identifier.to_owned() } else { q(identifier) }
 }
 
 /// `SELECT word FROM pg_get_keywords() WHERE catcode <> 'U'`, of 13 to 18.

@@ -1,12 +1,12 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
-use crate::draft::{Revert, Stall, step};
+use crate::draft::{Stall, step};
 use crate::name::quote;
 use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule;
 use crate::rules::sqlite::table::definition::{keys, primary_key};
-use crate::rules::sqlite::text::{includes, is_column, mentions, renaming, tokens};
+use crate::rules::sqlite::text::{includes, is_column, mentions, tokens};
 use std::collections::BTreeMap;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -26,10 +26,6 @@ impl Dialect for Sqlite {
     const DDL_LOCK: Mode = LOCK;
     const ROW_LOCK: Mode = LOCK;
     const BATCH_ROWS_MAX: u32 = 1_000;
-
-    fn rename_table(from: &String, to: &String) -> String {
-        renaming(from, to)
-    }
 
     fn batch_key(table: &Table) -> Option<Vec<String>> {
         let is_filled =
@@ -64,7 +60,8 @@ impl Found {
     /// A step that drops a table. The executor takes none unless every foreign key points at a row: said before it is tried.
     pub(crate) fn contract(&self, name: impl Display, forward: impl Sql, revert: impl Revert) -> Draft {
         let orphans = "SELECT \"table\", rowid, parent FROM pragma_foreign_key_check".to_owned();
-        self.ddl(name, Phase::Contract, forward, revert).only_if("every foreign key points at a row", orphans)
+        let no_orphans = assertion("every foreign key points at a row", orphans);
+        self.ddl(name, Phase::Contract, forward, revert).with_precondition(no_orphans)
     }
 }
 

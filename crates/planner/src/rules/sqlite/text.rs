@@ -1,6 +1,6 @@
 //! SQLite's definitions are texts, as written or as introspection normalises them. Rules read and rewrite both.
 
-use crate::name::{joined, quote};
+use crate::name::quote;
 use crate::tokens::{Reader, Token, is_syntax};
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
@@ -107,11 +107,6 @@ pub(crate) fn names_of(list: Reader<'_>) -> Vec<String> {
 /// True when the name is one of these.
 pub(crate) fn includes(names: &[String], name: &str) -> bool {
     names.iter().any(|other| other.eq_ignore_ascii_case(name))
-}
-
-/// Quoted names with commas between.
-pub(crate) fn quoted_list(names: &[String]) -> String {
-    joined(names, ", ", |name| quote(name))
 }
 
 #[cfg(test)]

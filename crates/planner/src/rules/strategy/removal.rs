@@ -42,6 +42,10 @@ fn directed_revert<D>(rule: &Rule<'_, D>, hide: &str) -> Option<Vec<String>> {
 pub(crate) struct DropTable<D: Dialect> {
     /// Its name while it is hidden.
     pub(crate) hidden: D::Name,
+    /// Renames it to that name.
+    pub(crate) hide: String,
+    /// Renames it back.
+    pub(crate) show: String,
     /// The tables that its foreign keys point at. Dropping it locks them.
     pub(crate) parents: Vec<D::Name>,
     /// Checked before clients are told.
@@ -65,12 +69,10 @@ impl<D: Dialect> DropTable<D> {
         }
         let mut leave = do_without(found);
         leave.require(self.precondition);
-        let (hide, show) =
-            (D::rename_table(&found.name, &self.hidden), D::rename_table(&self.hidden, &found.name));
-        let drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &hide))
+        let drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &self.hide))
             .housekeeping()
             .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
-        let hide = hiding(found, found, hide, show);
+        let hide = hiding(found, found, self.hide, self.show);
         let is_lost = drop.step.revert.is_none();
         let steps = [vec![leave], detached_and_hidden(self.detach, hide), vec![drop]].concat();
         let drafts = of_name(found, found, steps).touching(&self.parents).with_hazards(self.hazards);

@@ -59,9 +59,7 @@ fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
         Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
         Some(_) if !made.or_replace => return Err(refusal!(NeedsReplace(kind, name))),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
-        None if made.or_replace && !rule.catalog.is_complete => {
-            rule.statement.revert_or(refusal!(UnknownPrevious(kind, name)))?
-        }
+        None if made.or_replace && !rule.catalog.is_complete => rule.revert_of(kind, name)?,
         None => Some(vec![dropping(kind, name)]),
     };
     rule.catalog.put_object(kind, name, format!("CREATE {}", made.definition));
@@ -168,7 +166,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, old: Option<Str
 fn drop_trigger(rule: &mut Rule<'_>, name: &str, table: Option<String>) -> Planned {
     let drop = dropping("trigger", name);
     let Some(table) = table else {
-        let revert = rule.statement.revert_or(refusal!(UnknownPrevious("trigger", name)))?;
+        let revert = rule.revert_of("trigger", name)?;
         let dropped = step(format!("drop trigger {name}"), Phase::Expand, drop, revert);
         return Ok(anywhere(vec![dropped.why("It does no more from here on.")]));
     };

@@ -193,12 +193,9 @@ pub(crate) fn named(engine: Engine, table: &Table, name: &str, old: &str) -> Opt
         let on_old = trigger.create(engine, old, &place(table, trigger.when, trigger.number));
         revert.splice(0..0, [trigger.exchange(engine, name, trigger.name), on_old].concat());
     }
-    Some(
-        (!forward.is_empty())
-            .then(|| step(format!("triggers of {name}"), Phase::Contract, forward, revert))?
-            .holds(name, EXCLUSIVE)
-            .why("They fired for the copy under other names from the moment on at which it had the name.")
-            .restored_at_once()
-            .unmerged(),
-    )
+    let why = "They fired for the copy under other names from the moment on at which it had the name.";
+    (!forward.is_empty()).then(|| {
+        let step = step(format!("triggers of {name}"), Phase::Contract, forward, revert);
+        step.holds(name, EXCLUSIVE).why(why).restored_at_once().unmerged()
+    })
 }

@@ -77,8 +77,8 @@ fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planne
     // What would copy the table does it in no time where there are no rows. Other nodes may have some: they are asked.
     let mut drafts = at_once(rule, &found, &clauses)?;
     let why = "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.";
-    let query = format!("SELECT * FROM {} LIMIT 1", found.sql());
-    let guarded = |step: Draft| step.only_if(format!("table {found} is empty"), query.clone()).why(why).unmerged();
+    let no_rows = assertion(format!("table {found} is empty"), format!("SELECT * FROM {} LIMIT 1", found.sql()));
+    let guarded = |step: Draft| step.with_precondition(no_rows.clone()).why(why).unmerged();
     drafts.steps = drafts.steps.into_iter().map(guarded).collect();
     Ok(drafts)
 }
@@ -143,7 +143,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
     for clause in clauses {
         if let Clause::RenameTable { to } = clause {
             rename_table::one(rule, &found.name, to)?;
-            undone.insert(0, format!("RENAME TABLE {} TO {}", q(to), found.sql()));
+            undone.insert(0, renaming(to, &found.name));
             touches.push(to.clone());
         }
     }

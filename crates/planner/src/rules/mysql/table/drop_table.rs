@@ -26,9 +26,11 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
     }
     let targets = schema::foreign_keys(&found.table).map(|key| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());
+    let (hide, show) = (renaming(name, &hidden), renaming(&hidden, name));
     let detach = removal::detach(rule, &mut found, None, |found, name| {
         let key = schema::foreign_keys(&found.table).find(|key| key.name == name)?;
         rule.has_table(&key.target).then(|| constraint::without(rule, found, &key))
     });
-    Ok(removal::DropTable { hidden, parents, precondition: None, detach, hazards: Vec::new() }.plan(rule, &found))
+    let drop = removal::DropTable { hidden, hide, show, parents, precondition: None, detach, hazards: Vec::new() };
+    Ok(drop.plan(rule, &found))
 }

@@ -33,9 +33,8 @@ pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
     if let Some(what) = shadow::used_by(rule, from, None) {
         return Err(refusal!(ChangeUsed(what, from)));
     }
-    let rename = |from: &str, to: &str| format!("RENAME TABLE {} TO {}", q(from), q(to));
     let drafts = match found.is_new {
-        true => removal::rename_new(&found, from, rename(from, to), rename(to, from)),
+        true => removal::rename_new(&found, from, renaming(from, to), renaming(to, from)),
         false => both_names(&found, to)?,
     };
     rename_in_catalog(rule, from, to);

@@ -11,9 +11,7 @@ use crate::rules::postgres::volatility::can_be_on_both;
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident) -> Planned {
     let (from, to) = (name::meant(from), name::meant(to));
     let there = found.column(&from)?.clone();
-    if found.column(&to).is_ok() {
-        return Err(refusal!(NewNameExists(found.shown(&to), to)));
-    }
+    found.refuse_taken(&to)?;
     let drafts = if found.is_new {
         let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
         removal::rename_new(found, found.shown(&from), forward, revert)

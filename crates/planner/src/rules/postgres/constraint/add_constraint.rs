@@ -148,7 +148,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
         }
         _ => by_swap(found, new, outgoing),
     };
-    steps.push(built.only_if(format!("no two rows are equal by {}", new.name), duplicates));
+    steps.push(built.with_precondition(assertion(format!("no two rows are equal by {}", new.name), duplicates)));
     steps.extend(swap);
     let is_plain = new.kind == ConstraintKind::Unique && outgoing.is_empty() && partitions.is_empty();
     Ok(on(found, steps)

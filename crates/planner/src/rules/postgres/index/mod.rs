@@ -17,8 +17,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
     let found = rule.assumed(Name::of(&create.table_name)?);
     if found.is_new && !found.is_known {
         let index = found.name.beside(&build::name_of(create).ok_or(Refused::UnnamedIndex)?);
-        let revert = vec![format!("DROP INDEX {}", index.sql())];
-        return Ok(unknown_columns::as_written(rule, &found, Some(revert), Vec::new()));
+        let revert = format!("DROP INDEX {}", index.sql());
+        return Ok(unknown_columns::as_written(rule, &found, revert, Vec::new()));
     }
     // A concurrent build suits any table; its name must be sure, for the way back.
     if rule.catalog.table(&found.name.key()) == Known::Unknown && create.name.is_some() {

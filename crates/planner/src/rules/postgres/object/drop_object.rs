@@ -17,7 +17,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     }
     let together: Vec<Name> = all.iter().map(|old| old.name.clone()).collect();
     let one = |old: &Object| match old.keywords {
-        "TABLE" => drop_table::plan(rule, &old.name, &together, old.is_optional, cascade),
+        "TABLE" => drop_table::plan(rule, old, &together, cascade),
         "INDEX" | "INDEX CONCURRENTLY" => index::drop(rule, &old.name, old.is_optional, all.len() == 1),
         "SCHEMA" | "FOREIGN TABLE" if cascade => Err(refusal!(Cascade(old.key()))),
         _ => old.skipped(rule).map_or_else(|| existing(rule, old, cascade), Ok),

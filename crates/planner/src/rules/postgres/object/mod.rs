@@ -17,7 +17,6 @@ pub(crate) mod user_type;
 pub(crate) mod view;
 
 use crate::catalog::table::DEFINITION;
-use crate::draft::Revert;
 use crate::rules::postgres::column::{conversion, types};
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::undo_log;
@@ -233,7 +232,7 @@ pub(crate) fn locking(mut dropping: Drafts, table: &Name) -> Drafts {
 /// Nobody uses it: no client has to know.
 pub(crate) fn at_once(mut draft: Draft) -> Draft {
     (draft.step.phase, draft.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
-    draft.of_own().why("This change made it: nobody uses it yet.")
+    Draft { is_of_own: true, ..draft }.why("This change made it: nobody uses it yet.")
 }
 
 /// Notes an object.
@@ -246,8 +245,6 @@ pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String
 
 /// Notes a materialized view or a foreign table.
 pub(crate) fn put_table(rule: &mut Rule<'_>, new: &Object, definition: String) {
-    rule.catalog.create_table(
-        &new.key(),
-        Table { options: [(DEFINITION.to_owned(), definition)].into(), ..Table::default() },
-    );
+    let options = [(DEFINITION.to_owned(), definition)].into();
+    rule.catalog.create_table(&new.key(), Table { options, ..Table::default() });
 }

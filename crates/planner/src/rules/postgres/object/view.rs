@@ -12,13 +12,8 @@ fn query(rule: &Rule<'_>) -> Result<String, Refused> {
     let mut words = Reader::new(&tokens);
     let without_options = || {
         words.skip_past("AS");
-        let query = words.take_until(&[
-            "WITH CHECK",
-            "WITH LOCAL CHECK",
-            "WITH CASCADED CHECK",
-            "WITH DATA",
-            "WITH NO DATA",
-        ]);
+        let options = ["WITH CHECK", "WITH LOCAL CHECK", "WITH CASCADED CHECK", "WITH DATA", "WITH NO DATA"];
+        let query = words.take_until(&options);
         syntax::statement(&format!("CREATE VIEW v AS {}", query.text()))?.parsed().cloned()
     };
     match view.or_else(without_options) {

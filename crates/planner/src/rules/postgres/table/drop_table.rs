@@ -3,17 +3,13 @@
 use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dependents;
+use crate::rules::postgres::object::Object;
 use crate::rules::postgres::prelude::*;
 
 /// One of the tables that a statement drops `together`.
-pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    name: &Name,
-    together: &[Name],
-    if_exists: bool,
-    cascade: bool,
-) -> Planned {
-    if if_exists && rule.lacks_table(name) {
+pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade: bool) -> Planned {
+    let name = &old.name;
+    if old.is_optional && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
     let mut found = match rule.catalog.table(&name.key()) {
@@ -24,10 +20,11 @@ pub(crate) fn plan(
     refuse_dependents(rule, name, together, cascade)?;
     let hazards = dependents::functions_on(rule, name, together)?;
     let hidden = name.beside(&name::own("dropped", &[&name.schema, &name.name]));
+    let (hide, show) = (name.alter_part("RENAME TO", &hidden.name), hidden.alter_part("RENAME TO", &name.name));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
     let detach = drop_constraint::before_hiding(rule, &mut found, None);
-    Ok(removal::DropTable { hidden, parents, precondition, detach, hazards }.plan(rule, &found))
+    Ok(removal::DropTable { hidden, hide, show, parents, precondition, detach, hazards }.plan(rule, &found))
 }
 
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {

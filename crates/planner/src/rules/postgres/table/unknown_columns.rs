@@ -6,12 +6,7 @@ use crate::rules::postgres::prelude::*;
 use sqlparser::ast::{ColumnOption, ColumnOptionDef, RenameTableNameKind};
 
 /// The statement as written. It locks the tables that its new foreign keys point at.
-pub(crate) fn as_written(
-    rule: &Rule<'_>,
-    found: &Found,
-    revert: Option<Vec<String>>,
-    targets: Vec<Name>,
-) -> Drafts {
+pub(crate) fn as_written(rule: &Rule<'_>, found: &Found, revert: impl Revert, targets: Vec<Name>) -> Drafts {
     let step = found.ddl(format!("complete {found}"), Phase::Expand, rule.sql(), revert);
     let step = step.holds_all(targets, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.");
     on(found, vec![step]).touching([EVERYTHING])

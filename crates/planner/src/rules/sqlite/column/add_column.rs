@@ -17,9 +17,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     let column = definition::read_column(reader, &mut added).ok_or(Unreadable)?;
     let (name, shown) = (&column.name, found.shown(&column.name));
     let has = |kind| definition::keys(&added, kind).next().is_some();
-    if found.column(name).is_ok() {
-        return Err(refusal!(NewNameExists(shown, name)));
-    }
+    found.refuse_taken(name)?;
     if has(ConstraintKind::Unique) || has(ConstraintKind::PrimaryKey) {
         return Err(refusal!(AddUniqueColumn(found, quote(name))));
     }

@@ -40,8 +40,8 @@ fn of_pairs(rule: &mut Rule<'_>, table: &str, pairs: &[(String, String)]) -> Pla
     let mut renamed = Vec::new();
     for (from, to) in pairs {
         renamed.push((found.column(from)?, to.as_str()));
-        if !from.eq_ignore_ascii_case(to) && found.column(to).is_ok() {
-            return Err(refusal!(NewNameExists(found.shown(to), to)));
+        if !from.eq_ignore_ascii_case(to) {
+            found.refuse_taken(to)?;
         }
     }
     let title = format!("rename {}", joined(&renamed, ", ", |(column, _)| found.shown(&column.name)));

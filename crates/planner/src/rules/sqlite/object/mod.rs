@@ -103,7 +103,7 @@ pub(crate) fn drop_unknown(rule: &Rule<'_>, head: &Head, leave: Option<Phase>) -
     if rule.catalog.is_complete {
         return head.absent();
     }
-    let revert = rule.statement.revert_or(refusal!(UnknownPrevious(head.kind, head.name)))?;
+    let revert = rule.revert_of(head.kind, &head.name)?;
     // Which table it belongs to is not known: nothing that follows may overtake it.
     Ok(on_all(rule.catalog.schema.tables.keys(), drop_steps(head, None, leave, revert)))
 }

@@ -1,8 +1,8 @@
 //! A table's definition, read from its text, and written again.
 
-use crate::name::quote;
+use crate::name::{quote, quoted_list};
 use crate::rules::prelude::*;
-use crate::rules::sqlite::text::{self, includes, names_of, quoted_list, render};
+use crate::rules::sqlite::text::{self, includes, names_of, render};
 use crate::tokens::{Reader, Token};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_sql::Kind;
