@@ -90,7 +90,8 @@ impl Catalogue<'_> {
             "SELECT c.oid::regclass::text,
                 CASE c.relkind WHEN 'f' THEN 'foreign' WHEN 'm' THEN pg_get_viewdef(c.oid) END,
                 CASE c.relpersistence WHEN 'u' THEN 'unlogged' END,
-                CASE WHEN c.relrowsecurity THEN CASE WHEN c.relforcerowsecurity THEN 'forced' ELSE 'enabled' END END,
+                CASE WHEN c.relrowsecurity THEN CASE WHEN c.relforcerowsecurity THEN 'forced' ELSE 'enabled' END
+                    WHEN c.relforcerowsecurity THEN 'forced once enabled' END,
                 pg_get_partkeydef(c.oid), pg_get_expr(c.relpartbound, c.oid),
                 (SELECT string_agg(i.inhparent::regclass::text, ', ' ORDER BY i.inhseqno)
                  FROM pg_inherits i WHERE i.inhrelid = c.oid),

@@ -34,6 +34,8 @@ messages! {
          that: check the function before you approve";
     ChangesNothing: "it changes nothing: nothing is done";
     ColumnExists(column): "{column} is there already: nothing is done";
+    ConversionFailsWrites(column): "a running release's write fails if the directive turns its value into an error, or into one that \
+         {column} or its keys reject: cover such values with CASE";
     DuplicatesFail: "from here on writes fail that would make two rows equal";
     Exists(kind, name): "{kind} {name} already exists: nothing is done";
     FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \

@@ -43,6 +43,9 @@ messages! {
     ChangeUsed(user, name): "{user} uses {name}",
         "if applications can do without it for a while, drop it in an earlier change and create it again in a later one";
     ComputedColumn(column): "{column} is computed", "drop it, and add it again in its new form";
+    DefaultOfSeveralColumns(column, other): "{column} is made of {other} too, so a client that writes its default \
+         would be taken for somebody who left it out",
+        "leave the default out here, and set it in a change after this one";
     CreateTableSelect: "CREATE TABLE ... SELECT: the columns of the new table are not written",
         "write CREATE TABLE with its columns, then INSERT ... SELECT";
     DefaultOnComputed(column): "{column} is computed, it has no default", "leave it out";
@@ -108,6 +111,8 @@ messages! {
     ColumnExists(column, name): "{column} already exists", "leave the statement out, or choose another name";
     ColumnHasHeirs(column): "other tables inherit {column}, and no trigger would keep theirs in step",
         "make the tables independent before (NO INHERIT)";
+    AboutOldValues(name, column): "{name} is about the old values of {column}, and the directive changes them",
+        "drop it before, and create it again for the new values after";
     ComparedAsOldType(name, column, data_type, to):
         "{name} compares {column} as {data_type}, and cannot do so with {to}",
         "drop it before, and create it again after";
@@ -240,7 +245,7 @@ messages! {
         "trigger {name} uses {column}, and would miss what clients write under the new name", "{RECREATE}";
     AbsentForDays(object):
         "{object} would be missing while the statements after this one wait for old releases and the retention, which can take days",
-        "give the column a new name with `-- lockstep: as`, and move what uses it over in a later change; or do it {IN_A_WINDOW}";
+        "add a second column with `-- lockstep: backfill`, and move what uses the first one over in a later change; or do it {IN_A_WINDOW}";
     FunctionNeedsName(function, name):
         "{function} uses {name}, and would fail once that name is gone",
         "add CREATE OR REPLACE FUNCTION to this file, directly after this statement: it runs while the old name still works";
@@ -332,9 +337,6 @@ messages! {
     CopyComputesInUtc(name, column):
         "{name} would have to be copied in UTC, which could change {column}: it is computed from a timestamp",
         "compute it from a `datetime` column, or run the statement with `-- lockstep: opaque` while writes wait";
-    DefaultOfSeveralColumns(column, other): "{column} is made of {other} too, so a client that writes its default \
-         would be taken for somebody who left it out",
-        "leave the default out here, and set it in a change after this one";
     DropClusteredIndex(table, name):
         "rows of {table} may be in the order of {name}: dropping it copies the table while writes wait",
         "add a primary key first";

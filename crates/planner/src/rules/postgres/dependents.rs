@@ -3,8 +3,9 @@
 use crate::catalog::table::Identity;
 use crate::name::is_of_word;
 use crate::rules::postgres::column::conversion::{Kind, kind};
+use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::volatility::{can_be_on_both, has_stable_value};
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
@@ -42,6 +43,15 @@ pub(crate) fn comparing(table: &Table, column: &str) -> Option<String> {
         constraint.kind == ConstraintKind::Check && references::mentions(&constraint.definition, column)
     });
     index.map(|(name, _)| format!("index {name}")).or_else(|| check.map(|(name, _)| format!("check {name}")))
+}
+
+/// An index, check or foreign key that would mean something else if the column had other values.
+pub(crate) fn relying_on_values(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
+    let is_on_it =
+        |key: &Constraint| key.kind == ConstraintKind::ForeignKey && key.columns.iter().any(|own| own == column);
+    let own = found.table.constraints.iter().find(|(_, key)| is_on_it(key)).map(|(name, _)| name.clone());
+    let key = own.or_else(|| Some(foreign_key::pointing_at_column(rule.catalog, &found.name, column).pop()?.name));
+    comparing(&found.table, column).or(key.map(|name| format!("foreign key {name}")))
 }
 
 /// A trigger that uses the column: by its name, or as a function finds it that gets the name as an argument.
@@ -119,6 +129,31 @@ pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<As
         sync::differs(&was, &format!("({default})::{to}"))
     );
     Some(catalog_assertion(format!("the default of {} fits {}", found.shown(&there.name), there.data_type), query))
+}
+
+/// Fails on a node where the new default is not what a directive makes of the old one.
+pub(crate) fn default_converts(
+    found: &Found,
+    [there, new]: [&Column; 2],
+    using: &str,
+) -> Result<Option<Assertion>, Refused> {
+    let is_stable = |_: &&String| [there, new].iter().all(|column| can_be_on_both(column.default.as_deref()));
+    let Some(default) = new.default.as_ref().filter(is_stable) else { return Ok(None) };
+    let is_other = |other: &&Column| other.name != there.name && references::mentions(using, &other.name);
+    if let Some(other) = found.table.columns.iter().find(is_other) {
+        return Err(refusal!(DefaultOfSeveralColumns(found.shown(&new.name), other.name)));
+    }
+    let (old, to, column) = (there.default.as_deref().unwrap_or("NULL"), &new.data_type, q(&there.name));
+    let remedy =
+        literal(&format!("add `, ALTER COLUMN {column} SET DEFAULT ...` or `DROP DEFAULT` to the statement"));
+    let query = format!(
+        "SELECT format('the old default becomes %L, and the new one is %L', made, given) AS problem, {remedy} AS remedy \
+         FROM (SELECT ({using})::{to} AS made, ({default})::{to} AS given FROM (SELECT ({old})::{} AS {column}) AS {}) AS defaults \
+         WHERE to_jsonb(made) IS DISTINCT FROM to_jsonb(given)",
+        there.data_type,
+        q(&found.name.name)
+    );
+    Ok(Some(catalog_assertion(format!("the default of {} is converted", found.shown(&there.name)), query)))
 }
 
 /// What stands between the quotes around a function's body.

@@ -64,6 +64,11 @@ fn restoring(statement: &str) -> String {
     format!("SELECT lockstep.restore({})", literal(statement))
 }
 
+/// The statement that creates a view as it was before `drop`. It needs [`keeping`].
+pub(crate) fn view_before(drop: &str) -> String {
+    restoring(&format!("BEFORE {drop}"))
+}
+
 /// Keeps the owner, rights and comments of an object that `drop` takes away, and that `back` creates again. Returns what runs before
 /// the drop, and `back` with what restores them and fills a materialized view. Nothing is kept of other kinds of objects.
 pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str, back: Vec<String>) -> Noted {

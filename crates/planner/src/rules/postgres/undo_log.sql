@@ -88,18 +88,14 @@ CREATE OR REPLACE FUNCTION lockstep.commented(class oid, id oid, part integer, r
     FROM pg_identify_object(class, id, part)
 $lockstep$;
 
--- The statements that bring options back.
-CREATE OR REPLACE FUNCTION lockstep.options_back(head text, before text[], after text[]) RETURNS SETOF text LANGUAGE sql AS $lockstep$
-    WITH was AS (SELECT * FROM pg_options_to_table(before)), now AS (SELECT * FROM pg_options_to_table(after))
-    SELECT format('%s RESET (%s)', head, now.option_name)
-    FROM now LEFT JOIN was USING (option_name) WHERE was.option_name IS NULL
-    UNION ALL SELECT format('%s SET (%s = %L)', head, was.option_name, was.option_value)
-    FROM was LEFT JOIN now USING (option_name) WHERE was.option_value IS DISTINCT FROM now.option_value
-$lockstep$;
-
 -- Notes whose an object is, who may use it and what is said of it, before the statement drops it: made again, it would be the agent's, and
--- others would have the rights that the agent's role gives them by default. Also notes the defaults and settings of a view, and the state of a rule.
-CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid) RETURNS void LANGUAGE sql AS $lockstep$
+-- others would have the rights that the agent's role gives them by default. Also notes the state of a rule and the defaults of a view.
+-- A view's definition has a note of its own: only the server knows what earlier renames have made of it.
+CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid) RETURNS void LANGUAGE sql SET search_path = '' AS $lockstep$
+    INSERT INTO lockstep.changed (said, undo)
+    SELECT 'BEFORE ' || statement, ARRAY[format('CREATE %s %s%s AS %s%s', upper((pg_identify_object(class, id, 0)).type), oid::regclass,
+        ' WITH (' || array_to_string(reloptions, ', ') || ')', rtrim(pg_get_viewdef(oid), ';'), CASE relkind WHEN 'm' THEN ' WITH NO DATA' END)]
+    FROM pg_class WHERE class = 'pg_class'::regclass AND oid = id AND relkind IN ('v', 'm');
     WITH known AS (
         SELECT * FROM lockstep.rights WHERE place = CASE class WHEN 'pg_proc'::regclass THEN 'routine ' WHEN 'pg_type'::regclass THEN 'type '
             WHEN 'pg_namespace'::regclass THEN 'schema ' WHEN 'pg_statistic_ext'::regclass THEN 'statistics '
@@ -125,8 +121,6 @@ CREATE OR REPLACE FUNCTION lockstep.keep(statement text, class regclass, id oid)
             AND (objoid = id OR class = 'pg_class'::regclass AND objoid IN (SELECT indexrelid FROM pg_index WHERE indrelid = id))
         UNION ALL SELECT 5, format('ALTER VIEW %s ALTER COLUMN %I SET DEFAULT %s', adrelid::regclass, attname, pg_get_expr(adbin, adrelid))
         FROM pg_attrdef JOIN pg_attribute ON attrelid = adrelid AND attnum = adnum WHERE class = 'pg_class'::regclass AND adrelid = id
-        UNION ALL SELECT 5, lockstep.options_back('ALTER MATERIALIZED VIEW ' || oid::regclass, reloptions, '{}')
-        FROM pg_class WHERE class = 'pg_class'::regclass AND oid = id AND relkind = 'm'
         UNION ALL SELECT 5, format('ALTER MATERIALIZED VIEW %s CLUSTER ON %I', indrelid::regclass, relname)
         FROM pg_index JOIN pg_class ON oid = indexrelid WHERE class = 'pg_class'::regclass AND indrelid = id AND indisclustered
         UNION ALL SELECT 5, format('ALTER TABLE %s %s RULE %I', ev_class::regclass,
@@ -155,6 +149,15 @@ BEGIN
     INSERT INTO lockstep.changed (said, undo)
     SELECT statement, coalesce(array_agg(lockstep.commented(classoid, objoid, objsubid, description)), '{}') FROM changed;
 END $lockstep$;
+
+-- The statements that bring options back.
+CREATE OR REPLACE FUNCTION lockstep.options_back(head text, before text[], after text[]) RETURNS SETOF text LANGUAGE sql AS $lockstep$
+    WITH was AS (SELECT * FROM pg_options_to_table(before)), now AS (SELECT * FROM pg_options_to_table(after))
+    SELECT format('%s RESET (%s)', head, now.option_name)
+    FROM now LEFT JOIN was USING (option_name) WHERE was.option_name IS NULL
+    UNION ALL SELECT format('%s SET (%s = %L)', head, was.option_name, was.option_value)
+    FROM was LEFT JOIN now USING (option_name) WHERE was.option_value IS DISTINCT FROM now.option_value
+$lockstep$;
 
 -- The same for settings of a table or an index.
 CREATE OR REPLACE FUNCTION lockstep.change_settings(head text, relation text, statement text) RETURNS void LANGUAGE plpgsql AS $lockstep$

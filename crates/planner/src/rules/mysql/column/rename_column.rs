@@ -32,8 +32,9 @@ pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new:
     }
     found.refuse_taken(&new.name)?;
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
-    let hazard = hazard!(KeepsNewName(found.shown(&new.name)));
-    Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazard(hazard))
+    let shown = found.shown(&new.name);
+    let hazards = [hazard!(KeepsNewName(shown)), hazard!(ConversionFailsWrites(shown))];
+    Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazards(hazards))
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the

@@ -141,7 +141,10 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
 /// Foreign keys of other tables that point at this one, with their tables. Refused where the copy's columns would not fit them.
 fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<(String, ForeignKey)>, Refused> {
     let changes = |column: &&String| {
-        let form = |table| schema::column(table, column).map(|known| (&known.data_type, collation(table, known)));
+        let text = |table, known: &Column| {
+            collation(table, known).filter(|_| types::is_text(&known.data_type)).map(str::to_owned)
+        };
+        let form = |table| schema::column(table, column).map(|known| (&known.data_type, text(table, known)));
         form(&found.table) != form(becomes)
     };
     let keys = Vec::from_iter(schema::foreign_keys_to(rule.catalog, &found.name));

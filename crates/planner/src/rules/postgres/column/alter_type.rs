@@ -4,6 +4,7 @@ use crate::rules::postgres::column::conversion::{self, is_assignable, is_widenin
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 use crate::script::Kind;
 use ColumnOperation::{DropDefault, SetDataType, SetDefault};
@@ -193,6 +194,8 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
     if let Some((column, using, back)) = rule.statement.conversion() {
         if syntax::expression(using).is_some_and(|using| is_cast(there, &using)) {
             conversion::check(rule.catalog, found, there, to)?;
+        } else if let Some(user) = dependents::relying_on_values(rule, found, &there.name) {
+            return Err(refusal!(AboutOldValues(user, found.shown(&there.name))));
         }
         let called = name::folded(column);
         let new = Column { name: called.clone(), data_type: to.to_owned(), ..there.clone() };

@@ -31,15 +31,20 @@ pub(crate) struct Replacement<'a> {
 }
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
-    let Replacement { there, wanted, .. } = change;
+    let Replacement { there, wanted, ways, keeps_default } = change;
     shadow::check(rule, found, there, &wanted.data_type)?;
     let by_position = order::check(rule, found, &there.name)?;
     let deferred = shadow::deferred_by_name(rule, found, &there.name);
-    let drafts =
-        if wanted.name == there.name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
+    let (keeps_name, is_directed) = (wanted.name == there.name, ways.again.is_none());
+    let mut drafts = if keeps_name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
+    // With two names, the trigger takes a client that writes the new default for one that left the column out.
+    if is_directed && (keeps_default || !keeps_name) {
+        drafts.steps[0].require(dependents::default_converts(found, [there, wanted], &ways.using)?);
+    }
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     Ok(drafts
         .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
+        .with_hazards(is_directed.then(|| hazard!(ConversionFailsWrites(found.shown(&wanted.name)))))
         .with_hazards(by_position)
         .with_hazards(deferred)
         .with_hazards(shadow::unvalidated_checks(found)))

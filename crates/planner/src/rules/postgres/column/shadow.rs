@@ -424,7 +424,9 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
         is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
     }
     let made = format!("  lockstep_made {};\n", new.data_type);
-    let make = Misfit::of_new(there, new).assign("lockstep_made", &using);
+    // Where clients read both columns, NULL in the place of a value would be a loss.
+    let misfit = if matches!(flow, Flow::Both) { Misfit::Fails } else { Misfit::of_new(there, new) };
+    let make = misfit.assign("lockstep_made", &using);
     let trigger = |declarations: &str, body: String| Trigger::new(&found.name, "sync", of, declarations, &body);
     let set_old = match flow {
         Flow::Forward(misfit) => return trigger("", format!("  {};\n", misfit.assign(&new_form, &using))),

@@ -61,17 +61,6 @@ fn attached(rule: &Rule<'_>, view: &Name) -> Vec<(&'static str, String, String)>
     ["trigger", "rule"].into_iter().flat_map(of_kind).filter(|(_, key, _)| key.ends_with(&suffix)).collect()
 }
 
-/// The statements that make a view of the catalog, with its triggers and rules.
-fn restored(rule: &Rule<'_>, name: &Name, definition: &str) -> Vec<String> {
-    let query = [definition.find("SELECT"), definition.find("WITH ")].into_iter().flatten().min().unwrap_or(0);
-    let (options, query) = definition.split_at(query);
-    let options: Vec<&str> = options.split_whitespace().collect();
-    let options = if options.is_empty() { String::new() } else { format!(" WITH ({})", options.join(", ")) };
-    let create = format!("CREATE VIEW {}{options} AS {query}", name.sql());
-    let attached = attached(rule, name).into_iter().map(|(_, _, text)| text);
-    [create].into_iter().chain(attached).map(|text| text.trim_end_matches(';').to_owned()).collect()
-}
-
 pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object) -> Planned {
     object::put_table(rule, new, query(rule)?);
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
@@ -132,14 +121,13 @@ fn with_users(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
 /// The statement that drops a view, and those that create it again if it is known. The catalog may not know that it is `materialized`.
 fn drop_and_back(rule: &Rule<'_>, name: &Name, materialized: bool) -> (String, Option<Vec<String>>) {
     let table = rule.assumed(name.clone()).table;
-    let (sql, query) = (name.sql(), Options::of(&table).query.map(|text| text.trim_end().trim_end_matches(';')));
-    if !materialized && query.is_none() {
-        let back = rule.object("view", &name.key()).map(|old| restored(rule, name, &old));
-        return (format!("DROP VIEW {sql}"), back);
-    }
-    let indexes = table.indexes.values().map(|index| index.definition.clone());
-    let made = query.map(|query| format!("CREATE MATERIALIZED VIEW {sql} AS {query} WITH NO DATA"));
-    (format!("DROP MATERIALIZED VIEW {sql}"), made.map(|made| [made].into_iter().chain(indexes).collect()))
+    let is_stored = Options::of(&table).query.is_some();
+    let drop = format!("DROP {}VIEW {}", if materialized || is_stored { "MATERIALIZED " } else { "" }, name.sql());
+    let indexes = table.indexes.into_values().map(|index| index.definition);
+    let attached = attached(rule, name).into_iter().map(|(_, _, text)| text.trim_end_matches(';').to_owned());
+    let back = [undo_log::view_before(&drop)].into_iter().chain(indexes).chain(attached).collect();
+    let is_known = is_stored || (!materialized && rule.object("view", &name.key()).is_some());
+    (drop, is_known.then_some(back))
 }
 
 fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {

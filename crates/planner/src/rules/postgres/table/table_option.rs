@@ -32,13 +32,9 @@ const RULES: &[(&str, Plan)] = &[
     }),
 ];
 
-/// What stands before ROW LEVEL SECURITY, its opposite, and what the catalog has afterwards.
-const SECURITY: [(&str, &str, Option<&str>); 4] = [
-    ("DISABLE", "ENABLE", None),
-    ("ENABLE", "DISABLE", Some("enabled")),
-    ("FORCE", "NO FORCE", Some("forced")),
-    ("NO FORCE", "FORCE", Some("enabled")),
-];
+/// What stands before ROW LEVEL SECURITY, and its opposite.
+const SECURITY: [[&str; 2]; 4] =
+    [["DISABLE", "ENABLE"], ["ENABLE", "DISABLE"], ["FORCE", "NO FORCE"], ["NO FORCE", "FORCE"]];
 
 /// Plans one operation.
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
@@ -46,8 +42,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) ->
         return plan(rule, found, rest);
     }
     let is_meant = |verb: &str| words.after(&format!("{verb} ROW LEVEL SECURITY")).is_some_and(Reader::is_empty);
-    if let Some((verb, opposite, after)) = SECURITY.into_iter().find(|(verb, ..)| is_meant(verb)) {
-        return row_security(rule, found, [verb, opposite], after);
+    if let Some(verbs) = SECURITY.into_iter().find(|[verb, _]| is_meant(verb)) {
+        return row_security(rule, found, verbs);
     }
     let (change, name) = (words.text(), format!("settings of {found}"));
     let step =
@@ -133,11 +129,16 @@ fn replica_identity(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -
 }
 
 /// `verbs` are that of the statement and that of its revert.
-fn row_security(rule: &mut Rule<'_>, found: &Found, mut verbs: [&str; 2], after: Option<&str>) -> Planned {
-    let is_so_already = match found.table.options.get(ROW_SECURITY) {
-        Some(before) => verbs[0] == "ENABLE" || after == Some(before),
-        None => after.is_none() && rule.catalog.is_complete,
+fn row_security(rule: &mut Rule<'_>, found: &Found, mut verbs: [&str; 2]) -> Planned {
+    let before = found.table.options.get(ROW_SECURITY).map(String::as_str);
+    let after = match (verbs[0], before) {
+        ("ENABLE", None) | ("NO FORCE", Some("forced")) => Some("enabled"),
+        ("ENABLE", Some("forced once enabled")) | ("FORCE", Some("enabled")) => Some("forced"),
+        ("FORCE", None) | ("DISABLE", Some("forced")) => Some("forced once enabled"),
+        ("DISABLE", Some("enabled")) | ("NO FORCE", Some("forced once enabled")) => None,
+        _ => before,
     };
+    let is_so_already = after == before && (before.is_some() || rule.catalog.is_complete);
     match is_so_already {
         // A rollback must not lift a protection that the change did not bring.
         true => verbs[1] = verbs[0],
