@@ -1,4 +1,5 @@
 -- Row security that a table gets while it has two names holds under the old one too.
+-- since: 15
 -- one way
 
 CREATE TABLE staff (id int PRIMARY KEY);

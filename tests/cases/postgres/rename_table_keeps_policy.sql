@@ -1,4 +1,5 @@
 -- The old name of a table shows only the rows that its policies allow.
+-- since: 15
 
 CREATE TABLE staff (id int PRIMARY KEY);
 INSERT INTO staff VALUES (1), (2);

@@ -1,4 +1,5 @@
 -- The replica identity stays on its index; updates of a published table go on.
+-- since: 14
 
 CREATE TABLE feeds (code int NOT NULL, body text, size int);
 CREATE UNIQUE INDEX feeds_code ON feeds (code);

@@ -1,3 +1,4 @@
+-- since: 14
 CREATE TABLE pages (id bigint PRIMARY KEY, data text NOT NULL, body text, kind text);
 ALTER TABLE pages ALTER COLUMN body SET STATISTICS 50;
 ALTER TABLE pages ALTER COLUMN kind SET (n_distinct = 4);
