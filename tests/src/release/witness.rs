@@ -170,9 +170,13 @@ impl Witness {
             options.contains_key("row security") && options.contains_key(&format!("policy {PREFIX}tenant"))
         };
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
-        let is_fired_by_steps = hazards
-            .any(|hazard| matches!(hazard, Hazard::BackfillFiresTrigger(trigger, _) if trigger.contains(PREFIX)))
-            || golden.change.contains("-- lockstep: opaque");
+        let names_witness = |hazard: &Hazard| match hazard {
+            Hazard::BackfillFiresTrigger(trigger, _) | Hazard::WriteFiresTrigger(trigger, _) => {
+                trigger.contains(PREFIX)
+            }
+            _ => false,
+        };
+        let is_fired_by_steps = hazards.any(names_witness) || golden.change.contains("-- lockstep: opaque");
         let is_updated = |name: &String| {
             let in_trigger = |text: &str| {
                 text.split("CREATE TRIGGER").skip(1).any(|rest| rest.contains(&format!("UPDATE {name} SET")))
