@@ -27,7 +27,7 @@ macro_rules! require {
 /// Looks at one command after the other.
 #[derive(Default)]
 pub(crate) struct Invariants {
-    answers: BTreeMap<RequestId, (Command, Result<Reply, Refusal>)>,
+    answers: BTreeMap<RequestId, (Stamped, Result<Reply, Refusal>)>,
     node_ids: BTreeSet<NodeId>,
     fences: BTreeMap<Version, LogIndex>,
     /// The newest announcement that each session has acknowledged, or opened with.
@@ -97,12 +97,14 @@ impl Invariants {
     /// 6
     fn requests_take_effect_once(&mut self, applying: &Applying<'_>) -> Result<(), Broken> {
         let Some(request) = &applying.stamped.request else { return Ok(()) };
-        let (command, result) = (&applying.stamped.command, &applying.applied.result);
+        let (stamped, result) = (applying.stamped, &applying.applied.result);
         let Some((first, answer)) = self.answers.get(request) else {
-            self.answers.insert(request.clone(), (command.clone(), result.clone()));
+            self.answers.insert(request.clone(), (stamped.clone(), result.clone()));
             return Ok(());
         };
-        if first == command {
+        // Only the first caller gets the first answer. Agents count as one caller.
+        let both_are_agents = first.actor.role == Role::Agent && stamped.actor.role == Role::Agent;
+        if first.command == stamped.command && (both_are_agents || first.actor == stamped.actor) {
             require!(result == answer, "6: request {request} was answered {answer:?}, and then {result:?}");
         } else {
             let reused = Refusal::RequestReused { request: request.clone() };

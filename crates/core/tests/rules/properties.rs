@@ -7,8 +7,8 @@ use crate::helper;
 use crate::history::{self, Pick};
 use crate::invariants::{Applying, Invariants};
 use crate::make;
-use lockstep_core::command::Stamped;
-use lockstep_core::{Applied, LogIndex, State};
+use lockstep_core::command::{Command, Role, Stamped};
+use lockstep_core::{Applied, LogIndex, Refusal, RequestId, State};
 use proptest::prelude::*;
 
 /// A member that applies a history and looks at every command.
@@ -137,6 +137,25 @@ proptest! {
         }
         prop_assert_eq!(late.digest(), member.state.digest(), "5: snapshot after {}\n{}", cut, member.told());
     }
+}
+
+/// Random histories seldom repeat both an id and its command.
+#[test]
+fn a_repeated_request_is_answered_for_its_first_caller_only() -> Result<(), TestCaseError> {
+    let mut member = Member::default();
+    member.run(&(1, Vec::new()))?;
+    let mut cancel = |role| {
+        let command = Command::CancelChange { change: "none".to_owned(), reason: "because".to_owned() };
+        let request = Some(RequestId("r1".to_owned()));
+        member.apply(Stamped { at: member.state.clock(), actor: make::actor(role), request, command })
+    };
+    let first = cancel(Role::Admin)?.result;
+    prop_assert_eq!(
+        cancel(Role::Operator)?.result,
+        Err(Refusal::RequestReused { request: RequestId("r1".to_owned()) })
+    );
+    prop_assert_eq!(cancel(Role::Admin)?.result, first);
+    Ok(())
 }
 
 /// The generator is worth something only if it gets deep: counts what 200 histories came across.
