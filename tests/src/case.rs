@@ -5,6 +5,7 @@
 //! * `-- change`
 //! * `-- meanwhile`: clients write while the old column is still there. `-- kept`: while it is only kept for a rollback. `-- afterwards`: when the
 //!   change has settled. No statement may fail.
+//! * `-- old release`: clients write before the first step that waits for older releases to leave.
 //! * `-- always`: clients write before each step and after the last one.
 //! * `-- nowhere`: queries that return no row in the end. `-- back`: the same after a rollback.
 //!
@@ -22,7 +23,7 @@ use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::drift::Ignored;
-use lockstep_core::step::Action;
+use lockstep_core::step::{Action, ClientRequirement};
 use lockstep_database::Limits;
 use lockstep_database::plain::Connection;
 use lockstep_planner::{Catalog, Target};
@@ -31,7 +32,7 @@ use std::sync::Arc;
 
 const OWNER: &str = "-- owner: ";
 
-const PARTS: [&str; 7] = ["change", "meanwhile", "kept", "afterwards", "always", "nowhere", "back"];
+const PARTS: [&str; 8] = ["change", "old release", "meanwhile", "kept", "afterwards", "always", "nowhere", "back"];
 
 fn part<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     let line = |name: &str| format!("\n-- {name}\n");
@@ -56,17 +57,13 @@ impl Case {
             let text = std::fs::read_to_string(&file)?;
             let (before, _) = text.split_once("\n-- change\n").with_context(|| format!("{name}: no change"))?;
             let change = part(&text, "change").unwrap_or_default();
-            cases.push(Self { golden: Golden::of(&name, before, change), text });
+            cases.push(Self { golden: Golden::of(&name, before, change).limited_by(&text)?, text });
         }
         Ok(cases)
     }
 
     fn expected<'a>(&'a self, what: &'a str) -> impl Iterator<Item = &'a str> {
         self.text.lines().filter_map(move |line| line.strip_prefix("-- ")?.strip_prefix(what)?.strip_prefix(": "))
-    }
-
-    fn is_for(&self, target: Target) -> bool {
-        self.expected("since").all(|version| target.version >= version.parse().expect("a version is a number"))
     }
 
     async fn find_nothing(&self, stand: &Stand, name: &str) -> Result<()> {
@@ -133,6 +130,10 @@ impl Case {
                 return Ok(());
             }
             desk.settle(&name).await?;
+        } else if let Some(old_release) = part(&self.text, "old release") {
+            desk.apply_up_to(plan.change.clone(), |step| step.requires == ClientRequirement::Understands).await?;
+            write(old_release).await.context("as the old release")?;
+            desk.settle(&name).await?;
         } else if let Some(kept) = part(&self.text, "kept") {
             desk.apply_up_to_last_approval(plan.change.clone()).await?;
             write(kept).await.context("while the old column is kept")?;
@@ -170,8 +171,9 @@ impl Case {
         let back = stand.look().await?;
         ensure!(back.0.diff(&before.0).is_empty(), "rolled back: {:#?}", back.0.diff(&before.0));
         self.find_nothing(&stand, "back").await.context("rolled back")?;
-        let is_quiet =
-            ["meanwhile", "kept", "afterwards", "always"].iter().all(|name| part(&self.text, name).is_none());
+        let is_quiet = ["old release", "meanwhile", "kept", "afterwards", "always"]
+            .iter()
+            .all(|name| part(&self.text, name).is_none());
         ensure!(!is_quiet || back.1 == before.1, "rows after going back: {:#?}\nbefore: {:#?}", back.1, before.1);
         Ok(())
     }
@@ -192,7 +194,7 @@ pub async fn run_all(target: Target) {
         ended.err().map(|error| format!("{}: {error:#}", case.golden.name()))
     };
     let cases =
-        cases.into_iter().filter(|case| case.golden.name().contains(&wanted) && case.is_for(ground.target));
+        cases.into_iter().filter(|case| case.golden.name().contains(&wanted) && case.golden.is_for(ground.target));
     // These rights belong to the whole server.
     let is_alone = |case: &Case| [" ON PARAMETER ", " ON *.* "].iter().any(|right| case.text.contains(right));
     let (alone, together): (Vec<_>, Vec<_>) = cases.partition(is_alone);

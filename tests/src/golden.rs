@@ -168,20 +168,18 @@ impl Golden {
         };
         let differs =
             text.lines().filter_map(|line| line.strip_prefix("-- differs: ")).map(str::to_owned).collect();
-        let since = text.lines().find_map(|line| line.strip_prefix("-- since: "));
-        let since = since.map_or(Ok(0), str::parse).with_context(|| format!("{name}: a version is a number"))?;
         let blocked = text.lines().find_map(|line| line.strip_prefix("-- blocked: ")).map(str::to_owned);
-        Ok(Self {
-            name,
-            since,
-            blocked,
-            is_only_of_mariadb: text.lines().any(|line| line == ONLY_MARIADB),
-            before: before.to_owned(),
-            change: change.to_owned(),
-            plain,
-            differs,
-            sizes: sizes(&text),
-        })
+        let is_only_of_mariadb = text.lines().any(|line| line == ONLY_MARIADB);
+        let golden = Self::of(&name, before, change).limited_by(&text)?;
+        Ok(Self { blocked, is_only_of_mariadb, plain, differs, sizes: sizes(&text), ..golden })
+    }
+
+    /// Takes the oldest server version from a line `-- since:` of the text.
+    pub(crate) fn limited_by(self, text: &str) -> Result<Self> {
+        let since = text.lines().find_map(|line| line.strip_prefix("-- since: "));
+        let since =
+            since.map_or(Ok(0), str::parse).with_context(|| format!("{}: a version is a number", self.name))?;
+        Ok(Self { since, ..self })
     }
 
     /// One golden.

@@ -120,19 +120,27 @@ impl Desk {
     /// # Errors
     ///
     /// As [`Desk::apply`].
-    pub async fn apply_up_to_contract(&self, mut spec: Spec) -> Result<()> {
-        let name = spec.name.clone();
+    pub async fn apply_up_to_contract(&self, spec: Spec) -> Result<()> {
+        self.apply_up_to(spec, |step| step.phase == Phase::Contract).await
+    }
+
+    /// Submits a change, and waits until the first step of some kind is next.
+    ///
+    /// # Errors
+    ///
+    /// As [`Desk::apply`], and when there is no such step.
+    pub async fn apply_up_to(&self, mut spec: Spec, is_meant: impl Fn(&Step) -> bool) -> Result<()> {
+        let first = spec.steps.iter().position(is_meant).context("no such step")?;
         // Where nothing is lost yet, no plan asks; a cluster keeps the old form for a while all the same.
-        let first = spec.steps.iter_mut().find(|step| step.phase == Phase::Contract);
-        first.into_iter().for_each(|step| step.needs_approval = true);
+        spec.steps[first].needs_approval = true;
+        let (name, asking) =
+            (spec.name.clone(), spec.steps[..first].iter().filter(|step| step.needs_approval).count());
         self.submit(spec)?;
-        loop {
+        for _ in 0..asking {
             self.wait(&name, Status::AwaitingApproval).await?;
-            if self.next_phase(&name) == Some(Phase::Contract) {
-                return Ok(());
-            }
             self.approve(&name)?;
         }
+        self.wait(&name, Status::AwaitingApproval).await
     }
 
     /// Submits a change and waits until only the last step that takes something away is left, with what follows it.
@@ -141,13 +149,9 @@ impl Desk {
     ///
     /// As [`Desk::apply`].
     pub async fn apply_up_to_last_approval(&self, spec: Spec) -> Result<()> {
-        let (name, asking) = (spec.name.clone(), spec.steps.iter().filter(|step| step.needs_approval).count());
-        self.submit(spec)?;
-        for _ in 1..asking {
-            self.wait(&name, Status::AwaitingApproval).await?;
-            self.approve(&name)?;
-        }
-        self.wait(&name, Status::AwaitingApproval).await
+        let last =
+            spec.steps.iter().rfind(|step| step.needs_approval).context("no step needs approval")?.name.clone();
+        self.apply_up_to(spec, |step| step.name == last).await
     }
 
     /// Submits a change, and does something before each of its steps.
@@ -186,12 +190,6 @@ impl Desk {
         let approval = Command::ApproveStep { change: name.to_owned(), step: None, now: None };
         self.log.apply(ActorRole::Operator, approval)?;
         Ok(())
-    }
-
-    fn next_phase(&self, name: &str) -> Option<Phase> {
-        let state = self.log.state.lock().expect("nobody panicked with the state");
-        let change = state.change_named(name)?;
-        Some(change.steps[change.next_step()?].step.phase)
     }
 
     /// Undoes a settled change, step by step.

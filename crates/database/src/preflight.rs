@@ -85,6 +85,12 @@ impl Violation {
         Some(Self { problem: format!("`{name}` does not hold: {}", column(0)), remedy: column(1) })
     }
 
+    /// The query has failed on a value, such as a text that is no number.
+    pub(crate) fn of_value(assertion: &Assertion, error: &Error) -> Self {
+        let remedy = "correct the rows on which that query fails".to_owned();
+        Self { problem: format!("`{}` does not hold: {error}", assertion.name), remedy }
+    }
+
     pub(crate) fn into_obstacle(self) -> Obstacle {
         let remedy = format!("{}; the agent looks again by itself", self.remedy);
         Obstacle { kind: ObstacleKind::Violations, message: self.problem, remedy }

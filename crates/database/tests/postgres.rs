@@ -85,6 +85,14 @@ fn alone(sql: &[&str]) -> Action {
     Action::Statements { statements: sql.iter().map(|&sql| sql.to_owned()).collect(), transactional: false }
 }
 
+/// No other limit ends a session whose agent is cut off in the middle of a statement.
+#[tokio::test]
+async fn the_server_watches_the_network_of_a_step() {
+    let stand = stand().await;
+    let sql = "DO $$ BEGIN ASSERT current_setting('tcp_user_timeout') = '5000' AND current_setting('tcp_keepalives_idle') = '2'; END $$";
+    execute(&stand.claimed().await, &forward(1, alone(&[sql]))).await.unwrap();
+}
+
 /// Who may create functions in the application's schemas has nothing run by an agent that has no change to make.
 #[tokio::test]
 async fn own_queries_use_no_operator_of_others() {

@@ -546,8 +546,9 @@ impl Drafts {
 
     /// True when a statement has the word, in whatever case.
     fn mentions(&self, word: &str) -> bool {
-        let says = |text: &String| name::has_word(text, word);
-        let asserts = |assertion: &Assertion| says(&assertion.violations_query);
+        // Lockstep's own blocks and queries of the server's catalog are full of words that are no columns.
+        let says = |text: &String| name::first_word(text) != "do" && name::has_word(text, word);
+        let asserts = |assertion: &Assertion| !assertion.names_remedies && says(&assertion.violations_query);
         let acts = |action: &Action| match action {
             Action::Nothing => false,
             Action::Statements { statements, .. } => statements.iter().any(says),

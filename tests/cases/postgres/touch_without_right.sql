@@ -1,6 +1,7 @@
 -- Triggers have to fire where the agent may not keep them from it: the plan says so, and waits for approval.
 -- hazard: touch
 -- one way
+-- since: 15
 
 CREATE TABLE notes (id int PRIMARY KEY, points int NOT NULL, changed_at timestamptz NOT NULL DEFAULT '2020-01-01+00');
 CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.changed_at := now(); RETURN NEW; END $$;

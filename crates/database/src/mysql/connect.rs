@@ -79,7 +79,10 @@ impl Server {
         let database = options.db_name().filter(|name| !name.is_empty());
         let database = database.ok_or_else(|| unusable("it names no database"))?.to_owned();
         let place = format!("{}:{}/{database}", options.ip_or_hostname(), options.tcp_port());
+        // Without it, the agent would wait for ever for a server whose machine is gone.
+        let keepalive = options.tcp_keepalive().or(Some(std::time::Duration::from_secs(10)));
         let options = OptsBuilder::from_opts(options)
+            .tcp_keepalive(keepalive)
             .prefer_socket(false)
             // Rows that a statement finds, not those that it leaves otherwise than they were: as on other engines.
             .client_found_rows(true)

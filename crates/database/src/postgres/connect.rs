@@ -16,6 +16,11 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
+const KEEPALIVE: Duration = Duration::from_secs(10);
+
+/// A connection is given up when the server's machine has acknowledged nothing for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+
 /// What the agent's connections are called in `pg_stat_activity`.
 pub(super) const APPLICATION_NAME: &str = "lockstep";
 
@@ -73,6 +78,13 @@ impl Server {
         }
         if config.get_connect_timeout().is_none() {
             config.connect_timeout(CONNECT_TIMEOUT);
+        }
+        if config.get_keepalives_interval().is_none() {
+            // The driver would wait two hours before it asks whether a silent server is still there.
+            config.keepalives_idle(config.get_keepalives_idle().min(KEEPALIVE)).keepalives_interval(KEEPALIVE);
+        }
+        if config.get_tcp_user_timeout().is_none() {
+            config.tcp_user_timeout(SILENCE_MAX);
         }
         Ok(Self { place: place(&config), config, tls, watcher: Spare::default() })
     }

@@ -305,9 +305,12 @@ fn objects() -> Vec<(&'static str, String)> {
         ),
         (
             "function",
+            // The functions of Lockstep's triggers have the agent's search path, which may differ between nodes.
             format!(
-                "SELECT p.oid::regprocedure::text,
-                    CASE WHEN p.prokind = 'a' THEN 'aggregate' ELSE pg_get_functiondef(p.oid) END
+                "SELECT p.oid::regprocedure::text, CASE WHEN p.prokind = 'a' THEN 'aggregate'
+                    WHEN starts_with(p.proname, 'lockstep_')
+                    THEN regexp_replace(pg_get_functiondef(p.oid), '^ SET search_path TO .*', ' SET search_path', 'n')
+                    ELSE pg_get_functiondef(p.oid) END
                  FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE {OURS} AND {}",
                 not_of_extension("pg_proc", "p.oid")
             ),

@@ -121,7 +121,13 @@ async fn violation(server: &Server, client: &Client, assertion: &Assertion) -> R
     };
     // Ends the transaction in any case; when that fails, the connection is gone, and so is the transaction.
     let ended = client.batch_execute("ROLLBACK").await;
-    let rows = rows.map_err(failed)?;
+    let rows = match rows {
+        // Class 22: data exceptions.
+        Err(error) if error.code().is_some_and(|state| state.code().starts_with("22")) => {
+            return Ok(Some(Violation::of_value(assertion, &failed(error))));
+        }
+        rows => rows.map_err(failed)?,
+    };
     ended.map_err(failed)?;
     let texts = |message: &SimpleQueryMessage| {
         let SimpleQueryMessage::Row(row) = message else { return None };

@@ -103,6 +103,10 @@ impl<U: LedgerUpdate> Work for U {
     }
 }
 
+/// No timeout of the server runs while it waits for the rest of a statement. So it must notice by itself, within 5 s, that the network is
+/// cut: until then the session keeps its locks.
+const END_WHEN_CUT_OFF: &str = "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3; SET tcp_user_timeout = 5000";
+
 impl<'a> Run<'a> {
     pub(super) async fn new(
         server: &'a Server,
@@ -112,6 +116,7 @@ impl<'a> Run<'a> {
     ) -> Result<Self, Error> {
         let client = server.connect().await?;
         set_lock_timeout(&client, &server.place, job.patience.lock_timeout).await?;
+        client.batch_execute(END_WHEN_CUT_OFF).await.map_err(|error| meaning(&server.place, "SET", &error))?;
         if let Action::Backfill(Backfill { table, write: RowWrite::Copy(_), .. }) = &job.action {
             silence_triggers(&client, &server.place, table).await?;
         }

@@ -171,7 +171,8 @@ async fn look<T: Send + 'static>(
 /// Refuses a key that can hold NULL (a row without a key is in no batch); an estimate of the rows.
 fn prepare(here: &Here<'_>, backfill: &Backfill, step: &str) -> Result<Option<u64>, Error> {
     for column in &backfill.key {
-        let sql = format!("SELECT 1 FROM {} WHERE {} IS NULL LIMIT 1", backfill.table, quote(column));
+        // Without its table, SQLite takes the quoted name of a missing column for a text.
+        let sql = format!("SELECT 1 FROM {} AS one WHERE one.{} IS NULL LIMIT 1", backfill.table, quote(column));
         let null = here.connection.query_row(&sql, (), |_| Ok(())).optional();
         if null.map_err(|error| here.meaning(&sql, &error))?.is_some() {
             return Err(Error::InvalidAction {

@@ -360,6 +360,9 @@ pub(crate) async fn refuses_keys_that_are_none(stand: Stand) {
         let error = execute(&database, &forward(1, Action::Backfill(fill))).await.unwrap_err();
         assert!(matches!(error, Error::InvalidAction { .. }), "{error}");
     }
+    let (key, write) = (vec!["missing".to_owned()], RowWrite::Set("a = 1".to_owned()));
+    let fill = Backfill { table: "loose".to_owned(), key, write, ..touch(10) };
+    execute(&database, &forward(1, Action::Backfill(fill))).await.unwrap_err();
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM loose WHERE a IS NULL").await, 1);
     // What was refused is in nobody's way.
     let other = Job { base: Version(0), ..forward(2, Action::Nothing) };

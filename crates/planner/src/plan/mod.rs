@@ -164,7 +164,9 @@ pub(crate) fn plan_script(
     let refused = |refused| Error::refused(target, file, refused);
     let before = catalog.clone();
     let mut created = BTreeSet::new();
-    let drafted = draft(target, statements, catalog, |now| created.extend(footprint::created(&before, now)))
+    let mut statements = statements.clone();
+    rules::before_row_security(&mut statements, catalog);
+    let drafted = draft(target, &statements, catalog, |now| created.extend(footprint::created(&before, now)))
         .map_err(refused)?;
     let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
     let mut steps = arrange::arrange(&drafted).map_err(refused)?;

@@ -42,7 +42,11 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
                 return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays(object))));
             }
             let hazard = hazard!(AbsentMeanwhile(object, drafted[steps[at + gap].0].0.line));
+            // What would block the new view or function must not show only when the old one is gone.
+            let mut needed = steps[at + gap].1.step.preconditions.clone();
+            needed.retain(|_| ["view", "function"].contains(&object.kind));
             let step = &mut steps[at].1.step;
+            add_missing(&mut step.preconditions, needed);
             if step.forward != Action::Nothing {
                 step.needs_approval = true;
                 step.approval_reason = hazard.to_string();

@@ -12,6 +12,8 @@ mod sqlite;
 mod strategy;
 mod triggers;
 
+pub(crate) use postgres::before_row_security;
+
 use crate::draft::EVERYTHING;
 use crate::rules::prelude::*;
 use crate::tokens::{Token, tokens};

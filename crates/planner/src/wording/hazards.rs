@@ -34,8 +34,6 @@ messages! {
          that: check the function before you approve";
     ChangesNothing: "it changes nothing: nothing is done";
     ColumnExists(column): "{column} is there already: nothing is done";
-    ConversionFailsWrites(column): "a running release's write fails if the directive turns its value into an error, or into one that \
-         {column} or its keys reject: cover such values with CASE";
     DuplicatesFail: "from here on writes fail that would make two rows equal";
     Exists(kind, name): "{kind} {name} already exists: nothing is done";
     FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \
@@ -46,9 +44,12 @@ messages! {
          statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
     IrreversibleAccepted(step): "nothing undoes `{step}`";
     KeepsNewName(column): "the column is called {column} in the end, so that clients tell the two forms apart";
+    KeyActionsStop(name): "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
     LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "one transaction, as long as its query takes";
     ManyRows(rows): "{rows} rows in one statement";
+    MisfitBecomesNull(column): "where {column} cannot hold what a running release writes, it gets NULL, and the change waits \
+         until that row is corrected; a key or check of the column can still reject the write";
     NoColumn(column): "there is no {column}: nothing is done";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
@@ -144,6 +145,8 @@ messages! {
     RollbackRewritesNarrower(table, data_type):
         "a rollback rewrites {table} under ACCESS EXCLUSIVE, and fails when a value does not fit {data_type} any more";
     RowNeedsAttribute(name): "clients that write a value of {name} as ROW(...) must leave no attribute out";
+    RowShowsBothColumns(user, column): "{user} may take {column} out of a whole row by its name, as in `to_jsonb(NEW) - 'name'`: \
+         meanwhile the row has that value under another name, too";
     SequenceKeepsType(column, sequence, to): "the sequence of {column} keeps its own type and end: `ALTER SEQUENCE \
          {sequence} AS {to}` gives it the column's";
     SequenceRestarts(name): "sequence {name} may give numbers that are taken";
@@ -174,6 +177,7 @@ messages! {
     BreaksOmittingClients(column): "as written every client that leaves {column} out fails from that moment on";
     CommentLost(old, old_sql, new_sql): "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
+    ConversionFailsWrites: "a write fails if the directive itself raises an error, as for an invalid date: cover such values with CASE";
     CopyFailsIgnore(key, table): "while {key} of {table} points at the copy, an UPDATE IGNORE or DELETE IGNORE that would \
          break it fails instead of skipping the row";
     CopyFailsOldTransactions(name): "a transaction that began before the copy can fail when it updates or deletes \
@@ -204,6 +208,8 @@ messages! {
     HasIndex(table, name): "{table} has an index {name} already: nothing is done";
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
+    KeysMerge(column): "the unique key of {column} may take other values for duplicates from here on: a write can fail, and \
+         REPLACE or an upsert can meet another row";
     MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
     OtherColumns(table): "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";

@@ -387,6 +387,8 @@ messages! {
          all that `json` means";
     NamesDatabase(database, table): "`{database}.{table}` names a database, and each agent has its own",
         "write `{table}` alone";
+    LongerInCharset(column, data_type, charset): "in {charset}, values of {column} may take more bytes than {data_type} holds",
+        "give the column the next larger type, such as mediumtext for text";
     NarrowerCharset(to, from, column):
         "{to} does not have every character of {from}: values of {column} that running releases write could be refused",
         "use utf8mb4";

@@ -84,7 +84,16 @@ pub(crate) fn set_visibility(table: &mut Table, name: &str, is_visible: bool) {
 
 /// All text columns, and the table itself, in another character set.
 pub(crate) fn convert(table: &mut Table, collation: &str) {
+    let (before, bytes_max) = (table.clone(), |name: &str| column::bytes_max(column::charset_of(name)));
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
+        // With wider characters, a text becomes the next larger type.
+        let is_wider = schema::collation(&before, column).is_some_and(|old| bytes_max(old) < bytes_max(collation));
+        let mut larger = ["tinytext", "text", "mediumtext", "longtext"]
+            .into_iter()
+            .skip_while(|name| *name != column.data_type);
+        if let Some(larger) = larger.nth(1).filter(|_| is_wider) {
+            larger.clone_into(&mut column.data_type);
+        }
         set_collation(column, None);
     }
     table.options.insert(COLLATION.to_owned(), collation.to_owned());

@@ -116,11 +116,18 @@ pub(crate) fn drop_known(rule: &mut Rule<'_>, found: &Found, (name, known): (&St
     match known.kind {
         ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
         ConstraintKind::ForeignKey => {
+            let stops = key
+                .as_ref()
+                .and_then(|key| key.on_delete.or(key.on_update))
+                .map(|_| hazard!(KeyActionsStop(name)));
             let target = key.map(|key| key.target);
             let step = dropped(Algorithm::NoCopy, unchecked(rule, &found.name, &again))
                 .drops_object("constraint", name, Some(&found.name))
                 .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
-            Ok(on(found, vec![step]).touching(target).with_hazard(hazard!(RollbackUnchecked(name))))
+            Ok(on(found, vec![step])
+                .touching(target)
+                .with_hazard(hazard!(RollbackUnchecked(name)))
+                .with_hazards(stops))
         }
         _ => {
             let step = dropped(rule.catalog_only(), vec![rule.alter(found, again, Algorithm::Copy)]);

@@ -39,6 +39,10 @@ pub(crate) fn unique_columns(table: &Table) -> Vec<Vec<String>> {
     primary_key(table).map(<[String]>::to_vec).into_iter().chain(unique).collect()
 }
 
+pub(crate) fn is_of_unique_key(table: &Table, column: &str) -> bool {
+    unique_columns(table).iter().any(|key| includes(key, column))
+}
+
 /// The columns in whose order InnoDB keeps the rows: the primary key, or the first unique one that admits no NULL.
 pub(crate) fn clustered_by(table: &Table) -> Option<Vec<String>> {
     unique_columns(table).into_iter().find(|key| primary_key(table).is_some() || may_order_rows(table, key))

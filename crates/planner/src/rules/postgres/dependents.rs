@@ -137,8 +137,9 @@ pub(crate) fn default_converts(
     [there, new]: [&Column; 2],
     using: &str,
 ) -> Result<Option<Assertion>, Refused> {
-    let is_stable = |_: &&String| [there, new].iter().all(|column| can_be_on_both(column.default.as_deref()));
-    let Some(default) = new.default.as_ref().filter(is_stable) else { return Ok(None) };
+    let Some(default) = new.default.as_ref().filter(|default| can_be_on_both(Some(default))) else {
+        return Ok(None);
+    };
     let is_other = |other: &&Column| other.name != there.name && references::mentions(using, &other.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
         return Err(refusal!(DefaultOfSeveralColumns(found.shown(&new.name), other.name)));
@@ -147,9 +148,9 @@ pub(crate) fn default_converts(
     let remedy =
         literal(&format!("add `, ALTER COLUMN {column} SET DEFAULT ...` or `DROP DEFAULT` to the statement"));
     let query = format!(
-        "SELECT format('the old default becomes %L, and the new one is %L', made, given) AS problem, {remedy} AS remedy \
+        "SELECT pg_catalog.format('the old default becomes %L, and the new one is %L', made, given) AS problem, {remedy} AS remedy \
          FROM (SELECT ({using})::{to} AS made, ({default})::{to} AS given FROM (SELECT ({old})::{} AS {column}) AS {}) AS defaults \
-         WHERE to_jsonb(made) IS DISTINCT FROM to_jsonb(given)",
+         WHERE pg_catalog.to_jsonb(made) IS DISTINCT FROM pg_catalog.to_jsonb(given)",
         there.data_type,
         q(&found.name.name)
     );
@@ -167,6 +168,14 @@ pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Re
     let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body(text).to_lowercase().contains(row));
     let writer = trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text));
     writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows(found, name))))
+}
+
+/// Triggers and views that have a column's name in quotes, and so may leave it out of a whole row, or compare all others.
+pub(crate) fn taking_from_rows(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
+    let views = rule.catalog.objects("view").filter(|(_, text)| references::mentions_relation(text, &found.name));
+    let users =
+        trigger_functions(rule, &found.table).chain(views).filter(|(_, text)| text.contains(&literal(column)));
+    users.map(|(user, _)| hazard!(RowShowsBothColumns(user, found.shown(column)))).collect()
 }
 
 /// Functions that may use a name that goes. The server does not look into their bodies: they would fail when they are called.

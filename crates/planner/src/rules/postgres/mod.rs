@@ -19,6 +19,8 @@ mod table_name;
 mod undo_log;
 mod volatility;
 
+pub(crate) use policy::before_row_security;
+
 use crate::draft::add_missing;
 use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::index::{alter_index, partition_index};

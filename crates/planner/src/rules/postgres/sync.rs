@@ -1,6 +1,7 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
 use crate::name::{self, quote as q};
+use crate::rules::postgres::dialect::literal;
 use crate::rules::postgres::table_name::Name;
 
 /// A row trigger before INSERT and UPDATE, and its function.
@@ -23,18 +24,16 @@ impl Trigger {
     /// Makes both.
     pub(crate) fn create(&self) -> Vec<String> {
         let (name, table, function) = (self.name(), self.table.sql(), self.function.sql());
-        vec![
-            self.function_sql("CREATE"),
-            format!(
-                "CREATE TRIGGER {name} BEFORE INSERT OR UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION {function}()"
-            ),
-            // Subscriptions and bulk loaders write with `session_replication_role = replica`.
-            self.table.alter(format!("ENABLE ALWAYS TRIGGER {name}")),
-        ]
+        let trigger = format!(
+            "CREATE TRIGGER {name} BEFORE INSERT OR UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION {function}()"
+        );
+        // Subscriptions and bulk loaders write with `session_replication_role = replica`.
+        [self.function_sql("CREATE"), vec![trigger, self.table.alter(format!("ENABLE ALWAYS TRIGGER {name}"))]]
+            .concat()
     }
 
     /// Replaces the function of a trigger that syncs other columns.
-    pub(crate) fn replace(&self) -> String {
+    pub(crate) fn replace(&self) -> Vec<String> {
         self.function_sql("CREATE OR REPLACE")
     }
 
@@ -46,9 +45,14 @@ impl Trigger {
         ]
     }
 
-    fn function_sql(&self, verb: &str) -> String {
+    /// Names mean what they mean to the agent. With its own search path, or temporary types, a client could have its code run in the trigger.
+    fn function_sql(&self, verb: &str) -> Vec<String> {
         let (function, body) = (self.function.sql(), dollar_quoted(&self.body));
-        format!("{verb} FUNCTION {function}() RETURNS trigger LANGUAGE plpgsql AS {body}")
+        let alter = literal(&format!("ALTER FUNCTION {function}() SET search_path = "));
+        let path = "SELECT pg_catalog.string_agg(pg_catalog.quote_ident(one), ', ') \
+                    FROM pg_catalog.unnest(pg_catalog.array_append(pg_catalog.current_schemas(false), 'pg_temp')) AS one";
+        let create = format!("{verb} FUNCTION {function}() RETURNS trigger LANGUAGE plpgsql AS {body}");
+        vec![create, do_block(&format!("BEGIN EXECUTE pg_catalog.concat({alter}, ({path})); END"))]
     }
 
     /// Triggers fire in the order of their names: this one sees what the others made of the row.

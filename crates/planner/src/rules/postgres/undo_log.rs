@@ -64,7 +64,7 @@ fn restoring(statement: &str) -> String {
     format!("SELECT lockstep.restore({})", literal(statement))
 }
 
-/// The statement that creates a view as it was before `drop`. It needs [`keeping`].
+/// Recreates a view from the definition that [`keeping`] noted before `drop`.
 pub(crate) fn view_before(drop: &str) -> String {
     restoring(&format!("BEFORE {drop}"))
 }

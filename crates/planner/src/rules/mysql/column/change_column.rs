@@ -42,14 +42,25 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
     }
     let (change, engine) = (Redefinition::of(rule, found, there, new), rule.target.engine);
     let needed = needed(&change)?;
+    let merges_keys = conversion::merges_keys(&found.table, there, schema::collation(&found.table, &change.made));
+    let merging = merges_keys.then(|| hazard!(KeysMerge(change.shown)));
     if !same(&there.name, &new.name) {
         rename_column::refuse_other_default(&change)?;
-        return rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)]);
+        return Ok(
+            rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)])?.with_hazards(merging)
+        );
     }
-    let drafts =
+    let mut drafts =
         if needed == Algorithm::Copy { change_type::swapped(&change) } else { modified(&change, needed) }?;
+    // Older releases rely on what the server writes for them.
+    let written = |column| [Attributes::of(column).on_update.is_some(), column.default.is_some()];
+    let writes_less =
+        written(there).into_iter().zip(written(&change.made)).any(|(before, after)| before && !after);
+    if (merges_keys || writes_less) && !found.is_new {
+        drafts.steps[0].step.requires = ClientRequirement::Understands;
+    }
     schema::change_column(rule.table_mut(found), engine, &there.name, new);
-    Ok(drafts)
+    Ok(drafts.with_hazards(merging))
 }
 
 /// What the server needs to give the column its new definition; an error where no way is safe.
@@ -65,7 +76,7 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
     if rule.is_mysql() && Attributes::of(made).check != Attributes::of(there).check {
         return Err(refusal!(CheckCopies(found)));
     }
-    let bytes = bytes_max(charset_of(collation(found, made)));
+    let bytes = bytes_max(charset_of(change.collations()[1]));
     let keeps_values = there.data_type == made.data_type || is_widening(&there.data_type, &made.data_type, bytes);
     let needed = match of_collation(change) {
         _ if !rule.is_mysql() && new.is_json != column::is_json(there) => Algorithm::Copy,
@@ -101,13 +112,8 @@ fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
     }
 }
 
-/// The collation that a column has in a table.
-fn collation<'a>(found: &'a Found, column: &'a Column) -> &'a str {
-    schema::collation(&found.table, column).unwrap_or("utf8mb4_general_ci")
-}
-
-fn of_collation(Redefinition { rule, found, there, made, .. }: &Redefinition<'_>) -> Algorithm {
-    let (old, new) = (collation(found, there), collation(found, made));
+fn of_collation(change: &Redefinition<'_>) -> Algorithm {
+    let (Redefinition { rule, found, there, made, .. }, [old, new]) = (change, change.collations());
     if old == new || !types::is_text(&made.data_type) || !types::is_text(&there.data_type) {
         return Algorithm::Instant;
     }
@@ -124,7 +130,9 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         let steps = fill::steps(rule, found, new, expression, backfill::directed_revert(rule)?)?;
         return Ok(on(found, steps).instead_of(as_written).with_hazards(backfill::gaps(shown, expression)));
     }
-    let narrower = narrower_type(found, there, made);
+    let (from, to) = (&there.data_type, &made.data_type);
+    let differs_in_display_only = is_widening(from, to, 1) && is_widening(to, from, 1);
+    let narrower = change.in_old_charset().or((from != to && !differs_in_display_only).then(|| from.clone()));
     let is_copied_back = allows_null && rule.copies_for_not_null(&there.data_type);
     let back = if narrower.is_some() || is_copied_back { Algorithm::Copy } else { algorithm };
     let phase = if forbids_null { Phase::Validate } else { Phase::Expand };
@@ -147,16 +155,6 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         .of_columns(&[&there.name]))
 }
 
-/// The old type as a hazard names it, if it cannot hold every value of the new one.
-fn narrower_type(found: &Found, there: &Column, made: &Column) -> Option<String> {
-    let (old, new, charset) = (&there.data_type, &made.data_type, charset_of(collation(found, there)));
-    if types::is_text(old) && charset != charset_of(collation(found, made)) {
-        return Some(format!("{old} in {charset}"));
-    }
-    let differs_in_display_only = is_widening(old, new, 1) && is_widening(new, old, 1);
-    (old != new && !differs_in_display_only).then(|| old.clone())
-}
-
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
 pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<&str>) -> Planned {
     let there = found.column(name)?;
@@ -169,15 +167,16 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let name = format!("{} {shown}", if value.is_some() { "default" } else { "no default" });
     let why = "A default counts for rows to come: no row is looked at.";
     let mut changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
-    if value.is_some() || there.nullable || there.default.is_none() {
+    let is_unused = there.nullable && rule.catalog.is_column_created_here(&found.name, &there.name);
+    if value.is_some() || is_unused || there.default.is_none() {
         return Ok(on(found, vec![changed]));
     }
-    // Clients that leave the column out would fail.
+    // Clients that leave the column out would fail, or write NULL.
     changed.step.phase = Phase::Contract;
     let drafts = on(found, vec![fill::written(&shown), changed.requires_understanding()]);
     Ok(drafts
         .instead_of(EXCLUSIVE.on(found))
-        .with_hazard(hazard!(BreaksOmittingClients(shown)))
+        .with_hazards((!there.nullable).then(|| hazard!(BreaksOmittingClients(shown))))
         .of_columns(&[&there.name]))
 }
 

@@ -45,7 +45,10 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
     let came_back = came_back(change, &q(&other), is_set_by_server);
     steps.extend([came_back.clone(), swap, came_back]);
-    let (is_needed, holds_more) = (conversion::is_needed(there, made), fits.is_some());
+    // The triggers do not keep new characters from the old column.
+    let in_old_charset = change.in_old_charset();
+    let holds_more = fits.is_some() && in_old_charset.is_none();
+    let is_needed = conversion::is_needed(there, made);
     steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
     steps.extend(is_needed.then(|| shadow_column::in_effect(shown)));
     let mut retired = go.build(rule, found)?.retire();
@@ -53,7 +56,7 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let last = retired.steps(named).chain(fits);
     // Otherwise applications notice the old column: it is visible, or limits their values.
     steps.extend(last.map(|draft| if is_hidden && holds_more { draft.housekeeping() } else { draft }));
-    let from = &there.data_type;
+    let from = in_old_charset.as_ref().unwrap_or(&there.data_type);
     let wider =
         if holds_more { hazard!(WiderAfterSwap(shown, from)) } else { hazard!(WiderAfterDrop(shown, from)) };
     Ok(on(found, steps)

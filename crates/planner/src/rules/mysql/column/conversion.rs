@@ -20,12 +20,17 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
         return Err(refusal!(TimestampNeedsZone(shown, to, there.name, q(&there.name), one, other)));
     }
     let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
-    if types::is_text(from)
-        && types::is_text(to)
-        && let [Some(one), Some(other)] = charsets
-        && !holds_characters(one, other)
+    if let [Some(one), Some(other)] =
+        charsets.map(|charset| charset.filter(|_| types::is_text(from) && types::is_text(to)))
     {
-        return Err(refusal!(NarrowerCharset(other, one, shown)));
+        if !holds_characters(one, other) {
+            return Err(refusal!(NarrowerCharset(other, one, shown)));
+        }
+        // These types have room for a number of bytes.
+        let keeps_bytes = one == other || (matches!(one, "ascii" | "utf8mb3") && other.starts_with("utf8"));
+        if !keeps_bytes && from == to && matches!(to.as_str(), "tinytext" | "text" | "mediumtext") {
+            return Err(refusal!(LongerInCharset(shown, to, other)));
+        }
     }
     if keeps_every_value(from, to, bytes_max(charsets[1].unwrap_or("utf8mb4"))) {
         return Ok(());
@@ -39,6 +44,19 @@ pub(crate) fn is_needed(there: &Column, made: &Column) -> bool {
     !types::are_of_one_family(&there.data_type, &made.data_type)
         || (made.nullable && !there.nullable)
         || (is_filled(made) && !is_filled(there))
+}
+
+/// True when the same texts are the same in both: the kinds of utf8 differ in what they can hold only.
+pub(crate) fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
+    let (Some(one), Some(other)) = (one, other) else { return one == other };
+    let rules = |collation: &str| collation.split_once('_').map(|(_, rules)| rules.to_owned());
+    one == other || (charset_of(one) == "utf8mb3" && charset_of(other) == "utf8mb4" && rules(one) == rules(other))
+}
+
+/// True when a unique key over the column may take other texts for the same in the collation `to`.
+pub(crate) fn merges_keys(table: &Table, there: &Column, to: Option<&str>) -> bool {
+    let is_other = types::is_text(&there.data_type) && !tells_apart_as(collation(table, there), to);
+    is_other && schema::is_of_unique_key(table, &there.name)
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {
@@ -72,6 +90,16 @@ pub(crate) fn not_of(data_type: &str, column: &str) -> Option<String> {
     match name {
         "enum" => Some(format!("{column} NOT IN ({arguments})")),
         "char" | "varchar" => Some(format!("CHAR_LENGTH({column}) > {arguments}")),
+        "year" => Some(format!("{column} <> 0 AND {column} NOT BETWEEN 1901 AND 2155")),
+        "decimal" => {
+            let (digits, scale) = arguments.split_once(',')?;
+            let mut last = "9".repeat(digits.parse().ok()?);
+            last.insert(last.len().checked_sub(scale.parse().ok()?)?, '.');
+            Some(format!(
+                "{column} NOT BETWEEN {} AND {last}",
+                if behind.is_empty() { format!("-{last}") } else { "0".to_owned() }
+            ))
+        }
         _ => None,
     }
 }
@@ -84,7 +112,6 @@ pub(crate) fn not_exactly(data_type: &str, column: &str) -> Option<String> {
     match name {
         "decimal" | "datetime" | "time" => rounded(&name.to_uppercase()),
         "timestamp" => rounded("DATETIME"),
-        "year" => Some(format!("{column} <> 0 AND {column} NOT BETWEEN 1901 AND 2155")),
         _ => not_of(data_type, column),
     }
 }

@@ -20,4 +20,16 @@ impl<'a> Redefinition<'a> {
         made.nullable &= !schema::is_of_key(&found.table, &there.name);
         Self { rule, found, there, new, made, shown: found.shown(&there.name) }
     }
+
+    /// The collations that the column has before and after.
+    pub(crate) fn collations(&self) -> [&str; 2] {
+        [self.there, &self.made]
+            .map(|column| schema::collation(&self.found.table, column).unwrap_or("utf8mb4_general_ci"))
+    }
+
+    /// The old type with its character set, if that changes.
+    pub(crate) fn in_old_charset(&self) -> Option<String> {
+        let ([before, after], old) = (self.collations().map(column::charset_of), &self.there.data_type);
+        (types::is_text(old) && before != after).then(|| format!("{old} in {before}"))
+    }
 }

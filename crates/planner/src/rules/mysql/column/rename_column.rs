@@ -31,10 +31,17 @@ pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new:
         return Err(Refused::SameNameForBothForms);
     }
     found.refuse_taken(&new.name)?;
+    if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).next() {
+        return Err(refusal!(AboutOldValues(format!("foreign key {}", key.name), found.shown(&there.name))));
+    }
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
     let shown = found.shown(&new.name);
-    let hazards = [hazard!(KeepsNewName(shown)), hazard!(ConversionFailsWrites(shown))];
-    Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazards(hazards))
+    let hazards = [hazard!(KeepsNewName(shown)), hazard!(MisfitBecomesNull(shown)), Hazard::ConversionFailsWrites];
+    let merging = schema::is_of_unique_key(&found.table, &there.name).then(|| hazard!(KeysMerge(shown)));
+    Ok(Drafts { renames, ..drafts }
+        .instead_of(COPY.rewriting(found, found.rows))
+        .with_hazards(hazards)
+        .with_hazards(merging))
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the
@@ -119,9 +126,21 @@ impl<'a> Both<'a> {
         let moving = new.on_update.is_some().then_some(new.name.as_str());
         let go = shadow(&self.going, &self.back, Keys::of(found, &there.name, &there.name)?, moving);
         steps.extend(self.retirement(go, keys.named(rule, found))?);
+        if self.is_converted() {
+            let is_other = format!("NOT ({} <=> {})", q(&there.name), self.back);
+            let all_fit = shadow_column::all_fit(found, [there, &self.change.made], &self.using, &is_other);
+            // Clients can name the old column until it is dropped, also while it is hidden.
+            let approved = steps.iter_mut().filter(|draft| draft.step.needs_approval);
+            approved.for_each(|draft| draft.require([all_fit.clone()]));
+        }
         Ok(removal::of_name(found, shown, steps)
             .with_hazards(self.hazards())
             .of_columns(&[&there.name, &new.name]))
+    }
+
+    /// True when a directive says how values go.
+    fn is_converted(&self) -> bool {
+        self.using != q(&self.change.there.name)
     }
 
     fn refuse(&self) -> Result<(), Refused> {
@@ -166,7 +185,7 @@ impl<'a> Both<'a> {
     /// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
     fn same_default(&self) -> Result<Option<Assertion>, Refused> {
         let (Redefinition { found, there, .. }, using, name) = (&self.change, &self.using, &self.coming.name);
-        let Some(new) = self.coming.default.as_ref().filter(|_| *using != q(&there.name)) else { return Ok(None) };
+        let Some(new) = self.coming.default.as_ref().filter(|_| self.is_converted()) else { return Ok(None) };
         let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
         if let Some(other) = found.table.columns.iter().find(is_other) {
             return Err(refusal!(DefaultOfSeveralColumns(found.shown(name), other.name)));
@@ -243,7 +262,12 @@ impl<'a> Both<'a> {
         }
         let agree = equal(&new, &using, &coming.data_type);
         let can_shift = sync::can_shift(rule.target.engine, &going.data_type, &coming.data_type);
-        let (set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
+        let (mut set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
+        if self.is_converted() {
+            // An error that is only NULL to a query could not be found again, so it still fails the write.
+            let mark = format!("IF {using} IS NULL THEN RESIGNAL; ELSE SET {new} = NULL; END IF");
+            set_new = format!("BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION {mark}; {set_new}; END");
+        }
         let on_insert = format!(
             "BEGIN {declared}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
         );

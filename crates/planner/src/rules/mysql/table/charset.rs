@@ -1,7 +1,7 @@
 //! CONVERT TO CHARACTER SET: at once where every value stays unchanged.
 
 use crate::catalog::column::set_collation;
-use crate::rules::mysql::column::charset_of;
+use crate::rules::mysql::column::{charset_of, conversion};
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{apply_clause, revert_clause};
 
@@ -12,12 +12,12 @@ pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Plann
     if Options::of(table).collation == Some(wanted) && others().next().is_none() {
         return Ok(nothing(found, hazard!(AlreadyConverted(found, wanted))));
     }
+    let mut after = table.clone();
+    apply_clause::convert(&mut after, wanted);
     let stays = |column: &Column| {
         let (from, data_type) = (schema::collation(table, column).unwrap_or_default(), &column.data_type);
-        // Of a text type, CONVERT to a wider set makes the next larger one.
-        let is_small_text = matches!(data_type.as_str(), "tinytext" | "text" | "mediumtext");
-        let grows = is_small_text && charset_of(from) != charset_of(wanted);
-        keeps_bytes(data_type, from, wanted) && !grows && in_place(table, column).is_some()
+        let keeps_type = schema::column(&after, &column.name).is_some_and(|made| made.data_type == *data_type);
+        keeps_bytes(data_type, from, wanted) && keeps_type && in_place(table, column).is_some()
     };
     if rule.is_mysql() || !others().all(stays) {
         return Err(refusal!(ConvertCopies(found, found.sql())));
@@ -29,11 +29,19 @@ pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Plann
     };
     let back = Vec::from_iter(texts().map(restore).chain(revert_clause::option(table, "charset"))).join(", ");
     let clauses = [format!("CONVERT TO {}", column::with_charset(wanted)), back];
-    let step = rule
+    let mut step = rule
         .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
         .why("Every value stays unchanged: the server notes it, and rebuilds indexes on text online.");
-    apply_clause::convert(rule.table_mut(found), wanted);
-    Ok(on(found, vec![step]).instead_of(ONLINE.on(found)).with_hazard(hazard!(RollbackCopiesCharset(found))))
+    let merged = texts().find(|column| conversion::merges_keys(table, column, Some(wanted)));
+    if merged.is_some() {
+        step = step.requires_understanding().can_follow_release();
+    }
+    *rule.table_mut(found) = after;
+    let merging = merged.map(|column| hazard!(KeysMerge(found.shown(&column.name))));
+    Ok(on(found, vec![step])
+        .instead_of(ONLINE.on(found))
+        .with_hazard(hazard!(RollbackCopiesCharset(found)))
+        .with_hazards(merging))
 }
 
 /// How MariaDB gives a column another collation: in place, and with a new index where the column is indexed. `None`: it copies the table,

@@ -8,8 +8,8 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
+use crate::rules::mysql::column::conversion;
 use crate::rules::mysql::column::shadow::Keys;
-use crate::rules::mysql::column::{charset_of, conversion};
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema::collation;
@@ -168,7 +168,8 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
     }
     let merges = |column: &&String| {
         let (Ok(old), Some(new)) = (found.column(column), schema::column(becomes, column)) else { return false };
-        types::is_text(&old.data_type) && !tells_apart_as(collation(&found.table, old), collation(becomes, new))
+        types::is_text(&old.data_type)
+            && !conversion::tells_apart_as(collation(&found.table, old), collation(becomes, new))
     };
     for columns in &new {
         let is_of_old = columns.iter().all(|column| found.column(column).is_ok());
@@ -179,13 +180,6 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
         }
     }
     Ok(())
-}
-
-/// True when the same texts are the same in both: the kinds of utf8 differ in what they can hold only.
-fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
-    let (Some(one), Some(other)) = (one, other) else { return one == other };
-    let rules = |collation: &str| collation.split_once('_').map(|(_, rules)| rules.to_owned());
-    one == other || (charset_of(one) == "utf8mb3" && charset_of(other) == "utf8mb4" && rules(one) == rules(other))
 }
 
 /// What the table becomes, and the statements that make it of the empty `copy`. They have the names that the server would make up

@@ -42,7 +42,9 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     };
     let shown = found.shown(column);
     let verb = if value.is_some() { "default" } else { "no default" };
-    let is_missed = value.is_none() && known.default.is_some() && !known.nullable && !found.is_new;
+    let is_unused =
+        found.is_new || (known.nullable && rule.catalog.is_column_created_here(&found.name.key(), column));
+    let is_missed = value.is_none() && known.default.is_some() && !is_unused;
     let forward = change(value.map(ToString::to_string));
     let phase = if is_missed { Phase::Contract } else { Phase::Expand };
     let step = found
@@ -51,7 +53,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     if !is_missed {
         return Ok(on(found, vec![step]));
     }
-    // Whoever leaves the column out fails from then on.
+    // Whoever leaves the column out fails from then on, or writes NULL.
     Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
 }
 

@@ -39,8 +39,8 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (coming, going, hidden) = (second(to), second(from), second(&spare));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Flow::Both);
-    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Flow::Both);
+    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Flow::Both(Misfit::Fails));
+    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Flow::Both(Misfit::Fails));
     let following =
         shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Flow::Forward(Misfit::Fails));
     let (shown, carried) = (found.shown(to), &lookups(rule, found, from, to)?);
@@ -63,6 +63,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         .with_hazards([hazard!(TwoForms(shown)), hazard!(InsertOfBothNames(from, to))])
         .with_hazards([hazard!(PreparedSelectAll(found)), dependents::subscribers(found, &[to, &spare])])
         .with_hazards(order::hazards(rule, found))
+        .with_hazards(dependents::taking_from_rows(rule, found, from))
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazards(shadow::unvalidated_checks(found))
         .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
@@ -103,11 +104,12 @@ fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<
 }
 
 /// The column takes the new name, and the second one the old.
-fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [String; 2]) -> Draft {
+fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Vec<String>; 2]) -> Draft {
     let spare = found.name.own("renamed", from);
     let rename = |from: &str, to: &str| found.name.rename_column(from, to);
-    let exchange =
-        |one, other, trigger| vec![rename(one, &spare), rename(other, one), rename(&spare, other), trigger];
+    let exchange = |one, other, trigger| {
+        [vec![rename(one, &spare), rename(other, one), rename(&spare, other)], trigger].concat()
+    };
     let name = format!("rename {} to {to}", found.shown(from));
     found.ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
     .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")

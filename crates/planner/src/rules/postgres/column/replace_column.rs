@@ -44,9 +44,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     Ok(drafts
         .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
-        .with_hazards(is_directed.then(|| hazard!(ConversionFailsWrites(found.shown(&wanted.name)))))
+        .with_hazards(is_directed.then(|| hazard!(MisfitBecomesNull(found.shown(&wanted.name)))))
         .with_hazards(by_position)
         .with_hazards(deferred)
+        .with_hazards(dependents::taking_from_rows(rule, found, &there.name))
         .with_hazards(shadow::unvalidated_checks(found)))
 }
 
@@ -61,7 +62,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let after = Column { default: shared(wanted), ..wanted.clone() };
     let new = Column { nullable: true, ..after.clone() };
     let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
-    let both_ways = shadow::trigger(found, [there, &new], [using, back], from, Flow::Both);
+    let both_ways = shadow::trigger(found, [there, &new], [using, back], from, Flow::Both(Misfit::BecomesNull));
+    let all_fit = all_fit(found, [there, &new], [using, back]);
     let (back, forth) = (with_column(back, from, hidden), with_column(using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
     let [carried, kept] = shadow::both(rule, found, [from, to, hidden])?;
@@ -72,12 +74,11 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     built.add.require(dependents::partitions_are_plain(found, from));
     built.add.require(dependents::default_fits(found, there, &new.data_type));
     let differs = sync::differs(&q(to), &format!("({using})::{}", new.data_type));
-    let mut steps = built.introduce(shadow::proof(found, &shown, [to, from], &differs), &shown);
-    let moving_default = there.default.as_deref().filter(|_| new.default.is_none());
-    let mut moved = moved_default(found, from, to, moving_default);
+    let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
+    let mut moved = moved_default(found, [there, wanted]);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
     steps.extend(key_swap::steps(rule, found, [there, &new], moved));
-    steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]));
+    steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]).with_precondition(all_fit));
     let go =
         Shadow { original: from, there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
     let retired = retire(rule, found, &found.shown(from), go)?;
@@ -85,28 +86,49 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
     let renames = vec![found.name.rename_column(from, to)];
+    let loses_null = there.default.is_some() && new.default.is_none() && there.nullable;
     Ok(functions
         .note_in(Drafts { renames, ..removal::of_name(found, found.shown(from), steps) })
         .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
-        .with_hazards((moving_default.is_some() && there.nullable).then(|| hazard!(NullBecomesDefault(shown))))
+        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
         .with_hazard(hazard!(KeepsNewName(shown)))
         .of_columns(&[from, to]))
 }
 
+/// As [`ShadowColumn::introduce`], where the trigger gives NULL for a value that does not fit: NOT NULL waits for older releases to leave.
+fn accepting_misfits(mut built: ShadowColumn, mut compare: Draft, what: &str) -> Vec<Draft> {
+    let mut not_null = built.not_null.take().map(|draft| draft.requires_understanding().restored_at_once());
+    if let Some(Draft { step, .. }) = &mut not_null {
+        step.phase = Phase::Contract;
+        compare.require(step.preconditions.clone());
+    }
+    built.introduce(compare, what).into_iter().chain(not_null).collect()
+}
+
+/// See [`shadow_column::all_fit`].
+fn all_fit(found: &Found, [old, new]: [&Column; 2], [using, back]: [&str; 2]) -> Assertion {
+    let is_other = sync::differs(&q(&old.name), &format!("({back})::{}", old.data_type));
+    shadow_column::all_fit(found, [old, new], using, &is_other)
+}
+
 /// The step in which a volatile default moves to the new column. Without one it is empty, for the key and the numbering to fill.
-fn moved_default(found: &Found, from: &str, to: &str, default: Option<&str>) -> Draft {
+fn moved_default(found: &Found, [old, new]: [&Column; 2]) -> Draft {
     let step = |what: &str, forward: Vec<String>, revert: Vec<String>| {
-        found.ddl(format!("{what} of {}", found.shown(to)), Phase::Contract, forward, revert).restored_at_once()
+        found
+            .ddl(format!("{what} of {}", found.shown(&new.name)), Phase::Contract, forward, revert)
+            .restored_at_once()
     };
-    let Some(default) = default else {
+    if can_be_on_both(new.default.as_deref()) {
         let why =
             "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
         return step("key and numbers", Vec::new(), Vec::new()).why(why);
-    };
-    let set = |column: &str| found.name.set_default(column, default);
-    step("default", vec![set(to), found.name.drop_default(from)], vec![found.name.drop_default(to), set(from)])
+    }
+    let set =
+        |column: &Column| column.default.as_ref().map(|default| found.name.set_default(&column.name, default));
+    let moved = |from: &Column, to| [found.name.drop_default(&from.name)].into_iter().chain(set(to)).collect();
+    step("default", moved(old, new), moved(new, old))
         .why("The default is another for every row: it can stand on one of the two columns only.")
 }
 
@@ -127,7 +149,7 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         |misfit| shadow::trigger(found, [there, &new], [&ways.using, &back_from_new], name, Flow::Forward(misfit));
     let back =
         |misfit| shadow::trigger(found, [&old, &after], [&forth_from_old, &ways.back], name, Flow::Back(misfit));
-    let at_first = Misfit::of_new(there, &new);
+    let at_first = if ways.again.is_none() { Misfit::BecomesNull } else { Misfit::of_new(there, &new) };
     let (first, before_swap, after_swap) = (forward(at_first), forward(Misfit::Fails), back(Misfit::Fails));
     let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let last = back(if holds_more { Misfit::BecomesNull } else { Misfit::Fails });
@@ -142,22 +164,29 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     if is_citext(to) && !is_citext(&there.data_type) {
         guard_unique_keys(found, name, to, &mut built);
     }
+    // In another kind of type, a check or a partial key may reject other values: integers divide in another way than decimals.
+    if conversion::family(&there.data_type) != conversion::family(to)
+        && dependents::comparing(&found.table, name).is_some()
+    {
+        built.attach.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Understands);
+    }
     let mut differs = sync::differs(&q(coming), &format!("({})::{to}", ways.using));
     if is_zoned(&there.data_type) != is_zoned(to) {
         // Where clocks are put forward, an hour has no moment of its own.
         differs += &format!(" OR {}", sync::differs(&q(name), &format!("({back_from_new})::{}", there.data_type)));
     }
     let compare = shadow::proof(found, &new_form, [coming, name], &differs);
-    let mut steps = built.introduce(compare, &format!("{shown} as {to}"));
+    let accepts_misfits = matches!(at_first, Misfit::BecomesNull);
+    let introduce = if accepts_misfits { accepting_misfits } else { ShadowColumn::introduce };
+    let mut steps = introduce(built, compare, &format!("{shown} as {to}"));
 
     let moved = (!is_stable).then_some([there.default.as_deref(), wanted.default.as_deref()]);
     let mut swap = swap(found, [name, coming, going], moved, [&before_swap, &after_swap]);
-    if matches!(at_first, Misfit::BecomesNull) {
+    if accepts_misfits {
         let strict =
             step(format!("take only {to} in {shown}"), Phase::Contract, before_swap.replace(), first.replace());
         steps.push(strict.why("Writes of other values fail from here on, so that the swap loses none."));
-        let is_missing = format!("{} IS NOT NULL AND {} IS NULL", q(name), q(coming));
-        swap.require([found.no_row(format!("every value of {shown} is one of {to}"), is_missing)]);
+        swap.require([all_fit(found, [there, &new], [&ways.using, &back_from_new])]);
         swap.step.needs_approval = false;
     }
     // A job may have created partitions in the meantime.
@@ -219,8 +248,8 @@ fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, trigg
         revert.extend([table.drop_default(coming)].into_iter().chain(old.map(set)));
     }
     // Rights may have been granted while the change waited.
-    forward.extend([after.replace(), shadow::copy_of_grants(table, going, name)]);
-    revert.extend([before.replace(), shadow::copy_of_grants(table, coming, name)]);
+    forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(table, going, name)]));
+    revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(table, coming, name)]));
     let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
     found.ddl(format!("swap the forms of {}", found.shown(name)), Phase::Contract, forward, revert).why(why)
 }

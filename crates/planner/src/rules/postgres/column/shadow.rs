@@ -271,7 +271,8 @@ pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], diff
 
 /// Renames the old column to a name that applications do not know. Its trigger goes on keeping it in sync.
 pub(crate) fn hide(found: &Found, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
-    let rename = |from, to, trigger: &Trigger| vec![found.name.rename_column(from, to), trigger.replace()];
+    let rename =
+        |from, to, trigger: &Trigger| [vec![found.name.rename_column(from, to)], trigger.replace()].concat();
     removal::hiding(found, found.shown(column), rename(column, hidden, after), rename(hidden, column, before))
 }
 
@@ -380,7 +381,8 @@ pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
 /// Which way values go. Only a column that applications know is a source: whoever writes whole rows puts anything into the other.
 #[derive(Clone, Copy)]
 pub(crate) enum Flow {
-    Both,
+    /// The misfit is that of the new column.
+    Both(Misfit),
     /// From the old column to the new one.
     Forward(Misfit),
     Back(Misfit),
@@ -424,8 +426,7 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
         is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
     }
     let made = format!("  lockstep_made {};\n", new.data_type);
-    // Where clients read both columns, NULL in the place of a value would be a loss.
-    let misfit = if matches!(flow, Flow::Both) { Misfit::Fails } else { Misfit::of_new(there, new) };
+    let misfit = if let Flow::Both(misfit) = flow { misfit } else { Misfit::of_new(there, new) };
     let make = misfit.assign("lockstep_made", &using);
     let trigger = |declarations: &str, body: String| Trigger::new(&found.name, "sync", of, declarations, &body);
     let set_old = match flow {
@@ -434,7 +435,7 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
             let set_old = misfit.assign(&old_form, &back);
             return trigger(&made, format!("  {make};\n  IF {is_other} THEN\n    {set_old};\n  END IF;\n"));
         }
-        Flow::Both => format!("{old_form} := {back}"),
+        Flow::Both(_) => format!("{old_form} := {back}"),
     };
     let initial = clause(":=", new.default.as_ref());
     let mut is_given = sync::differs(&new_form, "lockstep_initial");

@@ -28,7 +28,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: 
     if is_key(&known) && alike.count() == 1 {
         foreign_key::refuse_relying(rule, found, &known.columns, &name)?;
     }
+    let acts = known.kind == ConstraintKind::ForeignKey
+        && ["CASCADE", "SET"].iter().any(|word| name::has_word(&known.definition, word));
     Ok(on(found, steps)
+        .with_hazards(acts.then(|| hazard!(KeyActionsStop(name))))
         .of_index(found.dropping(&name, true).filter(|_| known.kind == ConstraintKind::Unique))
         .with_hazard(hazard!(ViolationsBlockRollback(name)))
         .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails(name)))))

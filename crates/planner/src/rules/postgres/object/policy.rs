@@ -47,3 +47,26 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }
+
+/// Without a policy, row security hides every row. So a table in use gets it only after the file's policies for that table.
+pub(crate) fn before_row_security(statements: &mut [Statement], catalog: &Catalog) {
+    for at in (0..statements.len()).rev() {
+        let Some(Ast::AlterTable(alter)) = statements[at].parsed() else { continue };
+        let enables =
+            |one: &Operation| matches!(one, Operation::EnableRowLevelSecurity | Operation::ForceRowLevelSecurity);
+        let is_in_use = |table: &Name| catalog.table(&table.key()) != Known::Absent;
+        let table =
+            Name::of(&alter.name).ok().filter(|table| alter.operations.iter().all(enables) && is_in_use(table));
+        let Some(table) = table else { continue };
+        let says = |later: &Statement, word: &str| name::has_word(&later.sql, word);
+        let must_follow = |later: &Statement| {
+            ["rename", "disable", "no force", "drop table"].iter().any(|word| says(later, word))
+        };
+        let end = statements[at..].iter().position(must_follow).map_or(statements.len(), |count| at + count);
+        if let Some(last) =
+            statements[at..end].iter().rposition(|later| says(later, "policy") && says(later, &table.name))
+        {
+            statements[at..=at + last].rotate_left(1);
+        }
+    }
+}

@@ -1,0 +1,7 @@
+-- Other rows point at the old values.
+-- refused: foreign key items_price_fkey is about the old values
+CREATE TABLE prices (id int PRIMARY KEY, price int UNIQUE);
+CREATE TABLE items (id int PRIMARY KEY, price int REFERENCES prices (price));
+-- change
+-- lockstep: as cents using (price * 100)::bigint back (cents / 100)
+ALTER TABLE prices ALTER COLUMN price TYPE bigint;
