@@ -44,13 +44,10 @@ pub(crate) struct Mode {
 }
 
 impl Mode {
-    fn lock(self, table: impl Display) -> Lock {
-        Lock { table: table.to_string(), mode: self.name, blocks: self.blocks, stall: self.stall }
-    }
-
     /// The cost of a statement that takes this lock on a table.
     pub(crate) fn on(self, table: impl Display) -> Impact {
-        Impact { locks: vec![self.lock(table)], ..Impact::default() }
+        let lock = Lock { table: table.to_string(), mode: self.name, blocks: self.blocks, stall: self.stall };
+        Impact { locks: vec![lock], ..Impact::default() }
     }
 
     /// The same, when it reads every row under the lock.
@@ -330,7 +327,7 @@ impl Draft {
     /// Says which lock it takes on a table, which becomes a target of the step.
     pub(crate) fn holds(mut self, table: impl Display, mode: Mode) -> Self {
         self.step.targets.push(table.to_string());
-        self.impact.locks.push(mode.lock(table));
+        self.impact.locks.extend(mode.on(table).locks);
         self
     }
 

@@ -60,28 +60,17 @@ impl State {
     }
 }
 
-/// The head of a trigger's definition.
-pub(crate) struct Firing {
-    pub(crate) state: State,
-    pub(crate) events: Vec<Event>,
-    /// Those of `UPDATE OF`; `None` for any.
-    pub(crate) columns: Option<Vec<String>>,
-}
-
-impl Firing {
-    pub(crate) fn of(definition: &str) -> Self {
-        let upper = definition.to_ascii_uppercase();
-        // MariaDB and MySQL have one event a trigger, and say it first.
-        let end =
-            [" ON ", " FOR EACH ROW"].iter().filter_map(|word| upper.find(word)).min().unwrap_or(upper.len());
-        let words: Vec<&str> = definition[..end].split_whitespace().collect();
-        let find =
-            |words: &[&str], keyword: &str| words.iter().position(|word| word.eq_ignore_ascii_case(keyword));
-        let head = words.get(find(&words, "trigger").map_or(0, |at| at + 2)..).unwrap_or_default();
-        let events = Event::ALL.into_iter().filter(|event| find(head, event.keyword()).is_some()).collect();
-        let of = find(head, "update").filter(|at| find(&head[*at..], "of") == Some(1));
-        let bare = |column: &str| column.trim().trim_matches(['"', '`']).to_owned();
-        let columns = of.map(|at| head[at + 2..].join(" ").split(',').map(bare).collect());
-        Self { state: State::split(definition).1, events, columns }
-    }
+/// True when the event fires the trigger. `is_set` tells whether an UPDATE sets a column that `UPDATE OF` names.
+pub(crate) fn fires(definition: &str, event: Event, is_set: impl Fn(&str) -> bool) -> bool {
+    let upper = definition.to_ascii_uppercase();
+    // MariaDB and MySQL have one event a trigger, and say it first.
+    let end = [" ON ", " FOR EACH ROW"].iter().filter_map(|word| upper.find(word)).min().unwrap_or(upper.len());
+    let words: Vec<&str> = definition[..end].split_whitespace().collect();
+    let find = |words: &[&str], keyword: &str| words.iter().position(|word| word.eq_ignore_ascii_case(keyword));
+    let head = words.get(find(&words, "trigger").map_or(0, |at| at + 2)..).unwrap_or_default();
+    let Some(at) = find(head, event.keyword()) else { return false };
+    let has_columns = event == Event::Update && find(&head[at..], "of") == Some(1);
+    let is_changed = |column: &str| is_set(column.trim().trim_matches(['"', '`']));
+    let is_enabled = matches!(State::split(definition).1, State::Enabled | State::Always);
+    is_enabled && (!has_columns || head[at + 2..].join(" ").split(',').any(is_changed))
 }

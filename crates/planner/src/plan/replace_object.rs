@@ -1,7 +1,7 @@
 //! A file that drops an object and makes it again means to change it. Both happen together: in between, requests would fail, and what a
 //! trigger or a constraint does would not be done.
 
-use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one};
+use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one, statements_of};
 use crate::name;
 use crate::plan::arrange::merge;
 use crate::script::Statement;
@@ -204,16 +204,13 @@ fn replacing(action: Action) -> Action {
 
 /// A twin of the new foreign key stays in force while the old key is dropped and the new one is added.
 fn keep_beside(Object { name, .. }: &Object, drop: &Action, add: &Action) -> Option<Action> {
-    let (Action::Statements { statements: drop, .. }, Action::Statements { statements: add, .. }) = (drop, add)
-    else {
-        return None;
-    };
+    let (drop, add) = (statements_of(drop), statements_of(add));
     let (own, beside) = (name::backquote(name), name::backquote(&format!("lockstep_{name}")));
     let renamed = |statements: &[String]| -> Vec<String> {
         statements.iter().map(|statement| statement.replacen(&own, &beside, 1)).collect()
     };
     let is_short = name.chars().count() + "lockstep_".len() <= 64;
-    let statements = [renamed(add), drop.clone(), add.clone(), renamed(&drop[..1])].concat();
+    let statements = [&renamed(add), drop, add, &renamed(&drop[..1])].concat();
     is_short.then(|| one_by_one(statements))
 }
 

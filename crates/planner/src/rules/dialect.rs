@@ -4,7 +4,7 @@ use crate::draft::{Draft, Mode, Revert, Sql};
 use crate::name;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use std::fmt::Display;
 
@@ -47,7 +47,13 @@ pub(crate) trait Dialect: Clone {
     }
 
     /// Columns by which batches can go through a table: its primary key, or a unique key without NULL.
-    fn batch_key(table: &Table) -> Option<Vec<String>>;
+    fn batch_key(table: &Table) -> Option<Vec<String>> {
+        let is_nullable =
+            |name: &String| table.columns.iter().any(|one| one.nullable && Self::same(&one.name, name));
+        let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
+        let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(is_nullable));
+        of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
+    }
 
     /// The refusal for a table without a [`Self::batch_key`].
     fn no_batch_key(table: &Self::Name) -> Refused {

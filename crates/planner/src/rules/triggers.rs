@@ -1,6 +1,6 @@
 //! Triggers of the application, beside what a plan writes.
 
-use crate::catalog::trigger::{Event, Firing, State};
+use crate::catalog::trigger::{self, Event, State};
 use crate::draft::add_missing;
 use crate::rules::prelude::*;
 use crate::tokens::plain_words;
@@ -113,10 +113,7 @@ fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> V
 
 /// True when the trigger fires for the event; `sets` has an UPDATE's assignments.
 pub(super) fn fires(definition: &str, event: Event, sets: &str) -> bool {
-    let Firing { state, events, columns } = Firing::of(definition);
-    let is_meant =
-        event != Event::Update || columns.is_none_or(|all| all.iter().any(|column| is_set(sets, column)));
-    matches!(state, State::Enabled | State::Always) && events.contains(&event) && is_meant
+    trigger::fires(definition, event, |column| is_set(sets, column))
 }
 
 /// True when the column stands left of an equals sign: it errs on the side of yes.

@@ -48,13 +48,6 @@ impl Dialect for Postgres {
     fn shown(column: &str) -> String {
         as_printed(column)
     }
-
-    fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let nullable = |name: &String| table.columns.iter().any(|column| column.name == *name && column.nullable);
-        let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
-        let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(nullable));
-        of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
-    }
 }
 
 impl Found {

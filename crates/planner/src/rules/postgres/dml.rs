@@ -4,18 +4,16 @@ use crate::rules::batchable;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{dialect, procedural, volatility};
+use sqlparser::ast::UpdateTableFromKind::{AfterSet, BeforeSet};
 use sqlparser::ast::{
     Assignment, AssignmentTarget, Delete, FromTable, Function, Insert, SelectItem, SetExpr, TableFactor,
-    TableObject, TableWithJoins, Update, UpdateTableFromKind, Value,
+    TableObject, TableWithJoins, Update, Value,
 };
 
 /// INSERT, UPDATE and DELETE.
 pub(crate) fn write(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     words.one_of(&["INTO", "FROM ONLY", "FROM", "ONLY"]);
-    if let Ok(table) = words.full_name()
-        && table.may_be_system()
-        && rule.lacks_table(&table)
-    {
+    if let Some(table) = words.full_name().ok().filter(|table| table.may_be_system() && rule.lacks_table(table)) {
         return Err(refusal!(WritesCatalog(table.name)));
     }
     match syntax::tree(rule.statement)? {
@@ -138,12 +136,8 @@ fn assigned(assignment: &Assignment) -> Vec<String> {
 fn in_batches(target: &Target, found: &Found, update: &Update) -> Option<(String, Option<String>)> {
     found.batch_key().ok().filter(|_| update.returning.is_none())?;
     let condition = update.selection.as_ref().map(ToString::to_string);
-    let others = match &update.from {
-        None => Vec::new(),
-        Some(UpdateTableFromKind::AfterSet(tables) | UpdateTableFromKind::BeforeSet(tables)) => {
-            tables.iter().map(ToString::to_string).collect()
-        }
-    };
+    let from = update.from.iter().flat_map(|(AfterSet(tables) | BeforeSet(tables))| tables);
+    let others: Vec<String> = from.map(ToString::to_string).collect();
     let sources = target.sources(&others);
     if sources.is_empty() {
         return Some((joined(&update.assignments, ", ", ToString::to_string), condition));

@@ -58,13 +58,8 @@ impl Name {
 
     /// The name that the server chooses for something of this table: `table_columns_label`, numbered if it is taken.
     pub(crate) fn default_name(&self, columns: &str, label: &str, is_taken: impl Fn(&str) -> bool) -> String {
-        let mut name = fitting(&self.name, columns, label);
-        let mut number = 0;
-        while is_taken(&name) {
-            number += 1;
-            name = fitting(&self.name, columns, &format!("{label}{number}"));
-        }
-        name
+        let labels = std::iter::once(label.to_owned()).chain((1..).map(|number| format!("{label}{number}")));
+        labels.map(|label| fitting(&self.name, columns, &label)).find(|name| !is_taken(name)).unwrap_or_default()
     }
 
     /// The same for an index or a constraint of `table`, which share their names.
@@ -131,6 +126,11 @@ impl Name {
     /// Of the index of this name.
     pub(crate) fn rename_index(&self, to: &str) -> String {
         format!("ALTER INDEX {} RENAME TO {}", self.sql(), q(to))
+    }
+
+    /// `words name ON table`, e.g. with `DROP TRIGGER`.
+    pub(crate) fn on_table(&self, words: &str, name: &str) -> String {
+        format!("{words} {} ON {}", q(name), self.sql())
     }
 
     /// `ALTER TABLE ... words name`, e.g. with `DROP COLUMN`.

@@ -5,8 +5,7 @@ use crate::name::quote;
 use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::rules::sqlite::table::definition::{keys, primary_key};
-use crate::rules::sqlite::text::{includes, is_column, mentions, tokens};
+use crate::rules::sqlite::text::{is_column, mentions, tokens};
 use std::collections::BTreeMap;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -26,12 +25,6 @@ impl Dialect for Sqlite {
     const DDL_LOCK: Mode = LOCK;
     const ROW_LOCK: Mode = LOCK;
     const BATCH_ROWS_MAX: u32 = 1_000;
-
-    fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let is_filled =
-            |key: &&Vec<String>| !table.columns.iter().any(|one| one.nullable && includes(key, &one.name));
-        primary_key(table).or_else(|| keys(table, ConstraintKind::Unique).find(is_filled)).cloned()
-    }
 
     fn no_batch_key(table: &String) -> Refused {
         refusal!(NoPrimaryKey(table))

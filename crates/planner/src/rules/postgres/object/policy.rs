@@ -8,15 +8,12 @@ fn option(policy: &str) -> String {
     format!("policy {policy}")
 }
 
-fn statement(verb: &str, policy: &str, found: &Found) -> String {
-    format!("{verb} POLICY {} ON {}", q(policy), found.sql())
-}
-
 pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (policy, found) = rule.name_and_table(&mut words, "ON")?;
     let definition = rule.statement.parsed().ok_or(Unreadable)?.to_string();
     rule.table_mut(&found).options.insert(option(&policy), definition);
-    let (forward, revert) = (syntax::qualified(&rule.statement.sql, "ON")?, statement("DROP", &policy, &found));
+    let forward = syntax::qualified(&rule.statement.sql, "ON")?;
+    let revert = found.name.on_table("DROP POLICY", &policy);
     let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step.makes("policy", &policy, Some(&found.name.key()))])
         .with_hazard(Hazard::OtherRowsVisible))
@@ -29,18 +26,18 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     if rule.table_mut(&found).options.remove(&option(&policy)).is_none() && if_exists {
         return Ok(nothing_at_all(hazard!(Absent("policy", format!("{policy} of {found}")))));
     }
-    let drafts =
-        object::dropping(rule, format!("policy {policy} of {found}"), statement("DROP", &policy, &found), None);
+    let drop = found.name.on_table("DROP POLICY", &policy);
+    let drafts = object::dropping(rule, format!("policy {policy} of {found}"), drop, None);
     Ok(object::locking(drafts, &found.name).drop_object("policy", &policy, Some(&found.name.key())))
 }
 
 pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     let (policy, found) = rule.name_and_table(&mut words, "ON")?;
-    let forward = statement("ALTER", &policy, &found) + &words.tail();
+    let forward = found.name.on_table("ALTER POLICY", &policy) + &words.tail();
     let revert = if words.word("RENAME TO") {
         let (to, options) = (words.bare_name()?, &mut rule.table_mut(&found).options);
         options.remove(&option(&policy)).map(|definition| options.insert(option(&to), definition));
-        Some(vec![format!("{} RENAME TO {}", statement("ALTER", &to, &found), q(&policy))])
+        Some(vec![format!("{} RENAME TO {}", found.name.on_table("ALTER POLICY", &to), q(&policy))])
     } else {
         rule.revert_of("policy", &policy)?
     };

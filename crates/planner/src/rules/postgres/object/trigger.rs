@@ -15,7 +15,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
             restored(&found, &trigger, &format!("CREATE OR REPLACE{}", &old["CREATE".len()..]))
         }
         Some(_) => return Err(refusal!(TriggerExists(trigger, found))),
-        None => vec![dropping(&found, &trigger)],
+        None => vec![found.name.on_table("DROP TRIGGER", &trigger)],
     };
     let definition = replacing.map_or_else(|| sql.clone(), |rest| format!("CREATE{}", rest.tail()));
     rule.table_mut(&found).triggers.insert(trigger.clone(), definition);
@@ -37,10 +37,6 @@ pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     }
 }
 
-fn dropping(found: &Found, trigger: &str) -> String {
-    format!("DROP TRIGGER {} ON {}", q(trigger), found.sql())
-}
-
 /// The statements that create a trigger of the catalog, in its state.
 fn restored(found: &Found, trigger: &str, definition: &str) -> Vec<String> {
     let (create, state) = State::split(definition);
@@ -52,7 +48,8 @@ fn restored(found: &Found, trigger: &str, definition: &str) -> Vec<String> {
 pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Drafts {
     let revert = rule.table_mut(found).triggers.remove(trigger).map(|old| restored(found, trigger, &old));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
-    let step = found.ddl(format!("drop trigger {trigger} of {found}"), phase, dropping(found, trigger), revert);
+    let drop = found.name.on_table("DROP TRIGGER", trigger);
+    let step = found.ddl(format!("drop trigger {trigger} of {found}"), phase, drop, revert);
     let why = "From here on it fires for nobody: what it did, clients must do themselves.";
     anywhere(vec![step.drops_object("trigger", trigger, Some(&found.name.key())).why(why)])
 }
@@ -66,8 +63,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
         let head = |name: &str| format!("TRIGGER {} ", as_printed(name));
         triggers.insert(to.clone(), definition.replacen(&head(&from), &head(&to), 1));
     }
-    let rename =
-        |from: &str, to: &str| format!("ALTER TRIGGER {} ON {} RENAME TO {}", q(from), found.sql(), q(to));
+    let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &q(to);
     let why = "No client says a trigger's name. Triggers fire in the order of their names.";
     let step = expand(format!("rename trigger {from} of {found}"), rename(&from, &to), rename(&to, &from), why);
     let lock = if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE };

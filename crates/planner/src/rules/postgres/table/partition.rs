@@ -76,10 +76,9 @@ fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
 fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> {
     let has = |index| child.table.indexes.values().any(|other| IndexDefinition::are_alike(index, other));
     let lacks_index = parent.table.indexes.iter().find(|(_, index)| !has(index));
-    let keys = parent.table.constraints.iter().filter(|(_, key)| key.kind != ConstraintKind::Check);
-    let lacks_key = keys.into_iter().find(|(_, key)| {
-        !child.table.constraints.values().any(|other| other.kind == key.kind && other.columns == key.columns)
-    });
+    let is_same = |one: &Constraint, other: &Constraint| one.kind == other.kind && one.columns == other.columns;
+    let mut keys = parent.table.constraints.iter().filter(|(_, key)| key.kind != ConstraintKind::Check);
+    let lacks_key = keys.find(|(_, key)| !child.table.constraints.values().any(|other| is_same(key, other)));
     let lacking = lacks_index.map(|(name, _)| name).or(lacks_key.map(|(name, _)| name));
     lacking.map_or(Ok(()), |name| Err(refusal!(PartitionLacksIndex(child, name, parent))))
 }

@@ -47,7 +47,7 @@ fn undone(rule: &Rule<'_>, name: &Name, all: &[Operation]) -> Result<Option<Vec<
                 reverts.push(name.alter_column(&name::meant(column_name), "DROP NOT NULL"));
             }
             Operation::AlterColumn { column_name, op: ColumnOperation::SetDefault { .. } } => {
-                reverts.push(name.alter_column(&name::meant(column_name), "DROP DEFAULT"));
+                reverts.push(name.drop_default(&name::meant(column_name)));
             }
             other => match new_name(other) {
                 Some(to) => reverts.push(name.beside(&to).alter_part("RENAME TO", &name.name)),
