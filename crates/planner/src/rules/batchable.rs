@@ -3,11 +3,9 @@
 
 use crate::catalog::trigger::Event;
 use crate::name::is_listed;
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
-use crate::tokens::plain_words;
 use std::collections::BTreeSet;
 
 /// Keywords whose value is fixed for one statement.

@@ -14,7 +14,7 @@ mod triggers;
 
 use crate::draft::EVERYTHING;
 use crate::rules::prelude::*;
-use crate::tokens::{Token, tokens};
+use crate::tokens::tokens;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.

@@ -1,9 +1,7 @@
 //! Triggers of the application, beside what a plan writes.
 
 use crate::catalog::trigger::{self, Event, State};
-use crate::draft::add_missing;
 use crate::rules::prelude::*;
-use crate::tokens::plain_words;
 use lockstep_core::step::Backfill;
 
 /// Added to messages when rows are only copied: this right keeps the triggers from firing.

@@ -1,13 +1,11 @@
 //! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
 
 use crate::name::backquote as q;
-use crate::rules::dialect::Dialect;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::text::same;
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::tokens::Reader;
 
 /// The dialect.
 #[derive(Clone)]

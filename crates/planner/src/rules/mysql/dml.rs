@@ -3,7 +3,6 @@
 use crate::rules::batchable;
 use crate::rules::mysql::index::key;
 use crate::rules::mysql::prelude::*;
-use crate::tokens::plain_words;
 use std::collections::BTreeSet;
 
 pub(crate) fn insert(rule: &mut Rule<'_>, mut reader: Reader<'_>, replaces: bool) -> Planned {

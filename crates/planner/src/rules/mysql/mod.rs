@@ -25,7 +25,6 @@ pub(crate) mod text;
 
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
-use crate::rules::strategy::opaque;
 use crate::tokens::beginning;
 
 /// What to do for the first of the statements that are left.

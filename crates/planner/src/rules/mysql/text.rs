@@ -2,7 +2,7 @@
 
 use crate::name::backquote as q;
 use crate::rules::prelude::*;
-use crate::tokens::{Reader, Token, is_syntax};
+use crate::tokens::is_syntax;
 use lockstep_sql::Kind;
 
 /// True when two names of columns, indexes or constraints are the same to the engine.

@@ -2,12 +2,10 @@
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Stall;
-use crate::rules::dialect::Dialect;
 use crate::rules::postgres::syntax;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::tokens::Reader;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =

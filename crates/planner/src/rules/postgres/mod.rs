@@ -19,7 +19,6 @@ mod table_name;
 mod undo_log;
 mod volatility;
 
-use crate::draft::add_missing;
 use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
@@ -28,7 +27,6 @@ use crate::rules::postgres::object::{
 };
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::{alter_table, create_table};
-use crate::rules::strategy::opaque;
 use crate::script::Kind;
 use crate::wording::statements;
 

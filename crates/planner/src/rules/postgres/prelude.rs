@@ -10,8 +10,6 @@ pub(crate) use crate::rules::postgres::syntax::{self, lex};
 pub(crate) use crate::rules::postgres::table_name::{Name, as_printed};
 pub(crate) use crate::rules::postgres::{references, sync};
 pub(crate) use crate::rules::prelude::*;
-pub(crate) use crate::rules::strategy::{backfill, removal, row_writes, shadow_column};
-pub(crate) use crate::tokens::{Reader, Token};
 pub(crate) use sqlparser::ast::{
     AlterColumnOperation as ColumnOperation, AlterTableOperation as Operation, DataType, Expr, Ident, ObjectName,
     Statement as Ast, TableConstraint,

@@ -1,9 +1,7 @@
 //! Calls of the application's functions, and DO blocks that are more than a wrapping. They run as written, like an opaque statement,
 //! unless they visibly do what would be refused in a file, or would need steps of its own.
 
-use crate::draft::add_missing;
 use crate::rules::postgres::prelude::*;
-use crate::rules::strategy::opaque;
 use crate::tokens::opened;
 use crate::wording::statements;
 use lockstep_sql::Kind;

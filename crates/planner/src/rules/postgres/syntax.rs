@@ -3,7 +3,7 @@
 use crate::rules::postgres::table_name::{Name, quoted};
 use crate::rules::prelude::*;
 use crate::script;
-use crate::tokens::{Reader, Token, tokens, verbatim};
+use crate::tokens::{tokens, verbatim};
 use lockstep_sql::unquoted;
 use sqlparser::ast;
 

@@ -2,7 +2,6 @@
 
 use crate::draft::{Stall, step};
 use crate::name::quote;
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule;
 use crate::rules::sqlite::text::{is_column, mentions, tokens};

@@ -3,7 +3,7 @@
 use crate::name::quote;
 use crate::rules::prelude::*;
 use crate::rules::sqlite::text::{object_name, tokens};
-use crate::tokens::{Reader, Token, verbatim};
+use crate::tokens::verbatim;
 
 /// A statement, or a definition in the catalog, read as far as the name of its object.
 pub(crate) struct Head {

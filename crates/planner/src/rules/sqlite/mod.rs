@@ -17,7 +17,6 @@ pub(crate) mod text;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
-use crate::rules::strategy::opaque;
 use crate::tokens::beginning;
 
 /// What to do for the first of the statements that are left, and how many it takes together.

@@ -8,5 +8,4 @@ pub(crate) use crate::rules::sqlite::dialect::{Found, LOCK, Rule, named, touched
 pub(crate) use crate::rules::sqlite::head::Head;
 pub(crate) use crate::rules::sqlite::table::definition::{self, References, write_table};
 pub(crate) use crate::rules::sqlite::text::{self, includes, renaming, render, tokens, uses};
-pub(crate) use crate::rules::strategy::{removal, row_writes, shadow_column};
-pub(crate) use crate::tokens::{Reader, Token, is_syntax, verbatim};
+pub(crate) use crate::tokens::{is_syntax, verbatim};

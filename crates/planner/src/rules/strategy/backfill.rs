@@ -1,6 +1,5 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
 

@@ -1,6 +1,5 @@
 //! A statement that a directive accepts as written.
 
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::Rule;
 

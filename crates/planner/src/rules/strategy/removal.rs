@@ -1,10 +1,8 @@
 //! Takes a name away from clients, by a drop or a rename. What is dropped is hidden first, so that a forgotten client fails while a
 //! rollback can still bring everything back.
 
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
-use crate::tokens::plain_words;
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {

@@ -1,9 +1,7 @@
 //! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
 
-use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
-use crate::tokens::{Reader, Token};
 
 /// Rows that a literal INSERT may have without a hazard.
 const LITERAL_ROWS_MAX: usize = 1_000;

@@ -16,7 +16,6 @@ use crate::name::backquote as q;
 use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind, PRIMARY};
 use crate::rules::mysql::text;
 use crate::rules::prelude::*;
-use crate::tokens::{Reader, Token};
 use lockstep_sql::Kind;
 
 /// Where a column comes to stand.

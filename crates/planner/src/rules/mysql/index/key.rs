@@ -3,7 +3,6 @@
 use crate::name::backquote as q;
 use crate::rules::mysql::text::{self, q_list, same};
 use crate::rules::prelude::*;
-use crate::tokens::Reader;
 use sqlparser::ast::ReferentialAction::{self, Cascade, NoAction, Restrict, SetDefault, SetNull};
 
 /// The name under which the primary key stands.

@@ -3,7 +3,6 @@
 
 use crate::rules::postgres::dependents::BEFORE_TABLE;
 use crate::rules::postgres::prelude::*;
-use crate::tokens::plain_words;
 
 /// True when no column follows it.
 pub(crate) fn is_last(found: &Found, column: &str) -> bool {

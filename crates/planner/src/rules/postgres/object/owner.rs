@@ -4,7 +4,6 @@
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::{column, undo_log};
-use crate::tokens::plain_words;
 
 /// The object and the role of `ALTER ... OWNER TO role`.
 fn handed_over(rule: &Rule<'_>, words: Reader<'_>) -> Option<(Object, String)> {

@@ -4,7 +4,6 @@ use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::copy::{Value, values_with_rowid, whole_key};
 use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, write_column};
 use crate::rules::sqlite::table::redefine::Redefinition;
-use crate::rules::strategy::backfill;
 
 /// The statement that adds a column as it is.
 pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refused> {

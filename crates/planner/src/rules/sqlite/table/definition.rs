@@ -3,7 +3,6 @@
 use crate::name::{quote, quoted_list};
 use crate::rules::prelude::*;
 use crate::rules::sqlite::text::{self, includes, names_of, render};
-use crate::tokens::{Reader, Token};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_sql::Kind;
 
