@@ -2,12 +2,10 @@
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Stall;
-use crate::rules::dialect::Dialect;
 use crate::rules::postgres::syntax;
 use crate::rules::postgres::table_name::{Name, as_printed};
 use crate::rules::prelude::*;
 use crate::rules::rule;
-use crate::tokens::Reader;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =
@@ -47,13 +45,6 @@ impl Dialect for Postgres {
 
     fn shown(column: &str) -> String {
         as_printed(column)
-    }
-
-    fn batch_key(table: &Table) -> Option<Vec<String>> {
-        let nullable = |name: &String| table.columns.iter().any(|column| column.name == *name && column.nullable);
-        let of = |kind| table.constraints.values().filter(move |constraint| constraint.kind == kind);
-        let unique = of(ConstraintKind::Unique).filter(|unique| !unique.columns.iter().any(nullable));
-        of(ConstraintKind::PrimaryKey).chain(unique).next().map(|key| key.columns.clone())
     }
 }
 
