@@ -416,9 +416,7 @@ impl Draft {
             Action::Nothing => format!("only in a rollback: {}", step.name),
             _ => format!("remove {added}"),
         };
-        step.phase = Phase::Contract;
         step.preconditions.clear();
-        step.requires = ClientRequirement::Understands;
         step.needs_approval = false;
         self.impact.scans = false;
         let why = match (&step.forward, &step.revert) {
@@ -426,7 +424,7 @@ impl Draft {
             (Action::Nothing, _) => "Nothing is done; a rollback fills the column here.",
             _ => "The old form goes piece by piece, in the reverse order of how a rollback would bring it back.",
         };
-        self.why(why)
+        self.in_contract().why(why)
     }
 
     /// Says which table of the same change it drops.
@@ -456,6 +454,12 @@ impl Draft {
     pub(crate) fn requires_understanding(mut self) -> Self {
         self.step.requires = ClientRequirement::Understands;
         self
+    }
+
+    /// Moves it to the Contract phase, when older releases have left.
+    pub(crate) fn in_contract(mut self) -> Self {
+        self.step.phase = Phase::Contract;
+        self.requires_understanding()
     }
 }
 

@@ -239,5 +239,5 @@ impl<'a> Reader<'a> {
 
 /// The first words of a statement, for a message.
 pub(crate) fn beginning(sql: &str) -> String {
-    joined(sql.split_whitespace().take(4), " ", str::to_owned)
+    format!("`{} ...`", joined(sql.split_whitespace().take(4), " ", str::to_owned))
 }

@@ -74,7 +74,6 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
             "alter_type_of_numbered",
             "alter_type_of_replica_identity",
             "alter_type_primary_key",
-            "alter_type_same_name",
             "alter_type_swap",
             "alter_type_using_cast",
             "backfill_fires_trigger",

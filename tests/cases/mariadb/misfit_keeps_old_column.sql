@@ -6,4 +6,4 @@ INSERT INTO parts VALUES (1, '7');
 -- lockstep: as number using trim(code) back number
 ALTER TABLE parts MODIFY code smallint;
 -- meanwhile
-INSERT INTO parts (id, code) VALUES (2, 'none'), (3, '100000');
+INSERT INTO parts (id, code) VALUES (2, 'none'), (3, '100000'), (4, '12 pieces');

@@ -24,6 +24,7 @@ messages! {
     Absent(kind, name): "there is no {kind} {name}: nothing is done";
     AbsentMeanwhile(object, line):
         "there is no {object} until line {line} has run: requests that need it fail, and what it does is not done";
+    Already(name, state): "{name} is {state} already: nothing is done";
     AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
          into a file of its own";
     BackfillFiresTrigger(trigger, remedy):
@@ -33,7 +34,6 @@ messages! {
     CallMayWrite(function): "it calls function {function}, which may write to any table, and a rollback does not revert \
          that: check the function before you approve";
     ChangesNothing: "it changes nothing: nothing is done";
-    ColumnExists(column): "{column} is there already: nothing is done";
     DuplicatesFail: "from here on writes fail that would make two rows equal";
     Exists(kind, name): "{kind} {name} already exists: nothing is done";
     FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \
@@ -50,7 +50,6 @@ messages! {
     ManyRows(rows): "{rows} rows in one statement";
     MisfitBecomesNull(column): "where {column} cannot hold what a running release writes, it gets NULL, and the change waits \
          until that row is corrected; a key or check of the column can still reject the write";
-    NoColumn(column): "there is no {column}: nothing is done";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RowsLost: "the last step cannot be taken back: the rows are gone";
@@ -73,7 +72,6 @@ messages! {
          trigger, too, or drop it in a change of its own once they write elsewhere";
 
     // PostgreSQL.
-    Already(name, state): "{name} is {state} already: nothing is done";
     ArrayNeedsCast(name, after): "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
          {name}, fails: leave the cast out";
     CastApplies: "from this step on, the server may apply this cast in statements of the running release";
@@ -173,7 +171,6 @@ messages! {
     WidensLater(column, from, to): "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
     // MariaDB and MySQL.
-    AlreadyConverted(table, wanted): "{table} is in {wanted} already: nothing is done";
     BreaksOmittingClients(column): "as written every client that leaves {column} out fails from that moment on";
     CommentLost(old, old_sql, new_sql): "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
@@ -205,7 +202,6 @@ messages! {
          that step only when no release uses this name";
     ForeignKeyUnchecked(name): "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
          plan does, before and after";
-    HasIndex(table, name): "{table} has an index {name} already: nothing is done";
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
     KeysMerge(column): "the unique key of {column} may take other values for duplicates from here on: a write can fail, and \
@@ -214,7 +210,6 @@ messages! {
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
     OtherColumns(table): "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
-    OptionAlreadySet(name, table, value): "{name} of {table} is {value} already: nothing is done";
     ParentComesLater(name, target):
         "{name} points at {target}, which comes later: until then it takes no row that points there";
     ReferencesIgnored(name): "MySQL reads REFERENCES behind column {name} and makes no foreign key";
@@ -233,7 +228,6 @@ messages! {
     RollbackUnchecked(name): "a rollback brings {name} back without a look at rows that break it";
     RowVersions(table, most, table_sql): "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
          beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";
-    TableLacks(table, name): "table {table} has no {name}: nothing is done";
     TimestampMoves(old, new):
         "until {old} is gone, an UPDATE that sets {new} to what it is moves it to the present time all the same";
     UpsertDuplicates(name): "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";

@@ -8,7 +8,7 @@ const IN_A_WINDOW: &str = "in a window of its own with `-- lockstep: opaque` and
 const AS_OPAQUE: &str = "with `-- lockstep: opaque` and `-- lockstep: revert ...`";
 const CORRECT_NAME: &str = "correct the name, or plan against a database whose schema is up to date";
 const DROP_KEY_FIRST: &str = "drop the foreign key before, and add it after";
-const RECREATE: &str = "drop it before, and make it again after";
+const RECREATE: &str = "drop it before, and create it again after";
 
 impl Refused {
     /// The object in the statement's way, when nothing else is wrong.
@@ -51,6 +51,7 @@ messages! {
     DefaultOnComputed(column): "{column} is computed, it has no default", "leave it out";
     DropReferenced(key, child, column): "foreign key {key} of {child} relies on {column}",
         "drop it before, by its name";
+    DropParent(key, child, table, statement): "foreign key {key} of {child} points at {table}", "drop it before: `{statement}`";
     DropUsed(user, name): "{user} uses {name}", "drop it before, by its name";
     InPrimaryKey(column): "{column} is part of the primary key", "give the table another primary key first";
     NeedsBackfill(column, quoted): "{column} is NOT NULL and has no default: rows that are there would have no value",
@@ -60,8 +61,11 @@ messages! {
     NoColumn(table, column): "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint(table, name): "table {table} has no constraint {name}", "{CORRECT_NAME}";
     NoTable(table): "there is no table {table}", "{CORRECT_NAME}";
+    NotUnderstood(detail): "the planner does not understand this statement ({detail})",
+        "accept it as it is {AS_OPAQUE} above it";
     NoUniqueKey(table): "table {table} has no primary key by which its rows could be filled in batches",
         "add a primary key first, or a unique key on columns that are NOT NULL";
+    OfTheServer(what): "{what} is a matter of the server", "do it by hand on every node";
     RenameComputed(column): "{column} is computed",
         "add a second one that is computed in the same way, and drop this one when no client reads it any more";
     SessionFunction(function):
@@ -72,8 +76,6 @@ messages! {
     UnknownFilledRows: "nothing tells the filled rows from those that had a value", "{GIVE_REVERT}";
     UnknownPrevious(kind, name): "nothing is known of what {kind} {name} was before", "{GIVE_REVERT}";
     UnknownRevert: "nothing is known of what undoes this statement", "{GIVE_REVERT}";
-    UnknownStatement(beginning): "the planner does not understand this statement (`{beginning} ...`)",
-        "accept it as it is {AS_OPAQUE} above it";
     UnknownTable(table): "nothing is known of table {table}, and a safe plan depends on what it is like",
         "plan against a cluster, or put the CREATE TABLE into a file of the schema that is read before";
     UnreadableDefinition(what): "the definition of {what} cannot be read", "{RECREATE}";
@@ -113,9 +115,7 @@ messages! {
         "make the tables independent before (NO INHERIT)";
     AboutOldValues(name, column): "{name} is about the old values of {column}, and the directive changes them",
         "drop it before, and create it again for the new values after";
-    ComparedAsOldType(name, column, data_type, to):
-        "{name} compares {column} as {data_type}, and cannot do so with {to}",
-        "drop it before, and create it again after";
+    ComparedAsOldType(name, column, from, to): "{name} compares {column} as {from}, and cannot do so with {to}", "{RECREATE}";
     CompositeNotNull(column, data_type, quoted): "{column} is of the composite type {data_type}, and the server would \
          read the whole table under a lock to prove NOT NULL",
         "use a check instead: `CHECK ({quoted} IS DISTINCT FROM NULL)`";
@@ -127,12 +127,9 @@ messages! {
          ZONE 'UTC') back ({quoted} AT TIME ZONE 'UTC')::date`";
     DeferrablePrimaryKey(column): "{column} is of a primary key that is checked late, and an index checks at once",
         "make the primary key one that is NOT DEFERRABLE before";
-    DeleteFromJoin(table): "`{table}` is more than a table", "name the table after DELETE FROM, and others after USING";
     DomainColumnRewrites(column):
         "{column} is of a domain with constraints, and the server rewrites the whole table to prove them",
         "give the column the type below the domain, and add the constraints as a CHECK";
-    DropReferencedTable(key, child, table, key_sql): "foreign key {key} of {child} points at {table}",
-        "drop it before: `ALTER TABLE {child} DROP CONSTRAINT {key_sql}`";
     ExclusionBlocks(name, table): "the server has no way to build {name} of {table} online",
         "make a new table with the constraint and move the rows, have a trigger keep rows apart, or accept the \
          statement with `-- lockstep: opaque` when the table is small";
@@ -160,6 +157,7 @@ messages! {
         "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
         "say what becomes of every value with a line above the statement: `-- lockstep: as {name} using (CASE WHEN \
          {fits} THEN {name}{by}::{to} ELSE ... END) back {name}{by}::{from}`";
+    MoreThanTable(table, first, other): "`{table}` is more than a table", "name it after {first}, and others after {other}";
     NamedNotNull(name, quoted):
         "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it",
         "write `ALTER COLUMN {quoted} SET NOT NULL`: the server gives it a name";
@@ -178,8 +176,6 @@ messages! {
     NotAPartition(child): "{child} is no partition", "correct the name";
     NotNullOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "set NOT NULL on the column of each table instead";
-    NotUnderstood(reason): "the planner does not understand this statement ({reason})",
-        "accept it as it is {AS_OPAQUE} above it";
     ObjectExists(kind, name): "{kind} {name} already exists", "choose another name, or leave it out";
     OnlyOnPartitioned(name): "ONLY on the partitioned table {name} leaves its partitions as they are", "leave ONLY out";
     OwnSchema: "schema lockstep holds the agent's ledger", "leave the statement out";
@@ -211,7 +207,6 @@ messages! {
     Returning: "nobody reads what RETURNING gives", "leave RETURNING out";
     RewritesTable(form): "{form}: it rewrites the whole table while nobody can use it",
         "make a new table and move the rows, or accept it with `-- lockstep: opaque` in a window of its own";
-    RoleMembership: "a role as a member of another is a matter of the server", "do it by hand on every node";
     RuleOnUsedTable(name, table): "rule {name} would make other statements of those of clients, and the triggers that \
          keep two forms of {table} in step would not see what they wrote",
         "write a trigger, or accept the rule with `-- lockstep: opaque` and `-- lockstep: revert DROP RULE ...`";
@@ -219,7 +214,6 @@ messages! {
     SecondPrimaryKey(table, name): "table {table} has a primary key already: {name}",
         "write `DROP CONSTRAINT {name}` before it, in the same file";
     SelfReference(key, column): "{key} has {column} on both sides", "{DROP_KEY_FIRST}";
-    ServerRights: "rights of this kind of object are a matter of the server", "do it by hand on every node";
     SetExpression(column): "another expression of {column} rewrites the whole table while nobody can use it",
         "add a column with the new expression, and drop this one in a change of its own";
     ShadowOfDomain(column, data_type, what):
@@ -294,8 +288,6 @@ messages! {
     UpdateNotRowByRow(because): "this UPDATE cannot be done in batches of rows: {because}",
         "write what the rows get into a new column or a table of this change first, and set it from there; or accept \
          it in one transaction {AS_OPAQUE}";
-    UpdateOfJoin(table): "`{table}` is more than a table",
-        "name the table after UPDATE, and what is joined to it after FROM";
     ValidateUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "leave the constraint as it is: it counts for what is written; or add a CHECK to each table";
     ViewUsed(user, name): "view {user} uses {name}", "drop it before, by its name, or write CASCADE";
@@ -340,8 +332,6 @@ messages! {
     DropClusteredIndex(table, name):
         "rows of {table} may be in the order of {name}: dropping it copies the table while writes wait",
         "add a primary key first";
-    DropParent(key, child, table, child_sql, key_sql): "foreign key {key} of {child} points at {table}",
-        "drop it before: `ALTER TABLE {child_sql} DROP FOREIGN KEY {key_sql}`";
     DropPrimaryKeyAlone(table):
         "without a primary key {table} is rewritten while writes wait, and its rows cannot be filled in batches",
         "give it another primary key in the same statement: `DROP PRIMARY KEY, ADD PRIMARY KEY (...)`";
@@ -421,7 +411,6 @@ messages! {
         "leave it out, or accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: irreversible`";
     SameNameForBothForms: "both forms of the column would have one name, and clients could not tell them apart",
         "give the new form a name of its own in the directive";
-    ServerFiles(text): "`{text}` is about files of one server", "do it by hand on every node";
     UnreadableLabels(column): "a label of {column} shows a `?`, which the server also prints for characters such as emoji",
         "add a new column and fill it with `-- lockstep: backfill`, then drop this one";
     ShadowOfAutoIncrement(column): "{column} counts, which a second column cannot do", "do it {IN_A_WINDOW}";
@@ -450,7 +439,6 @@ messages! {
     TriggerTaken(name): "trigger {name} already exists", "drop it in the statement before: both are then done at once";
     UnknownCharset(table): "nothing is known of the character set of {table}, so nothing would bring it back",
         "plan against a cluster, or accept it {AS_OPAQUE}";
-    UnknownClause(text): "the planner does not understand `{text}`", "accept it as it is {AS_OPAQUE} above it";
 
     // SQLite.
     AddStoredColumn: "SQLite cannot add a STORED generated column to a table with rows",

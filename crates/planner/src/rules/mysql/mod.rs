@@ -38,7 +38,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
     }
     let tokens = text::tokens(&rule.statement.sql);
     match of_first_words(rule, Reader::new(&tokens)) {
-        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(&Reader::new(&tokens).text())))),
+        Err(Unreadable) => Err(refusal!(NotUnderstood(beginning(&Reader::new(&tokens).text())))),
         planned => planned,
     }
 }

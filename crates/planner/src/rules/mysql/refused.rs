@@ -9,9 +9,9 @@ pub(crate) fn clause(text: &str) -> Refused {
     let mut reader = Reader::new(&tokens);
     match reader.one_of(&["order by", "discard", "import"]) {
         Some("order by") => Refused::OrderBy,
-        Some(_) => refusal!(ServerFiles(text)),
+        Some(_) => refusal!(OfTheServer(format!("`{text}`"))),
         None if reader.find(&["system versioning", "add period"]).is_some() => refusal!(SystemVersioning(text)),
-        None => refusal!(UnknownClause(text)),
+        None => refusal!(NotUnderstood(format!("`{text}`"))),
     }
 }
 

@@ -27,6 +27,14 @@ pub(crate) fn over_new(found: &Found, expression: &str) -> String {
     format!("({})", text::with_columns(expression, &found.name, of_new))
 }
 
+/// A block that runs `body`, and `instead` if that fails to give a column of this type its value. SQLEXCEPTION does not cover 1265,
+/// "data truncated", which for other types is also the note that a value was rounded.
+pub(crate) fn attempt(data_type: &str, body: &str, instead: &str) -> String {
+    let is_exact = ["int", "enum", "set", "float", "double"].iter().any(|name| data_type.contains(name));
+    let errors = if is_exact { "SQLEXCEPTION, 1265" } else { "SQLEXCEPTION" };
+    format!("BEGIN DECLARE EXIT HANDLER FOR {errors} {instead}; {body}; END")
+}
+
 /// True when a value can change on its way from one column to another. MySQL passes a timestamp on as the session's local time, so
 /// in the hour that daylight saving time repeats, the later moment becomes the earlier one.
 pub(crate) fn can_shift(engine: Engine, from: &str, to: &str) -> bool {

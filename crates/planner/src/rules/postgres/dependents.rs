@@ -2,10 +2,9 @@
 
 use crate::catalog::table::Identity;
 use crate::name::is_of_word;
-use crate::rules::postgres::column::conversion::{Kind, kind};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::volatility::{can_be_on_both, has_stable_value};
+use crate::rules::postgres::volatility::can_be_on_both;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
@@ -115,23 +114,7 @@ pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
     catalog_assertion(format!("no trigger uses {}", found.shown(column)), query)
 }
 
-/// Fails on a node where the old type rounds the default: what the two forms begin with would differ.
-pub(crate) fn default_fits(found: &Found, there: &Column, to: &str) -> Option<Assertion> {
-    let may_round = matches!(kind(to), Kind::Number | Kind::Time) && kind(&there.data_type) == kind(to);
-    let is_checked = may_round && there.data_type != to && has_stable_value(there.default.as_deref());
-    let default = there.default.as_ref().filter(|_| is_checked)?;
-    let was = format!("(({default})::{})::{to}", there.data_type);
-    let query = format!(
-        "SELECT 'the default is rounded to ' || {was} AS problem, \
-         pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I SET DEFAULT %s', {}, {}, {was}) AS remedy WHERE {}",
-        literal(&found.sql()),
-        literal(&there.name),
-        sync::differs(&was, &format!("({default})::{to}"))
-    );
-    Some(catalog_assertion(format!("the default of {} fits {}", found.shown(&there.name), there.data_type), query))
-}
-
-/// Fails on a node where the new default is not what a directive makes of the old one.
+/// Fails on a node where the new default is not what `using` makes of the old one, as the old type has rounded it.
 pub(crate) fn default_converts(
     found: &Found,
     [there, new]: [&Column; 2],
@@ -145,12 +128,14 @@ pub(crate) fn default_converts(
         return Err(refusal!(DefaultOfSeveralColumns(found.shown(&new.name), other.name)));
     }
     let (old, to, column) = (there.default.as_deref().unwrap_or("NULL"), &new.data_type, q(&there.name));
-    let remedy =
-        literal(&format!("add `, ALTER COLUMN {column} SET DEFAULT ...` or `DROP DEFAULT` to the statement"));
+    let remedy = format!(
+        "'add `, ALTER COLUMN %s SET DEFAULT %L` or `DROP DEFAULT` to the statement', {}, made",
+        literal(&column)
+    );
     let query = format!(
-        "SELECT pg_catalog.format('the old default becomes %L, and the new one is %L', made, given) AS problem, {remedy} AS remedy \
-         FROM (SELECT ({using})::{to} AS made, ({default})::{to} AS given FROM (SELECT ({old})::{} AS {column}) AS {}) AS defaults \
-         WHERE pg_catalog.to_jsonb(made) IS DISTINCT FROM pg_catalog.to_jsonb(given)",
+        "SELECT pg_catalog.format('the old default becomes %L, and the new one is %L', made, given) AS problem, \
+         pg_catalog.format({remedy}) AS remedy FROM (SELECT ({using})::{to} AS made, ({default})::{to} AS given \
+         FROM (SELECT ({old})::{} AS {column}) AS {}) AS defaults WHERE pg_catalog.to_jsonb(made) IS DISTINCT FROM pg_catalog.to_jsonb(given)",
         there.data_type,
         q(&found.name.name)
     );

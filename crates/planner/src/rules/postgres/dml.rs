@@ -92,7 +92,8 @@ impl Target {
 }
 
 fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
-    let target = Target::of(&update.table).ok_or_else(|| refusal!(UpdateOfJoin(update.table)))?;
+    let target =
+        Target::of(&update.table).ok_or_else(|| refusal!(MoreThanTable(update.table, "UPDATE", "FROM")))?;
     let found = rule.found(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
@@ -173,7 +174,7 @@ fn typed(found: &Found, column: &ObjectName, value: &Expr) -> String {
 fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     let (FromTable::WithFromKeyword(tables) | FromTable::WithoutKeyword(tables)) = &delete.from;
     let [table] = tables.as_slice() else { return Err(Unreadable) };
-    let target = Target::of(table).ok_or_else(|| refusal!(DeleteFromJoin(table)))?;
+    let target = Target::of(table).ok_or_else(|| refusal!(MoreThanTable(table, "DELETE FROM", "USING")))?;
     let found = rule.found(target.name.clone())?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "delete from", &rule.statement.sql));

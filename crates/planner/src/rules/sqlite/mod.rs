@@ -32,7 +32,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
         return Ok(Drafts { touches: touched(rule.catalog, sql), ..opaque::plan(rule)? });
     }
     match Head::read(sql).map_or_else(|| refused::plan(sql), |head| dispatch(rule, &head)) {
-        Err(Unreadable) => Err(refusal!(UnknownStatement(beginning(sql)))),
+        Err(Unreadable) => Err(refusal!(NotUnderstood(beginning(sql)))),
         planned => planned,
     }
 }

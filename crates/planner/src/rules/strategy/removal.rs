@@ -148,11 +148,10 @@ pub(crate) fn detach<D: Dialect>(
         let Some(mut draft) = drop(found, name) else { continue };
         found.table.constraints.remove(name);
         found.table.indexes.remove(name);
-        (draft.step.name, draft.step.phase, draft.effect) =
-            (format!("drop {name} of {found}"), Phase::Contract, None);
+        (draft.step.name, draft.effect) = (format!("drop {name} of {found}"), None);
         let why =
             "What is hidden must not reject writes or delete rows. Fix rows that violate it before a rollback.";
-        steps.push(draft.requires_understanding().role(Role::Hiding).unmerged().why(why));
+        steps.push(draft.in_contract().role(Role::Hiding).unmerged().why(why));
     }
     steps
 }

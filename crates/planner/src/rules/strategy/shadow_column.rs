@@ -70,19 +70,12 @@ pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
         .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
 }
 
-/// Finds the rows in which a trigger has left NULL for a value that `new` cannot hold. `is_other` is true where `old` is not what the
-/// way back gives: else a client wrote that NULL.
-pub(crate) fn all_fit<D: Dialect>(
-    found: &Found<D>,
-    [old, new]: [&Column; 2],
-    using: &str,
-    is_other: &str,
-) -> Assertion {
-    let name = format!("every value of {} is one of {}", found.shown(&old.name), new.data_type);
-    found.no_row(
-        name,
-        format!("CASE WHEN {} IS NULL AND {is_other} THEN ({using}) IS NOT NULL END", D::quote(&new.name)),
-    )
+/// Finds the rows in which a trigger has left NULL for a value that the new column cannot hold. `differs` is true where the old column is not
+/// what the way back gives: else a client wrote that NULL.
+pub(crate) fn all_fit<D: Dialect>(found: &Found<D>, both: [&Column; 2], using: &str, differs: &str) -> Assertion {
+    let (old, new) = (found.shown(&both[0].name), D::quote(&both[1].name));
+    let misfits = format!("CASE WHEN {new} IS NULL AND {differs} THEN ({using}) IS NOT NULL END");
+    found.no_row(format!("every value of {old} is one of {}", both[1].data_type), misfits)
 }
 
 /// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.

@@ -6,7 +6,7 @@ use crate::rules::mysql::{apply_clause, constraint, index};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
     if if_not_exists && found.column(&new.name).is_ok() {
-        return Ok(nothing(found, hazard!(ColumnExists(found.shown(&new.name)))));
+        return Ok(nothing(found, hazard!(Exists("column", found.shown(&new.name)))));
     }
     found.refuse_taken(&new.name)?;
     refuse_copies(rule, found, new)?;

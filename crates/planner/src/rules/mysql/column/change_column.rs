@@ -42,21 +42,18 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
     }
     let (change, engine) = (Redefinition::of(rule, found, there, new), rule.target.engine);
     let needed = needed(&change)?;
-    let merges_keys = conversion::merges_keys(&found.table, there, schema::collation(&found.table, &change.made));
-    let merging = merges_keys.then(|| hazard!(KeysMerge(change.shown)));
+    let merging = conversion::keys_merge(found, there, schema::collation(&found.table, &change.made));
     if !same(&there.name, &new.name) {
         rename_column::refuse_other_default(&change)?;
-        return Ok(
-            rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)])?.with_hazards(merging)
-        );
+        let drafts = rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)])?;
+        return Ok(drafts.with_hazards(merging));
     }
     let mut drafts =
         if needed == Algorithm::Copy { change_type::swapped(&change) } else { modified(&change, needed) }?;
     // Older releases rely on what the server writes for them.
-    let written = |column| [Attributes::of(column).on_update.is_some(), column.default.is_some()];
-    let writes_less =
-        written(there).into_iter().zip(written(&change.made)).any(|(before, after)| before && !after);
-    if (merges_keys || writes_less) && !found.is_new {
+    let loses = |has: fn(&Column) -> bool| has(there) && !has(&change.made);
+    let writes_less = loses(|one| one.default.is_some()) || loses(|one| Attributes::of(one).on_update.is_some());
+    if (merging.is_some() || writes_less) && !found.is_new {
         drafts.steps[0].step.requires = ClientRequirement::Understands;
     }
     schema::change_column(rule.table_mut(found), engine, &there.name, new);
@@ -166,15 +163,13 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
     let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];
     let name = format!("{} {shown}", if value.is_some() { "default" } else { "no default" });
     let why = "A default counts for rows to come: no row is looked at.";
-    let mut changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
+    let changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
     let is_unused = there.nullable && rule.catalog.is_column_created_here(&found.name, &there.name);
     if value.is_some() || is_unused || there.default.is_none() {
         return Ok(on(found, vec![changed]));
     }
     // Clients that leave the column out would fail, or write NULL.
-    changed.step.phase = Phase::Contract;
-    let drafts = on(found, vec![fill::written(&shown), changed.requires_understanding()]);
-    Ok(drafts
+    Ok(on(found, vec![fill::written(&shown), changed.in_contract()])
         .instead_of(EXCLUSIVE.on(found))
         .with_hazards((!there.nullable).then(|| hazard!(BreaksOmittingClients(shown))))
         .of_columns(&[&there.name]))

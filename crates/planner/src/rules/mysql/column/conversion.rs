@@ -20,9 +20,7 @@ pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Colum
         return Err(refusal!(TimestampNeedsZone(shown, to, there.name, q(&there.name), one, other)));
     }
     let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
-    if let [Some(one), Some(other)] =
-        charsets.map(|charset| charset.filter(|_| types::is_text(from) && types::is_text(to)))
-    {
+    if let ([Some(one), Some(other)], true) = (charsets, types::is_text(from) && types::is_text(to)) {
         if !holds_characters(one, other) {
             return Err(refusal!(NarrowerCharset(other, one, shown)));
         }
@@ -53,10 +51,11 @@ pub(crate) fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
     one == other || (charset_of(one) == "utf8mb3" && charset_of(other) == "utf8mb4" && rules(one) == rules(other))
 }
 
-/// True when a unique key over the column may take other texts for the same in the collation `to`.
-pub(crate) fn merges_keys(table: &Table, there: &Column, to: Option<&str>) -> bool {
-    let is_other = types::is_text(&there.data_type) && !tells_apart_as(collation(table, there), to);
-    is_other && schema::is_of_unique_key(table, &there.name)
+/// A unique key over the column may take other texts for the same in the collation `to`.
+pub(crate) fn keys_merge(found: &Found, there: &Column, to: Option<&str>) -> Option<Hazard> {
+    let is_other = types::is_text(&there.data_type) && !tells_apart_as(collation(&found.table, there), to);
+    (is_other && schema::is_of_unique_key(&found.table, &there.name))
+        .then(|| hazard!(KeysMerge(found.shown(&there.name))))
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {
@@ -95,10 +94,8 @@ pub(crate) fn not_of(data_type: &str, column: &str) -> Option<String> {
             let (digits, scale) = arguments.split_once(',')?;
             let mut last = "9".repeat(digits.parse().ok()?);
             last.insert(last.len().checked_sub(scale.parse().ok()?)?, '.');
-            Some(format!(
-                "{column} NOT BETWEEN {} AND {last}",
-                if behind.is_empty() { format!("-{last}") } else { "0".to_owned() }
-            ))
+            let first = if behind.is_empty() { format!("-{last}") } else { "0".to_owned() };
+            Some(format!("{column} NOT BETWEEN {first} AND {last}"))
         }
         _ => None,
     }

@@ -6,7 +6,7 @@ use crate::rules::mysql::{index, revert_clause};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     if if_exists && found.column(name).is_err() {
-        return Ok(nothing(found, hazard!(NoColumn(found.shown(name)))));
+        return Ok(nothing(found, hazard!(Absent("column", found.shown(name)))));
     }
     let known = found.column(name)?;
     let shown = found.shown(&known.name);

@@ -14,15 +14,10 @@ pub(crate) fn steps(
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
     let column = &new.name;
-    // An error of the expression must not fail the client's write. SQLEXCEPTION does not cover 1265, "data truncated", which for
-    // other types is also the note that a value was rounded.
-    let is_exact = ["int", "enum", "set", "float", "double"].iter().any(|name| new.data_type.contains(name));
-    let body = format!(
-        "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION{2} SET NEW.{0} = NULL; IF NEW.{0} IS NULL THEN SET NEW.{0} = {1}; END IF; END",
-        q(column),
-        sync::over_new(found, expression),
-        if is_exact { ", 1265" } else { "" }
-    );
+    let (field, value) = (format!("NEW.{}", q(column)), sync::over_new(found, expression));
+    // An error of the expression must not fail the client's write.
+    let body = format!("IF {field} IS NULL THEN SET {field} = {value}; END IF");
+    let body = sync::attempt(&new.data_type, &body, &format!("SET {field} = NULL"));
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);

@@ -36,12 +36,10 @@ pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new:
     }
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
     let shown = found.shown(&new.name);
-    let hazards = [hazard!(KeepsNewName(shown)), hazard!(MisfitBecomesNull(shown)), Hazard::ConversionFailsWrites];
-    let merging = schema::is_of_unique_key(&found.table, &there.name).then(|| hazard!(KeysMerge(shown)));
-    Ok(Drafts { renames, ..drafts }
-        .instead_of(COPY.rewriting(found, found.rows))
-        .with_hazards(hazards)
-        .with_hazards(merging))
+    let mut hazards =
+        vec![hazard!(KeepsNewName(shown)), hazard!(MisfitBecomesNull(shown)), Hazard::ConversionFailsWrites];
+    hazards.extend(schema::is_of_unique_key(&found.table, &there.name).then(|| hazard!(KeysMerge(shown))));
+    Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazards(hazards))
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the
@@ -266,7 +264,7 @@ impl<'a> Both<'a> {
         if self.is_converted() {
             // An error that is only NULL to a query could not be found again, so it still fails the write.
             let mark = format!("IF {using} IS NULL THEN RESIGNAL; ELSE SET {new} = NULL; END IF");
-            set_new = format!("BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION {mark}; {set_new}; END");
+            set_new = sync::attempt(&coming.data_type, &set_new, &mark);
         }
         let on_insert = format!(
             "BEGIN {declared}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"

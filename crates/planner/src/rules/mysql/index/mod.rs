@@ -11,7 +11,7 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
     let (name, columns) = (&key.name, key.columns());
     let shown = format!("index {name} of {found}");
     match schema::index(&found.table, name) {
-        Some(_) if key.if_not_exists => return Ok(nothing(found, hazard!(HasIndex(found, name)))),
+        Some(_) if key.if_not_exists => return Ok(nothing(found, hazard!(Exists("index", name)))),
         Some(_) => return Err(refusal!(NewNameExists(shown, name))),
         None => columns.iter().try_for_each(|column| found.column(column).map(drop))?,
     }
@@ -101,7 +101,7 @@ pub(crate) fn undone(table: &str, given_up: &[(ForeignKey, &str)], key: &Key, tw
 pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
     let (name, index) = match schema::index(&found.table, name) {
         Some(known) => known,
-        None if if_exists => return Ok(nothing(found, hazard!(TableLacks(found, format!("index {name}"))))),
+        None if if_exists => return Ok(nothing(found, hazard!(Absent("index", format!("{name} of {found}"))))),
         None if same(name, PRIMARY) => return Err(refusal!(DropPrimaryKeyAlone(found))),
         None => return Err(refusal!(NoIndexOfTable(found, name))),
     };

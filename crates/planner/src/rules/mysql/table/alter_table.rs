@@ -246,7 +246,7 @@ fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: boo
                 None if is_any && schema::index(&found.table, name).is_some() => {
                     index::drop_of(rule, found, name, false)
                 }
-                _ if *if_exists => Ok(nothing(found, hazard!(TableLacks(found, name)))),
+                _ if *if_exists => Ok(nothing(found, hazard!(Absent("constraint", format!("{name} of {found}"))))),
                 _ => Err(refusal!(NoConstraint(found, name))),
             }
         }

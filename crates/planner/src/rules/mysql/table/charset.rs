@@ -10,7 +10,7 @@ pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Plann
     let texts = || table.columns.iter().filter(|column| types::is_text(&column.data_type));
     let others = || texts().filter(|column| schema::collation(table, column) != Some(wanted));
     if Options::of(table).collation == Some(wanted) && others().next().is_none() {
-        return Ok(nothing(found, hazard!(AlreadyConverted(found, wanted))));
+        return Ok(nothing(found, hazard!(Already(found, format!("in {wanted}")))));
     }
     let mut after = table.clone();
     apply_clause::convert(&mut after, wanted);
@@ -32,16 +32,14 @@ pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Plann
     let mut step = rule
         .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
         .why("Every value stays unchanged: the server notes it, and rebuilds indexes on text online.");
-    let merged = texts().find(|column| conversion::merges_keys(table, column, Some(wanted)));
-    if merged.is_some() {
+    let mut hazards =
+        Vec::from_iter(texts().filter_map(|column| conversion::keys_merge(found, column, Some(wanted))));
+    if !hazards.is_empty() {
         step = step.requires_understanding().can_follow_release();
     }
+    hazards.push(hazard!(RollbackCopiesCharset(found)));
     *rule.table_mut(found) = after;
-    let merging = merged.map(|column| hazard!(KeysMerge(found.shown(&column.name))));
-    Ok(on(found, vec![step])
-        .instead_of(ONLINE.on(found))
-        .with_hazard(hazard!(RollbackCopiesCharset(found)))
-        .with_hazards(merging))
+    Ok(on(found, vec![step]).instead_of(ONLINE.on(found)).with_hazards(hazards))
 }
 
 /// How MariaDB gives a column another collation: in place, and with a new index where the column is indexed. `None`: it copies the table,

@@ -19,7 +19,12 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
     let mut found = if rule.lacks_table(name) { rule.found(name)? } else { rule.assumed(name.to_owned()) };
     if let Some((other, key)) = schema::foreign_keys_to(rule.catalog, name).find(|(of, _)| !together.contains(of))
     {
-        return Err(refusal!(DropParent(key.name, other, name, q(&other), q(&key.name))));
+        return Err(refusal!(DropParent(
+            key.name,
+            other,
+            name,
+            format!("ALTER TABLE {} {}", q(&other), key.dropping())
+        )));
     }
     if let Some(what) = shadow::used_by(rule, name, None) {
         return Err(refusal!(DropUsed(what, name)));

@@ -14,7 +14,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, value: &str) 
     };
     let drafts = match name {
         "engine" if same(Options::of(&found.table).engine.unwrap_or("InnoDB"), plain) => {
-            nothing(found, hazard!(OptionAlreadySet(name, found, value)))
+            nothing(found, hazard!(Already(format!("{name} of {found}"), value)))
         }
         "engine" => return Err(refusal!(EngineCopies(found))),
         // Neither is part of the schema, so there is nothing to revert.

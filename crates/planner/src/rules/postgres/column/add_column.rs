@@ -12,7 +12,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     let new = column::read(rule.target, rule.catalog, written)?;
     let shown = found.shown(&new.name);
     if found.column(&new.name).is_ok() {
-        let skipped = if_not_exists.then(|| nothing(found, hazard!(ColumnExists(shown))));
+        let skipped = if_not_exists.then(|| nothing(found, hazard!(Exists("column", shown))));
         return skipped.ok_or_else(|| refusal!(ColumnExists(shown, new.name)));
     }
     if found.is_new {

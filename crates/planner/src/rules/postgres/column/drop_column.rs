@@ -10,7 +10,7 @@ use crate::rules::postgres::volatility::has_stable_value;
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists: bool, cascade: bool) -> Planned {
     let name = name::meant(column);
     if if_exists && found.column(&name).is_err() {
-        return Ok(nothing(found, hazard!(NoColumn(found.shown(&name)))));
+        return Ok(nothing(found, hazard!(Absent("column", found.shown(&name)))));
     }
     let known = found.column(&name)?.clone();
     if found.is_new {

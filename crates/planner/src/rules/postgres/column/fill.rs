@@ -21,8 +21,7 @@ pub(crate) fn steps(
         .why("From here on every client writes the column itself.");
     let check = Draft::proof(format!("check {shown}"), vec![found.no_null(column)])
         .why("Clients are told to switch only if every row has a value.");
-    let mut not_null = not_null::step(found, column).requires_understanding().restored_at_once();
-    not_null.step.phase = Phase::Contract;
+    let not_null = not_null::step(found, column).in_contract().restored_at_once();
     steps.extend([check, write, not_null.awaits_approval(hazard!(OmittingFails(shown))), triggers.stop()]);
     Ok(steps)
 }

@@ -55,10 +55,9 @@ pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mu
     };
     let (going, build_going) = key.index(found, "old_key", &old.name, &old.name);
     let (coming, build_coming) = key.index(found, "new_key", &old.name, &new.name);
-    let mut spare = build::build(&found.name, build_going.clone(), &found.name.beside(&going))
+    let spare = build::build(&found.name, build_going.clone(), &found.name.beside(&going))
         .why("A unique index on the old form, by which a rollback makes it the primary key again.")
-        .requires_understanding();
-    spare.step.phase = Phase::Contract;
+        .in_contract();
 
     // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.
     let (is_coming, is_going) = (regclass(found, &coming), regclass(found, &going));

@@ -61,11 +61,8 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     Ok(functions
         .note_in(removal::of_name(found, found.shown(from), steps))
         .with_hazards([hazard!(TwoForms(shown)), hazard!(InsertOfBothNames(from, to))])
-        .with_hazards([hazard!(PreparedSelectAll(found)), dependents::subscribers(found, &[to, &spare])])
-        .with_hazards(order::hazards(rule, found))
-        .with_hazards(dependents::taking_from_rows(rule, found, from))
-        .with_hazards(shadow::racing_upserts(found, from))
-        .with_hazards(shadow::unvalidated_checks(found))
+        .with_hazard(dependents::subscribers(found, &[to, &spare]))
+        .with_hazards(order::hazards(rule, found).into_iter().chain(shadow::hazards(rule, found, from)))
         .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
         .of_columns(&[from, to]))
 }

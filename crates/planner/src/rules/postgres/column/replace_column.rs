@@ -1,7 +1,8 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
-use crate::rules::postgres::column::conversion::{self, is_citext, is_zoned};
+use crate::rules::postgres::column::conversion::Kind::{Number, Time};
+use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
 use crate::rules::postgres::index::build;
@@ -37,18 +38,22 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     let deferred = shadow::deferred_by_name(rule, found, &there.name);
     let (keeps_name, is_directed) = (wanted.name == there.name, ways.again.is_none());
     let mut drafts = if keeps_name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
+    drafts.steps[0].require([dependents::column_is_free(found, &there.name)]);
+    drafts.steps[0].require(dependents::partitions_are_plain(found, &there.name));
+    let may_round =
+        matches!([there, wanted].map(|column| kind(&column.data_type)), [Number, Number] | [Time, Time]);
     // With two names, the trigger takes a client that writes the new default for one that left the column out.
-    if is_directed && (keeps_default || !keeps_name) {
-        drafts.steps[0].require(dependents::default_converts(found, [there, wanted], &ways.using)?);
+    if (is_directed || may_round) && (keeps_default || !keeps_name) {
+        let using = if is_directed { ways.using.clone() } else { q(&there.name) };
+        drafts.steps[0].require(dependents::default_converts(found, [there, wanted], &using)?);
     }
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
-    Ok(drafts
-        .instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows))
-        .with_hazards(is_directed.then(|| hazard!(MisfitBecomesNull(found.shown(&wanted.name)))))
-        .with_hazards(by_position)
-        .with_hazards(deferred)
-        .with_hazards(dependents::taking_from_rows(rule, found, &there.name))
-        .with_hazards(shadow::unvalidated_checks(found)))
+    // The second column comes last, and an INSERT may give fewer values than there are columns.
+    let (shown, is_last) = (found.shown(&wanted.name), order::is_last(found, &there.name));
+    let mut hazards = vec![if is_last { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }];
+    hazards.extend(is_directed.then(|| hazard!(MisfitBecomesNull(shown))));
+    let hazards = [hazards, shadow::hazards(rule, found, &there.name), by_position, deferred].concat();
+    Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)).with_hazards(hazards))
 }
 
 /// The new column has a name of its own, and keeps it.
@@ -58,7 +63,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     let hidden = &found.name.own("old", from);
     // A volatile default stands on one of the two only, and moves before the old one goes.
-    let shared = |column: &Column| column.default.clone().filter(|_| can_be_on_both(wanted.default.as_deref()));
+    let is_stable = can_be_on_both(wanted.default.as_deref());
+    let shared = |column: &Column| column.default.clone().filter(|_| is_stable);
     let after = Column { default: shared(wanted), ..wanted.clone() };
     let new = Column { nullable: true, ..after.clone() };
     let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
@@ -70,12 +76,15 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
 
     let come = Shadow { original: from, there, new: &new, using, trigger: &both_ways, carried: &carried };
     let mut built = shadow::build(rule, found, &shown, come)?;
-    built.add.require([dependents::column_is_free(found, from), dependents::no_trigger_uses(found, from)]);
-    built.add.require(dependents::partitions_are_plain(found, from));
-    built.add.require(dependents::default_fits(found, there, &new.data_type));
+    built.add.require([dependents::no_trigger_uses(found, from)]);
     let differs = sync::differs(&q(to), &format!("({using})::{}", new.data_type));
     let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
-    let mut moved = moved_default(found, [there, wanted]);
+    let [forward, revert] =
+        [[there, wanted], [wanted, there]].map(|columns| move_default(found, columns, !is_stable));
+    let name = format!("{} of {shown}", if is_stable { "key and numbers" } else { "default" });
+    let why =
+        "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
+    let mut moved = found.ddl(name, Phase::Contract, forward, revert).restored_at_once().why(why);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
     steps.extend(key_swap::steps(rule, found, [there, &new], moved));
     steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]).with_precondition(all_fit));
@@ -89,8 +98,6 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let loses_null = there.default.is_some() && new.default.is_none() && there.nullable;
     Ok(functions
         .note_in(Drafts { renames, ..removal::of_name(found, found.shown(from), steps) })
-        .with_hazards([two_forms(found, from, &shown), hazard!(PreparedSelectAll(found))])
-        .with_hazards(shadow::racing_upserts(found, from))
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
         .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
         .with_hazard(hazard!(KeepsNewName(shown)))
@@ -99,11 +106,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
 
 /// As [`ShadowColumn::introduce`], where the trigger gives NULL for a value that does not fit: NOT NULL waits for older releases to leave.
 fn accepting_misfits(mut built: ShadowColumn, mut compare: Draft, what: &str) -> Vec<Draft> {
-    let mut not_null = built.not_null.take().map(|draft| draft.requires_understanding().restored_at_once());
-    if let Some(Draft { step, .. }) = &mut not_null {
-        step.phase = Phase::Contract;
-        compare.require(step.preconditions.clone());
-    }
+    let not_null = built.not_null.take().map(|draft| draft.in_contract().restored_at_once());
+    compare.require(not_null.iter().flat_map(|draft| draft.step.preconditions.clone()));
     built.introduce(compare, what).into_iter().chain(not_null).collect()
 }
 
@@ -113,28 +117,15 @@ fn all_fit(found: &Found, [old, new]: [&Column; 2], [using, back]: [&str; 2]) ->
     shadow_column::all_fit(found, [old, new], using, &is_other)
 }
 
-/// The step in which a volatile default moves to the new column. Without one it is empty, for the key and the numbering to fill.
-fn moved_default(found: &Found, [old, new]: [&Column; 2]) -> Draft {
-    let step = |what: &str, forward: Vec<String>, revert: Vec<String>| {
-        found
-            .ddl(format!("{what} of {}", found.shown(&new.name)), Phase::Contract, forward, revert)
-            .restored_at_once()
-    };
-    if can_be_on_both(new.default.as_deref()) {
-        let why =
-            "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
-        return step("key and numbers", Vec::new(), Vec::new()).why(why);
-    }
-    let set =
-        |column: &Column| column.default.as_ref().map(|default| found.name.set_default(&column.name, default));
-    let moved = |from: &Column, to| [found.name.drop_default(&from.name)].into_iter().chain(set(to)).collect();
-    step("default", moved(old, new), moved(new, old))
-        .why("The default is another for every row: it can stand on one of the two columns only.")
+/// The statements by which a default goes from one column to the other, if it is volatile: then only one of them can have it.
+fn move_default(found: &Found, [from, to]: [&Column; 2], is_volatile: bool) -> Vec<String> {
+    let set = to.default.as_ref().map(|default| found.name.set_default(&to.name, default));
+    [found.name.drop_default(&from.name)].into_iter().chain(set).filter(|_| is_volatile).collect()
 }
 
 /// The new column takes the name over.
 fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
-    let Replacement { there, wanted, ways, keeps_default } = change;
+    let Replacement { there, wanted, ways, .. } = change;
     let (name, to, shown) = (&*there.name, &*wanted.data_type, found.shown(&there.name));
     let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
     // A volatile default stands on one of the two only.
@@ -158,18 +149,16 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let new_form = format!("the new form of {shown}");
     let come = Shadow { original: name, there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
     let mut built = shadow::build(rule, found, &new_form, come)?;
-    built.add.require([dependents::column_is_free(found, name)]);
-    built.add.require(dependents::partitions_are_plain(found, name));
-    built.add.require(dependents::default_fits(found, there, to).filter(|_| keeps_default));
-    if is_citext(to) && !is_citext(&there.data_type) {
-        guard_unique_keys(found, name, to, &mut built);
-    }
-    // In another kind of type, a check or a partial key may reject other values: integers divide in another way than decimals.
-    if conversion::family(&there.data_type) != conversion::family(to)
-        && dependents::comparing(&found.table, name).is_some()
+    let merging =
+        if is_citext(to) && !is_citext(&there.data_type) { distinct_as(found, name, to) } else { Vec::new() };
+    // In another kind of type, a key or a check may reject other values: integers divide in another way than decimals.
+    let is_compared =
+        family(&there.data_type) != family(to) && dependents::comparing(&found.table, name).is_some();
+    for draft in built.not_null.iter_mut().chain(&mut built.attach).filter(|_| is_compared || !merging.is_empty())
     {
-        built.attach.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Understands);
+        draft.step.requires = ClientRequirement::Understands;
     }
+    built.add.require(merging);
     let mut differs = sync::differs(&q(coming), &format!("({})::{to}", ways.using));
     if is_zoned(&there.data_type) != is_zoned(to) {
         // Where clocks are put forward, an hour has no moment of its own.
@@ -180,8 +169,12 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let introduce = if accepts_misfits { accepting_misfits } else { ShadowColumn::introduce };
     let mut steps = introduce(built, compare, &format!("{shown} as {to}"));
 
-    let moved = (!is_stable).then_some([there.default.as_deref(), wanted.default.as_deref()]);
-    let mut swap = swap(found, [name, coming, going], moved, [&before_swap, &after_swap]);
+    let mut swap = swap(
+        found,
+        [there, &Column { name: coming.clone(), ..wanted.clone() }],
+        going,
+        [&before_swap, &after_swap],
+    );
     if accepts_misfits {
         let strict =
             step(format!("take only {to} in {shown}"), Phase::Contract, before_swap.replace(), first.replace());
@@ -230,23 +223,19 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap(shown, there.data_type))))
         .with_hazards((there.data_type == "json" && to == "jsonb").then(|| hazard!(JsonbNormalizes(shown))))
         .with_hazards(move_sequence::hazard(found, there, to))
-        .with_hazards(shadow::racing_upserts(found, name))
-        .with_hazards([two_forms(found, name, &shown), hazard!(PreparedSelectAll(found))])
         .with_hazards([hazard!(PreparedResultType(shown)), duty])
         .with_hazard(dependents::subscribers(found, &[coming, going]))
         .of_columns(&[name]))
 }
 
-/// Both names move in one transaction, and the trigger with them. `moved` has the old and the new default, if only one column can have it.
-fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, triggers: [&Trigger; 2]) -> Draft {
-    let ([name, coming, going], [before, after], table) = (names, triggers, &found.name);
-    let mut forward = vec![table.rename_column(name, going), table.rename_column(coming, name)];
+/// Both names move in one transaction, and the trigger with them. The old column is called `going` afterwards.
+fn swap(found: &Found, [old, new]: [&Column; 2], going: &str, [before, after]: [&Trigger; 2]) -> Draft {
+    let (name, coming, table, is_volatile) =
+        (&old.name, &new.name, &found.name, !can_be_on_both(new.default.as_deref()));
+    let mut forward = move_default(found, [old, new], is_volatile);
+    forward.extend([table.rename_column(name, going), table.rename_column(coming, name)]);
     let mut revert = vec![table.rename_column(name, coming), table.rename_column(going, name)];
-    if let Some([old, new]) = moved {
-        let set = |default: &str| table.set_default(name, default);
-        forward.extend(new.map(set).into_iter().chain([table.drop_default(going)]));
-        revert.extend([table.drop_default(coming)].into_iter().chain(old.map(set)));
-    }
+    revert.extend(move_default(found, [new, old], is_volatile));
     // Rights may have been granted while the change waited.
     forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(table, going, name)]));
     revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(table, coming, name)]));
@@ -254,20 +243,18 @@ fn swap(found: &Found, names: [&str; 3], moved: Option<[Option<&str>; 2]>, trigg
     found.ddl(format!("swap the forms of {}", found.shown(name)), Phase::Contract, forward, revert).why(why)
 }
 
-/// Distinct values may be equal in the new type: existing rows are checked, and clients know before a new key rejects their writes.
-fn guard_unique_keys(found: &Found, column: &str, to: &str, built: &mut ShadowColumn) {
+/// Asserts, for each unique key on the column, that distinct values stay distinct in the new type.
+fn distinct_as(found: &Found, column: &str, to: &str) -> Vec<Assertion> {
     let keys = found.table.constraints.iter().filter(|(_, constraint)| is_key(constraint));
     let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique);
     let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
     let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
-    for (name, parts) in keys.filter(|(_, parts)| parts.iter().any(|part| part == column)) {
+    let distinct = |(name, parts): (&String, Vec<String>)| {
         let value = |part: &String| if part == column { format!("{}::{to}", q(part)) } else { q(part) };
         let query = build::duplicates_of(&found.name, &Vec::from_iter(parts.iter().map(value)), None, true);
-        built.add.require([assertion(format!("no two rows are equal by {name} as {to}"), query)]);
-        for step in built.not_null.iter_mut().chain(&mut built.attach) {
-            step.step.requires = ClientRequirement::Understands;
-        }
-    }
+        assertion(format!("no two rows are equal by {name} as {to}"), query)
+    };
+    keys.filter(|(_, parts)| parts.iter().any(|part| part == column)).map(distinct).collect()
 }
 
 /// Takes the old column away, by the reverse of the steps that would build it. Its sequences go over to the other one.
@@ -276,9 +263,4 @@ fn retire(rule: &Rule<'_>, found: &Found, shown: &str, old: Shadow<'_>) -> Resul
     let mut built = shadow::build(rule, found, shown, old)?;
     move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);
     Ok(built.retire())
-}
-
-/// The second column comes last, and an INSERT may give fewer values than there are columns.
-fn two_forms(found: &Found, column: &str, shown: &str) -> Hazard {
-    if order::is_last(found, column) { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }
 }

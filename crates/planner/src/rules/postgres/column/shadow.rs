@@ -92,12 +92,20 @@ pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[
     Ok([come, kept])
 }
 
-/// ON CONFLICT waits for a concurrent insert on the one index that it names, and a shadow has a second one.
-pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
-    let keys = found.table.constraints.values().filter(|key| is_key(key)).map(|key| &key.definition);
-    let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
+/// What holds for any second column beside this one.
+pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
+    let (Table { constraints, indexes, .. }, mut hazards) =
+        (&found.table, vec![hazard!(PreparedSelectAll(found))]);
+    // ON CONFLICT waits for a concurrent insert on the one index that it names, and a shadow has a second one.
+    let keys = constraints.values().filter(|key| is_key(key)).map(|key| &key.definition);
+    let indexes = indexes.values().filter(|index| index.unique).map(|index| &index.definition);
     let is_unique = keys.chain(indexes).any(|key| references::mentions(key, column));
-    is_unique.then(|| hazard!(UpsertsRace(found.shown(column))))
+    hazards.extend(is_unique.then(|| hazard!(UpsertsRace(found.shown(column)))));
+    // The backfill writes every row, so the server applies these checks to rows that were exempt.
+    let checks = constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
+    let unvalidated = checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid);
+    hazards.extend(unvalidated.map(|(name, _)| hazard!(FillMeetsCheck(name))));
+    [hazards, dependents::taking_from_rows(rule, found, column)].concat()
 }
 
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
@@ -109,13 +117,6 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
     all.filter(|(_, known)| Checking::of(&known.definition).validated.ends_with(" DEFERRABLE"))
         .map(|(name, _)| hazard!(TwinNotDeferred(name)))
         .collect()
-}
-
-/// The backfill writes every row, so the server applies these checks to rows that were exempt.
-pub(crate) fn unvalidated_checks(found: &Found) -> impl Iterator<Item = Hazard> {
-    let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
-    let unvalidated = checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid);
-    unvalidated.map(|(name, _)| hazard!(FillMeetsCheck(name)))
 }
 
 /// Refuses what cannot have a shadow of the type `to`.

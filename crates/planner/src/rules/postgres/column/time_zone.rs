@@ -11,13 +11,8 @@ const ZONED: &str = "timestamp with time zone";
 const LOCAL: &str = "timestamp without time zone";
 
 /// Refuses an expression over `columns` whose value as a `to` depends on the time zone.
-pub(crate) fn check(
-    catalog: &Catalog,
-    columns: &[Column],
-    expression: Option<&str>,
-    to: &str,
-) -> Result<(), Refused> {
-    let Some(parsed) = expression.and_then(syntax::expression) else { return Ok(()) };
+pub(crate) fn check(catalog: &Catalog, columns: &[Column], sql: Option<&str>, to: &str) -> Result<(), Refused> {
+    let Some(parsed) = sql.and_then(syntax::expression) else { return Ok(()) };
     let row = Row { catalog, columns };
     row.converted(&parsed, to).map(drop).map_err(|NeedsZone| refusal!(ExpressionNeedsZone(parsed)))
 }

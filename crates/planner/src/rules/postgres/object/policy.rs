@@ -45,25 +45,24 @@ pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
     Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }
 
+/// Words of statements that row security is not moved past.
+const MUST_FOLLOW: [&str; 4] = ["rename", "disable", "no force", "drop table"];
+
 /// Without a policy, row security hides every row. So a table in use gets it only after the file's policies for that table.
 pub(crate) fn before_row_security(statements: &mut [Statement], catalog: &Catalog) {
+    use Operation::{EnableRowLevelSecurity, ForceRowLevelSecurity};
     for at in (0..statements.len()).rev() {
         let Some(Ast::AlterTable(alter)) = statements[at].parsed() else { continue };
-        let enables =
-            |one: &Operation| matches!(one, Operation::EnableRowLevelSecurity | Operation::ForceRowLevelSecurity);
-        let is_in_use = |table: &Name| catalog.table(&table.key()) != Known::Absent;
-        let table =
-            Name::of(&alter.name).ok().filter(|table| alter.operations.iter().all(enables) && is_in_use(table));
-        let Some(table) = table else { continue };
-        let says = |later: &Statement, word: &str| name::has_word(&later.sql, word);
-        let must_follow = |later: &Statement| {
-            ["rename", "disable", "no force", "drop table"].iter().any(|word| says(later, word))
-        };
-        let end = statements[at..].iter().position(must_follow).map_or(statements.len(), |count| at + count);
-        if let Some(last) =
-            statements[at..end].iter().rposition(|later| says(later, "policy") && says(later, &table.name))
-        {
-            statements[at..=at + last].rotate_left(1);
+        let Ok(table) = Name::of(&alter.name) else { continue };
+        let is_meant = |one: &Operation| matches!(one, EnableRowLevelSecurity | ForceRowLevelSecurity);
+        if !alter.operations.iter().all(is_meant) || catalog.table(&table.key()) == Known::Absent {
+            continue;
         }
+        let says = |later: &Statement, word: &str| name::has_word(&later.sql, word);
+        let may_pass = |later: &&Statement| !MUST_FOLLOW.iter().any(|word| says(later, word));
+        let passed = statements[at..].iter().take_while(may_pass).enumerate();
+        let last = passed.filter(|(_, later)| says(later, "policy") && says(later, &table.name)).last();
+        let end = at + last.map_or(0, |(count, _)| count);
+        statements[at..=end].rotate_left(1);
     }
 }

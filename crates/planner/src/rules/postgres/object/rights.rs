@@ -47,7 +47,7 @@ pub(crate) fn to_come(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
 /// Takes what stands before ON, and what stands behind it: as a whole, and item by item. Tables and sequences get their whole names.
 fn rights_and_objects(words: &mut Reader<'_>) -> Result<(String, String, Vec<String>), Refused> {
     let rights = words.take_until(&["ON"]).on_one_line();
-    words.expect("ON").or(Err(Refused::RoleMembership))?;
+    words.expect("ON").or(Err(refusal!(OfTheServer("a role as a member of another"))))?;
     let mut objects = words.take_until(&["TO", "FROM"]);
     let is_schemas = objects.find(&["SCHEMA"]).is_some();
     let is_ours = |at: usize| {
@@ -58,7 +58,7 @@ fn rights_and_objects(words: &mut Reader<'_>) -> Result<(String, String, Vec<Str
     }
     // Of these no notes are kept.
     if objects.find(&["TABLESPACE", "PARAMETER", "LARGE OBJECT"]) == Some(0) {
-        return Err(Refused::ServerRights);
+        return Err(refusal!(OfTheServer("a right on this kind of object")));
     }
     let written = objects.on_one_line();
     let kind = objects.one_of(&["TABLE", "SEQUENCE", "FUNCTION", "PROCEDURE", "ROUTINE"]).unwrap_or("TABLE");

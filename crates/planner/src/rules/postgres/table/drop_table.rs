@@ -30,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
     let keys = foreign_key::pointing_at(rule.catalog, name, |_| true);
     if let Some(key) = keys.iter().find(|key| !together.contains(&key.of)) {
-        return Err(refusal!(DropReferencedTable(key.name, key.of, name, q(&key.name))));
+        return Err(refusal!(DropParent(key.name, key.of, name, key.of.drop_constraint(&key.name))));
     }
     if let Some(view) = shadow::view_on(rule, name, None) {
         return Err(refusal!(DropUsed(view, name)));
