@@ -50,13 +50,6 @@ impl IndexDefinition {
         let keys = self.body.split_once('(').map_or("", |(_, keys)| keys);
         keys.split(')').next().unwrap_or(keys).split(',').map(str::trim)
     }
-
-    /// Its condition, and its keys that are more than a column.
-    pub(crate) fn expressions(&self) -> impl Iterator<Item = &str> {
-        let (keys, condition) = self.body.split_once(" WHERE ").unwrap_or((&self.body, ""));
-        let keys = keys.split_once('(').map_or("", |(_, keys)| keys).split(", ");
-        keys.filter(|key| key.contains('(') || key.contains("_ops")).chain([condition])
-    }
 }
 
 impl Display for IndexDefinition {

@@ -36,7 +36,15 @@ pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) 
 
 /// An index or check in whose expressions the column stands.
 pub(crate) fn comparing(table: &Table, column: &str) -> Option<String> {
-    let compares = |index: IndexDefinition| index.expressions().any(|text| references::mentions(text, column));
+    let compares = |index: IndexDefinition| {
+        let tokens = lex(&index.body);
+        let is_of_expression = |token: &Token| token.is_symbol("(") || token.text.ends_with("_ops");
+        let is_more = |key: &Reader<'_>| key.rest.iter().any(is_of_expression);
+        let mut words = Reader::new(tokens.get(1..).unwrap_or_default());
+        let keys = words.group().into_iter().flat_map(Reader::items).filter(is_more);
+        words.skip_past("WHERE");
+        keys.chain([words]).any(|part| references::mentions(&part.text(), column))
+    };
     let index = table.indexes.iter().find(|(_, index)| IndexDefinition::of(index).is_some_and(compares));
     let check = table.constraints.iter().find(|(_, constraint)| {
         constraint.kind == ConstraintKind::Check && references::mentions(&constraint.definition, column)
@@ -120,9 +128,7 @@ pub(crate) fn default_converts(
     [there, new]: [&Column; 2],
     using: &str,
 ) -> Result<Option<Assertion>, Refused> {
-    let Some(default) = new.default.as_ref().filter(|default| can_be_on_both(Some(default))) else {
-        return Ok(None);
-    };
+    let Some(default) = new.default.as_ref().filter(|sql| can_be_on_both(Some(sql))) else { return Ok(None) };
     let is_other = |other: &&Column| other.name != there.name && references::mentions(using, &other.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
         return Err(refusal!(DefaultOfSeveralColumns(found.shown(&new.name), other.name)));
