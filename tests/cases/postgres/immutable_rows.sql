@@ -1,4 +1,5 @@
 -- A trigger that forbids updates does not stop a new type: nobody updates a row.
+-- since: 15
 
 CREATE TABLE ledger (id int PRIMARY KEY, amount int NOT NULL);
 CREATE FUNCTION fixed() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE EXCEPTION 'never'; END $$;

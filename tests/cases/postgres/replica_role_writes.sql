@@ -1,4 +1,5 @@
 -- A loader that silences triggers still writes both forms of a column.
+-- since: 15
 CREATE TABLE stock (id int PRIMARY KEY, amount int);
 INSERT INTO stock VALUES (1, 1);
 -- change

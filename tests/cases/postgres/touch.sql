@@ -1,4 +1,5 @@
 -- `changed_at` stays what it was: nobody edited a note.
+-- since: 15
 -- one way
 
 CREATE TABLE notes (id int PRIMARY KEY, points int NOT NULL, changed_at timestamptz NOT NULL DEFAULT '2020-01-01+00');
