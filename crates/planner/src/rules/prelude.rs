@@ -11,7 +11,6 @@ pub(crate) use crate::name::{self, joined, own};
 pub(crate) use crate::plan::Target;
 pub(crate) use crate::rules::dialect::Dialect;
 pub(crate) use crate::rules::rule::{Planned, anywhere, nothing, nothing_at_all, on};
-pub(crate) use crate::rules::strategy::{backfill, opaque, removal, row_writes, shadow_column};
 pub(crate) use crate::script::{Directive, Statement};
 pub(crate) use crate::tokens::{Reader, Token, plain_words};
 pub(crate) use crate::wording::Refused::{self, Unreadable};

@@ -9,4 +9,5 @@ pub(crate) use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE, R
 pub(crate) use crate::rules::mysql::schema;
 pub(crate) use crate::rules::mysql::text::{self, includes, literal, mentions, q_list, same};
 pub(crate) use crate::rules::prelude::*;
+pub(crate) use crate::rules::strategy::{backfill, opaque, removal, row_writes, shadow_column};
 pub(crate) use lockstep_sql::Kind;

@@ -10,6 +10,7 @@ pub(crate) use crate::rules::postgres::syntax::{self, lex};
 pub(crate) use crate::rules::postgres::table_name::{Name, as_printed};
 pub(crate) use crate::rules::postgres::{references, sync};
 pub(crate) use crate::rules::prelude::*;
+pub(crate) use crate::rules::strategy::{backfill, opaque, removal, row_writes, shadow_column};
 pub(crate) use sqlparser::ast::{
     AlterColumnOperation as ColumnOperation, AlterTableOperation as Operation, DataType, Expr, Ident, ObjectName,
     Statement as Ast, TableConstraint,
