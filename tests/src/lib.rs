@@ -6,7 +6,6 @@
 pub mod agent;
 pub mod case;
 pub mod cluster;
-pub mod corpus;
 pub mod disk;
 pub mod golden;
 pub mod golden_executor;
