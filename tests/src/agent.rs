@@ -145,7 +145,7 @@ impl Agent {
     /// When this is not root, or the directory cannot be moved.
     pub fn move_to_small_disk(&mut self) -> Result<()> {
         self.back_up()?;
-        self.disk = Some(SmallDisk::mount(&self.mount_point(), "256m")?);
+        self.disk = Some(SmallDisk::mount(&self.mount_point(), 256 << 20)?);
         self.put_back()
     }
 

@@ -34,6 +34,9 @@ pub fn add_column(name: &str, engine: Engine, column: &str) -> Spec {
     change(name, engine, vec![step(&format!("add {column}"), Phase::Expand, forward, Some(revert))])
 }
 
+/// The size of the comment that [`large`] adds.
+pub const LARGE_BYTES: usize = 240_000;
+
 /// The same change with a comment in its first statement that takes more space than an agent keeps free for small writes.
 ///
 /// # Panics
@@ -44,7 +47,7 @@ pub fn large(mut spec: Spec) -> Spec {
     let Some(Action::Statements { statements, .. }) = spec.steps.first_mut().map(|step| &mut step.forward) else {
         panic!("no statements: {spec:?}");
     };
-    statements[0].push_str(&format!(" /* {} */", "large ".repeat(40_000)));
+    statements[0].push_str(&format!(" /* {} */", "x".repeat(LARGE_BYTES)));
     spec
 }
 

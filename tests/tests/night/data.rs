@@ -65,7 +65,7 @@ async fn lock_held(cluster: &Cluster) {
 
 async fn disk_full(cluster: &Cluster) {
     // No room for an index over two thousand texts.
-    let disk = SmallDisk::mount(&cluster.shards.directory().join("server/small"), "64k").expect("this is root");
+    let disk = SmallDisk::mount(&cluster.shards.directory().join("server/small"), 64 << 10).expect("this is root");
     let shard = cluster.shards.connect(&node(2)).await;
     shard
         .batch(&format!("CREATE TABLESPACE small OWNER shop_owner LOCATION '{}'", disk.directory().display()))

@@ -3,7 +3,7 @@
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_tests::cluster::Cluster;
-use lockstep_tests::plan::{add_column, large};
+use lockstep_tests::plan::{LARGE_BYTES, add_column, large};
 
 /// It ends, so that whoever supervises it starts it again, and has everything once there is space.
 pub(crate) async fn an_agent_ends_when_its_disk_is_full(engine: Engine) {
@@ -17,11 +17,17 @@ pub(crate) async fn an_agent_ends_when_its_disk_is_full(engine: Engine) {
     cluster.start_agent(&full, &[]);
     cluster.wait_back().await;
 
-    cluster.agent(&full).disk().expect("it has one").fill().expect("there is space");
-    cluster.submit(large(add_column("0001_phone", engine, "phone"))).await;
+    let used_bytes = cluster.agent(&full).disk().expect("it has one").fill().expect("there is space");
+    // The store writes over parts of its file that it no longer needs. Only more than it has on the disk is sure to need space.
+    let names: Vec<String> = (0..=used_bytes / LARGE_BYTES).map(|number| format!("phone_{number}")).collect();
+    for name in &names {
+        cluster.submit(large(add_column(name, engine, name))).await;
+    }
     cluster.wait_end(&full).await;
     cluster.agent(&full).disk().expect("it has one").free().expect("it is full");
     cluster.wait_back().await;
-    cluster.wait_for("0001_phone", Status::Settled).await;
+    for name in &names {
+        cluster.wait_for(name, Status::Settled).await;
+    }
     cluster.finish().await;
 }
