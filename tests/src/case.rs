@@ -18,8 +18,9 @@
 //! The owner of the tables runs the first part. Clients have the application's role, which only reads and writes rows. In any of these parts,
 //! a line `-- owner: STATEMENTS` or `-- administrator: STATEMENTS` is run by that role instead.
 
-use crate::golden::{ADMINISTRATOR, Golden, Ground, Stand, all_hold};
+use crate::golden::{ADMINISTRATOR, Golden, Ground, Stand};
 use crate::solo::Solo;
+use crate::suite::{Outcome, all_hold, picked, run_at_once};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::drift::Ignored;
@@ -185,23 +186,23 @@ impl Case {
 ///
 /// When one does not hold; all that do not are named.
 pub async fn run_all(target: Target) {
-    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
-    let ground = ground.of_own_version().await.expect("the server says its version");
-    let wanted = std::env::var("LOCKSTEP_GOLDEN").unwrap_or_default();
+    let ground = Ground::ready(target).await;
+    let wanted = picked().unwrap_or_default();
     let cases = Case::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
     let one = async |case: Case| {
         let ended = ground.tidily(async |ground| case.run(ground).await).await;
-        ended.err().map(|error| format!("{}: {error:#}", case.golden.name()))
+        ended.map(|()| Outcome::Checked).context(case.golden.name)
     };
     let cases =
         cases.into_iter().filter(|case| case.golden.name().contains(&wanted) && case.golden.is_for(ground.target));
     // These rights belong to the whole server.
     let is_alone = |case: &Case| [" ON PARAMETER ", " ON *.* "].iter().any(|right| case.text.contains(right));
     let (alone, together): (Vec<_>, Vec<_>) = cases.partition(is_alone);
-    all_hold(together.into_iter().map(&one)).await;
+    let mut outcomes = run_at_once(together.into_iter().map(&one)).await;
     for case in alone {
-        all_hold(std::iter::once(one(case))).await;
+        outcomes.push(one(case).await);
     }
+    all_hold(outcomes);
 }
 
 async fn is_blocked(stand: &Stand, step: &lockstep_core::Step, by: &str) -> Result<()> {

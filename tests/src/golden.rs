@@ -8,11 +8,11 @@
 //! Lines `-- rows: TABLE NUMBER` say how many rows a table is believed to have. A line `-- since: VERSION` says that older servers
 //! cannot do what it is about: there it is not run. So does `-- only: mariadb` of MySQL, which runs MariaDB's goldens beside its own.
 
-use crate::golden_locks;
 use crate::grants::{self, APPLICATION, OWNER};
 pub use crate::ground::Ground;
+use crate::suite::{Outcome, each, picked};
+use crate::{golden_executor, golden_locks};
 use anyhow::{Context as _, Result, bail, ensure};
-use futures_util::StreamExt as _;
 use lockstep_core::footprint::Scope;
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal;
@@ -40,9 +40,6 @@ pub const REHEARSAL: Options<'static> =
 pub(crate) const ADMINISTRATOR: &str = "-- administrator: ";
 
 const ONLY_MARIADB: &str = "-- only: mariadb";
-
-/// Goldens that run at the same time.
-const AT_ONCE_MAX: usize = 4;
 
 /// Rows of every table, each as its columns' values in the order of their names.
 pub(crate) type Rows = BTreeMap<String, BTreeSet<String>>;
@@ -93,6 +90,12 @@ WHERE inside::regnamespace::text NOT LIKE 'pg\\_%' AND inside::regnamespace::tex
 const COMMENTS: &str = "
 SELECT one.identity, description FROM pg_description, pg_identify_object(classoid, objoid, objsubid) AS one
 WHERE objoid >= 16384 AND one.schema IS DISTINCT FROM 'lockstep'";
+
+/// A golden's plan, and the schema and rows that its plain statements give.
+pub struct Expected {
+    pub(crate) plan: Plan,
+    pub(crate) wanted: (Schema, Rows),
+}
 
 /// One golden, read.
 pub struct Golden {
@@ -228,12 +231,12 @@ impl Golden {
         plan(target, "change.sql", &self.name, &self.change, catalog)
     }
 
-    /// Runs it. A refusal is checked to be one with the real catalog, too.
+    /// Runs it. A refusal is checked to be one with the real catalog, too. `None`: it is refused or blocked, as it should be.
     ///
     /// # Errors
     ///
     /// What did not hold.
-    pub async fn run(&self, ground: &Ground) -> Result<()> {
+    pub async fn run(&self, ground: &Ground) -> Result<Option<Expected>> {
         let target = ground.target;
         let mut catalog = Catalog::of(Schema::default(), self.sizes.clone());
         replay(target, "before.sql", &self.before, &mut catalog)?;
@@ -250,14 +253,14 @@ impl Golden {
                 same_steps(&by_text, &by_look)?;
                 by_look
             }
-            (Err(one), Err(other)) if one.to_string() == other.to_string() => return Ok(()),
+            (Err(one), Err(other)) if one.to_string() == other.to_string() => return Ok(None),
             (one, other) => bail!("by text: {one:#?}\nby introspection: {other:#?}"),
         };
 
         if let Some(blocked) = &self.blocked {
             let obstacles = stand.database.preflight(&plan.change.steps[0], &Limits::default()).await;
             ensure!(format!("{obstacles:?}").contains(blocked), "not blocked by `{blocked}`: {obstacles:?}");
-            return Ok(());
+            return Ok(None);
         }
 
         let twin = ground.stand(&format!("{}_plain", self.name)).await?;
@@ -280,7 +283,8 @@ impl Golden {
         self.compare(&after.0, &wanted.0)?;
         ensure!(after.1 == wanted.1, "rows after the change: {:#?}\nplain: {:#?}", after.1, wanted.1);
         if let Some(turn) = plan.change.steps.iter().position(|step| step.revert.is_none()) {
-            return self.turn(ground, plan, turn).await.context("back before what nothing undoes");
+            self.turn(ground, plan.clone(), turn).await.context("back before what nothing undoes")?;
+            return Ok(Some(Expected { plan, wanted }));
         }
         stand.back(&plan, &before, &seen).await?;
         let mut back = stand.look().await?;
@@ -297,13 +301,16 @@ impl Golden {
         let again = stand.forward(&plan).await.context("forward again")?.pop().unwrap_or(back);
         ensure!(again.0.diff(&after.0).is_empty(), "forward again: {:#?}", again.0.diff(&after.0));
         ensure!(again.1 == after.1, "rows forward again: {:#?}\nfirst: {:#?}", again.1, after.1);
-        Ok(())
+        Ok(Some(Expected { plan, wanted }))
     }
 
-    /// Has it run on an empty copy. A change that is refused has nothing to rehearse.
-    async fn rehearse(&self, ground: &Ground) -> Result<()> {
-        let Ok((stand, plan)) = self.stand(ground, &format!("{}_rehearsed", self.name)).await else {
-            return Ok(());
+    /// Has it run on an empty copy. A change that is refused or blocked has nothing to rehearse.
+    async fn rehearse(&self, ground: &Ground) -> Result<Outcome> {
+        let (stand, plan) = match self.stand(ground, &format!("{}_rehearsed", self.name)).await {
+            Ok(_) if self.blocked.is_some() => return Ok(Outcome::Skipped),
+            Ok(prepared) => prepared,
+            Err(error) if error.is::<plan::Error>() => return Ok(Outcome::Skipped),
+            Err(error) => return Err(error),
         };
         let statements = match &self.plain {
             Some(plain) if plan.statements.iter().all(|statement| statement.renames.is_empty()) => {
@@ -314,7 +321,7 @@ impl Golden {
         let change = rehearsal::Change { name: self.name.clone(), steps: plan.change.steps, statements };
         let found = lockstep_rehearsal::rehearse(&*stand.database, &[change], REHEARSAL).await?.findings;
         ensure!(found.is_empty() || !self.differs.is_empty(), "{found:#?}");
-        Ok(())
+        Ok(Outcome::Checked)
     }
 
     /// Forward up to a step, and back: the schema is what it was after each.
@@ -610,59 +617,42 @@ impl Stand {
     }
 }
 
-/// Runs all goldens of an engine, planned for the version of the server that `start` starts; `LOCKSTEP_GOLDEN` picks those whose
-/// name contains it.
+/// Runs all goldens of an engine, planned for the version of its server; `LOCKSTEP_GOLDEN` picks those whose name contains it. Where
+/// statements commit by themselves or tables are created again, each also goes through gate and reconciler.
 ///
 /// # Panics
 ///
 /// When one does not hold; all that do not are named.
-pub async fn run_all(start: impl FnOnce() -> Ground + Send + 'static) {
-    each(start, async |golden: &Golden, ground: &Ground| golden.run(ground).await).await;
+pub async fn run_all(target: Target) {
+    each(target, async |golden: &Golden, ground: &Ground| {
+        let Some(expected) = golden.run(ground).await? else { return Ok(Outcome::Skipped) };
+        if target.engine != Engine::Postgres {
+            golden_executor::run(golden, ground, expected).await.context("through the executor")?;
+        }
+        Ok(Outcome::Checked)
+    })
+    .await;
 }
 
 /// Rehearses the goldens of these names, or those that `LOCKSTEP_GOLDEN` picks.
 ///
 /// # Panics
 ///
-/// When a rehearsal finds something that is not known; all that do are named.
+/// When a named golden is missing or has no plan, or a rehearsal finds something that is not known.
 pub async fn rehearse_all(target: Target, names: &[&str]) {
-    let is_picked = std::env::var_os("LOCKSTEP_GOLDEN").is_some();
-    each(
-        move || Ground::start(target),
-        async |golden: &Golden, ground: &Ground| {
-            let is_meant = is_picked || names.contains(&golden.name.as_str());
-            if is_meant && golden.blocked.is_none() { golden.rehearse(ground).await } else { Ok(()) }
-        },
-    )
+    for name in names {
+        Golden::named(target.engine, name).unwrap_or_else(|error| panic!("{error:#}"));
+    }
+    each(target, async |golden: &Golden, ground: &Ground| {
+        let is_named = names.contains(&golden.name());
+        if !is_named && picked().is_none() {
+            return Ok(Outcome::Skipped);
+        }
+        let outcome = golden.rehearse(ground).await?;
+        ensure!(!is_named || outcome == Outcome::Checked, "it is refused or blocked, so nothing was rehearsed");
+        Ok(outcome)
+    })
     .await;
-}
-
-/// Does something with each golden of an engine, several at a time.
-pub(crate) async fn each<Run>(start: impl FnOnce() -> Ground + Send + 'static, run: Run)
-where
-    Run: AsyncFn(&Golden, &Ground) -> Result<()>,
-{
-    let ground = tokio::task::spawn_blocking(start).await.expect("the server starts");
-    let ground = ground.of_own_version().await.expect("the server says its version");
-    let target = ground.target;
-    let wanted = std::env::var("LOCKSTEP_GOLDEN").unwrap_or_default();
-    let mut goldens = Golden::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
-    goldens.retain(|golden| golden.name().contains(&wanted) && golden.is_for(target));
-    let one = async |golden: Golden| {
-        let ended = ground.tidily(async |ground| run(&golden, ground).await).await;
-        ended.err().map(|error| format!("{}: {error:#}", golden.name()))
-    };
-    all_hold(goldens.into_iter().map(one)).await;
-}
-
-/// Runs tests, several at a time. Each returns its failure, if any.
-pub(crate) async fn all_hold(tests: impl Iterator<Item = impl Future<Output = Option<String>>>) {
-    let failures: Vec<String> = futures_util::stream::iter(tests)
-        .buffer_unordered(AT_ONCE_MAX)
-        .filter_map(std::future::ready)
-        .collect()
-        .await;
-    assert!(failures.is_empty(), "{} do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
 }
 
 /// What a step changes outside of its scope would count as drift.

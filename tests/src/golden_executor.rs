@@ -1,37 +1,15 @@
 //! Runs the planner's goldens the whole way: submitted, prepared, confirmed, executed, settled; rolled back; and once more under
 //! another name.
 
-use crate::golden::{FORGETS, Golden, Ground, each, run_script};
+use crate::golden::{Expected, FORGETS, Golden, Ground};
 use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
-use lockstep_planner::{Catalog, Target};
 use std::sync::Arc;
 
-/// Runs all goldens of an engine that plan; `LOCKSTEP_GOLDEN` picks those whose name contains it.
-///
-/// # Panics
-///
-/// When one does not hold; all that do not are named.
-pub async fn run_all(target: Target) {
-    each(move || Ground::start(target), run).await;
-}
-
-async fn run(golden: &Golden, ground: &Ground) -> Result<()> {
-    let target = ground.target;
+pub(crate) async fn run(golden: &Golden, ground: &Ground, Expected { plan, wanted }: Expected) -> Result<()> {
     let stand = ground.stand(&format!("{}_executor", golden.name)).await?;
     stand.prepare(&golden.before).await.context("the part before the change")?;
     let before = stand.look().await?;
-    let mut catalog = Catalog::of(before.0.clone(), golden.sizes.clone());
-    let Ok(plan) = golden.plan(target, &mut catalog) else { return Ok(()) };
-    if golden.blocked.is_some() {
-        return Ok(());
-    }
-
-    let twin = ground.stand(&format!("{}_executor_plain", golden.name)).await?;
-    twin.prepare(&golden.before).await?;
-    run_script(&twin.connection, target.engine, golden.plain.as_deref().unwrap_or(&golden.change)).await?;
-    let wanted = twin.look().await?;
-
     let node = Solo::start(Arc::clone(&stand.database)).await?;
     let solo = node.desk();
     solo.apply(plan.change.clone()).await?;

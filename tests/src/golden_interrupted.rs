@@ -1,6 +1,7 @@
 //! A step of auto-committing statements can stop before any of them. Its revert must restore the schema from each such point.
 
-use crate::golden::{Golden, Ground, Stand, each};
+use crate::golden::{Golden, Ground, Stand};
+use crate::suite::{Outcome, each};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Schema, Step};
@@ -49,28 +50,24 @@ pub async fn detach(ground: &Ground) -> Result<()> {
 /// When a revert fails or leaves another schema; all goldens are named in which one does.
 pub async fn run_all(target: Target) {
     let shapes = std::sync::Mutex::new(BTreeSet::new());
-    each(
-        move || Ground::start(target),
-        async |golden: &Golden, ground: &Ground| {
-            let mut catalog = Catalog::of(Schema::default(), golden.sizes.clone());
-            replay(ground.target, "before.sql", &golden.before, &mut catalog)?;
-            let (Ok(plan), None) = (golden.plan(ground.target, &mut catalog), &golden.blocked) else {
-                return Ok(());
-            };
-            let is_new =
-                |step| shape(step).is_some_and(|shape| shapes.lock().expect("nobody panics").insert(shape));
-            let chosen: Vec<bool> = plan.change.steps.iter().map(is_new).collect();
-            let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return Ok(()) };
-            let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name())).await?;
-            for (step, is_chosen) in plan.change.steps.iter().zip(&chosen[..=last]) {
-                if let Some(revert) = step.revert.as_ref().filter(|_| *is_chosen) {
-                    interrupt(&mut stand, &step.forward, revert).await.with_context(|| step.name.clone())?;
-                }
-                stand.execute(&step.name, &step.forward).await?;
+    each(target, async |golden: &Golden, ground: &Ground| {
+        let mut catalog = Catalog::of(Schema::default(), golden.sizes.clone());
+        replay(ground.target, "before.sql", &golden.before, &mut catalog)?;
+        let (Ok(plan), None) = (golden.plan(ground.target, &mut catalog), &golden.blocked) else {
+            return Ok(Outcome::Skipped);
+        };
+        let is_new = |step| shape(step).is_some_and(|shape| shapes.lock().expect("nobody panics").insert(shape));
+        let chosen: Vec<bool> = plan.change.steps.iter().map(is_new).collect();
+        let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return Ok(Outcome::Skipped) };
+        let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name())).await?;
+        for (step, is_chosen) in plan.change.steps.iter().zip(&chosen[..=last]) {
+            if let Some(revert) = step.revert.as_ref().filter(|_| *is_chosen) {
+                interrupt(&mut stand, &step.forward, revert).await.with_context(|| step.name.clone())?;
             }
-            Ok(())
-        },
-    )
+            stand.execute(&step.name, &step.forward).await?;
+        }
+        Ok(Outcome::Checked)
+    })
     .await;
 }
 

@@ -53,6 +53,16 @@ impl Ground {
         }
     }
 
+    /// Starts what the engine needs, and plans for the version that runs.
+    ///
+    /// # Panics
+    ///
+    /// As [`Self::start`], and when the server does not answer.
+    pub async fn ready(target: Target) -> Self {
+        let ground = tokio::task::spawn_blocking(move || Self::start(target)).await.expect("the server starts");
+        ground.of_own_version().await.expect("the server says its version")
+    }
+
     /// How an administrator reaches a database.
     #[must_use]
     pub fn dsn(&self, name: &str) -> String {
@@ -63,12 +73,12 @@ impl Ground {
     }
 
     /// Runs a test, then drops the databases that it created: a server with hundreds of them is slow.
-    pub(crate) async fn tidily(&self, test: impl AsyncFnOnce(&Self) -> Result<()>) -> Result<()> {
+    pub(crate) async fn tidily<T>(&self, test: impl AsyncFnOnce(&Self) -> Result<T>) -> Result<T> {
         let ground = Self { created: Arc::default(), ..self.clone() };
-        test(&ground).await?;
+        let outcome = test(&ground).await?;
         let (created, engine) = (ground.created.lock().await, self.target.engine);
         if created.is_empty() {
-            return Ok(());
+            return Ok(outcome);
         }
         let is_postgres = engine == Engine::Postgres;
         let connection = plain::connect(engine, &self.dsn(if is_postgres { "postgres" } else { "mysql" })).await?;
@@ -77,7 +87,7 @@ impl Ground {
             // One that something else refers to may stay.
             let _ = connection.batch(&format!("DROP DATABASE {name}")).await;
         }
-        Ok(())
+        Ok(outcome)
     }
 
     /// The target of the engine that runs here, in its own version.

@@ -57,12 +57,8 @@ pages! {
     troubleshooting: "docs/install.md" "docs/alerts.md" "docs/security.md" "docs/planner.md" "docs/troubleshooting.md",
     adopt: "docs/guide/adopt.md",
     applications: "docs/guide/applications.md",
-    frameworks: "docs/guide/frameworks.md",
     nodes: "docs/guide/nodes.md",
-    notifications: "docs/guide/notifications.md",
-    pgbouncer: "docs/guide/pgbouncer.md",
     pipelines: "docs/guide/pipelines.md",
-    prepared: "docs/guide/prepared.md",
     releases: "docs/guide/releases.md",
     tenants: "docs/guide/tenants.md",
     upgrade: "docs/guide/upgrade.md",
@@ -108,9 +104,7 @@ fn path_with_program() -> String {
 
 async fn follow(pages: &[&str]) {
     let examples: Vec<Example> = pages.iter().flat_map(|page| examples(page)).collect();
-    if examples.is_empty() {
-        return;
-    }
+    assert!(!examples.is_empty(), "{pages:?} has no command to run: take it out of `pages!`");
     let mut machines = Machines::start().await;
     if pages != [ADOPT] {
         machines.run_all(&self::examples(ADOPT)).await;

@@ -13,17 +13,17 @@ use lockstep_tests::golden::{Golden, Ground, run_all};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
-    run_all(|| Ground::start(Target { engine: Engine::Postgres, version: 15 })).await;
+    run_all(Target { engine: Engine::Postgres, version: 15 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sqlite() {
-    run_all(|| Ground::start(Target { engine: Engine::Sqlite, version: 3 })).await;
+    run_all(Target { engine: Engine::Sqlite, version: 3 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
-    run_all(|| Ground::start(Target { engine: chosen(), version: 0 })).await;
+    run_all(Target { engine: chosen(), version: 0 }).await;
 }
 
 /// A statement that stands in no transaction of the ledger may have been done when an agent comes back, and is said once more.

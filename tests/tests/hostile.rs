@@ -4,13 +4,11 @@
 #[path = "../../crates/planner/tests/hostile_changes/mod.rs"]
 mod hostile_changes;
 
+use anyhow::Context as _;
 use hostile_changes::{Changes, MARIADB, NAMES, POSTGRES, SQLITE, names};
 use lockstep_database::local_mysql::chosen;
 use lockstep_tests::golden::{Golden, Ground};
-use std::sync::Arc;
-
-/// Changes that run at the same time.
-const AT_ONCE_MAX: usize = 4;
+use lockstep_tests::suite::{Outcome, all_hold, run_at_once};
 
 /// Quotes, comments, semicolons, keywords, marks of formats and of dollar quotes, and names of 63 bytes.
 const HOSTILE: [&str; NAMES] = [
@@ -58,27 +56,16 @@ async fn sqlite() {
 }
 
 async fn check(changes: Changes, hostile: [&str; NAMES]) {
-    let target = changes.target;
-    let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.expect("the server starts");
-    let ground = Arc::new(ground.of_own_version().await.expect("the server says its version"));
+    let ground = Ground::ready(changes.target).await;
+    let one = async |(number, text): (usize, &&'static str)| {
+        let mut names = names(&hostile);
+        names.rotate_left(number % NAMES);
+        let (before, change) = (changes.before(&names), changes.change(text, &names));
+        let golden = Golden::of(&format!("hostile_{number}"), &before, &change);
+        let expected = golden.run(&ground).await.context(*text)?;
+        Ok(if expected.is_some() { Outcome::Checked } else { Outcome::Skipped })
+    };
     // What stands in a directive means something else than the plain statement.
-    let mut rest = changes.all.iter().enumerate().filter(|(_, change)| !change.contains("lockstep:"));
-    let (mut failures, mut running) = (Vec::new(), tokio::task::JoinSet::new());
-    loop {
-        while running.len() < AT_ONCE_MAX
-            && let Some((number, text)) = rest.next()
-        {
-            let ground = Arc::clone(&ground);
-            let mut names = names(&hostile);
-            names.rotate_left(number % NAMES);
-            let (before, change) = (changes.before(&names), changes.change(text, &names));
-            let golden = Golden::of(&format!("hostile_{number}"), &before, &change);
-            running.spawn(async move { golden.run(&ground).await.map_err(|error| format!("{text}: {error:#}")) });
-        }
-        match running.join_next().await {
-            Some(result) => failures.extend(result.expect("no change panics").err()),
-            None => break,
-        }
-    }
-    assert!(failures.is_empty(), "{} changes do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
+    let plain = changes.all.iter().enumerate().filter(|(_, change)| !change.contains("lockstep:"));
+    all_hold(run_at_once(plain.map(one)).await);
 }

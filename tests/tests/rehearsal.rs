@@ -11,23 +11,21 @@ use lockstep_rehearsal::{Impossible, Options, rehearse};
 use lockstep_tests::golden::{Golden, Ground, REHEARSAL, Stand, rehearse_all};
 use lockstep_tests::wait;
 
-/// Not all of them, since each takes a server of its own: `LOCKSTEP_GOLDEN` picks others.
-const GOLDENS: &[&str] =
-    &["alter_type_keeps_settings", "rename_column_beside_view", "modify_type", "rename_column"];
-
+// Only a few goldens, since each takes a server of its own: `LOCKSTEP_GOLDEN` picks others.
 #[tokio::test(flavor = "multi_thread")]
 async fn goldens_of_postgres_pass() {
-    rehearse_all(Target { engine: Engine::Postgres, version: 15 }, GOLDENS).await;
+    let goldens = ["alter_type_keeps_settings", "rename_column_beside_view", "rename_column"];
+    rehearse_all(Target { engine: Engine::Postgres, version: 15 }, &goldens).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn goldens_of_mariadb_or_mysql_pass() {
-    rehearse_all(Target { engine: chosen(), version: 0 }, GOLDENS).await;
+    rehearse_all(Target { engine: chosen(), version: 0 }, &["modify_type", "rename_column"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn goldens_of_sqlite_pass() {
-    rehearse_all(Target { engine: Engine::Sqlite, version: 3 }, GOLDENS).await;
+    rehearse_all(Target { engine: Engine::Sqlite, version: 3 }, &["rename_column"]).await;
 }
 
 /// A database with a table, and a plan for it.

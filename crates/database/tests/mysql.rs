@@ -31,20 +31,24 @@ use std::sync::{Arc, OnceLock};
 
 fn server() -> &'static LocalMysql {
     static SERVER: OnceLock<LocalMysql> = OnceLock::new();
-    SERVER.get_or_init(start_server)
+    SERVER.get_or_init(|| start_server(chosen()))
 }
 
-fn start_server() -> LocalMysql {
+fn start_server(engine: Engine) -> LocalMysql {
     let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
     let settings = Settings { fsync: false, connections_max: 200, temporary: true, ..Settings::default() };
-    LocalMysql::start(chosen(), &directory, &settings).unwrap_or_else(|error| panic!("{error}"))
+    LocalMysql::start(engine, &directory, &settings).unwrap_or_else(|error| panic!("{error}"))
 }
 
 async fn stand() -> Stand {
     static NUMBER: AtomicU32 = AtomicU32::new(0);
     let server = tokio::task::spawn_blocking(server).await.unwrap();
     let name = format!("shard_{}", NUMBER.fetch_add(1, Ordering::Relaxed));
-    let stand = stand_on(server, &name).await;
+    stand_that_shows_locks(server, &name).await
+}
+
+async fn stand_that_shows_locks(server: &LocalMysql, name: &str) -> Stand {
+    let stand = stand_on(server, name).await;
     if stand.engine == Engine::Mariadb {
         let plugin = "INSTALL PLUGIN IF NOT EXISTS metadata_lock_info SONAME 'metadata_lock_info'";
         stand.administrator().await.batch(plugin).await.unwrap();
@@ -138,11 +142,9 @@ async fn a_step_has_time_zone_and_mode_of_the_server() {
 
 /// Such settings belong to the whole server, so this test has its own.
 #[tokio::test]
+#[ignore = "needs MySQL: `cargo xtask compatibility mysql` runs it"]
 async fn mysql_shows_generated_keys_and_takes_the_zero_dates_that_its_mode_allows() {
-    if chosen() != Engine::Mysql {
-        return;
-    }
-    let server = tokio::task::spawn_blocking(start_server).await.unwrap();
+    let server = tokio::task::spawn_blocking(|| start_server(Engine::Mysql)).await.unwrap();
     let stand = stand_on(&server, "lax").await;
     let setup = "SET GLOBAL show_gipk_in_create_table_and_information_schema = OFF;
         SET sql_mode = '', sql_generate_invisible_primary_key = ON; CREATE TABLE posts (at datetime NOT NULL DEFAULT 0)";

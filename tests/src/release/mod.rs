@@ -22,7 +22,8 @@ mod scene;
 mod witness;
 mod work;
 
-use crate::golden::{Golden, Ground, each};
+use crate::golden::{Golden, Ground};
+use crate::suite::{Outcome, each};
 use anyhow::{Context as _, Result};
 use lockstep_core::Engine;
 use lockstep_planner::Target;
@@ -45,18 +46,16 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
         Err(_) => seeds,
     };
     let has_rights = OnceCell::new();
-    each(
-        move || Ground::start(target),
-        async |golden: &Golden, ground: &Ground| {
-            has_rights.get_or_try_init(|| allow_silencing(ground)).await?;
-            for seed in seeds.clone() {
-                if let Some(scene) = Scene::begin(golden, ground, ground.target, seed).await? {
-                    scene.play().await.with_context(|| format!("LOCKSTEP_SEED={seed}"))?;
-                }
-            }
-            Ok(())
-        },
-    )
+    each(target, async |golden: &Golden, ground: &Ground| {
+        has_rights.get_or_try_init(|| allow_silencing(ground)).await?;
+        for seed in seeds.clone() {
+            let Some(scene) = Scene::begin(golden, ground, ground.target, seed).await? else {
+                return Ok(Outcome::Skipped);
+            };
+            scene.play().await.with_context(|| format!("LOCKSTEP_SEED={seed}"))?;
+        }
+        Ok(Outcome::Checked)
+    })
     .await;
 }
 

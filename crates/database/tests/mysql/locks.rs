@@ -1,7 +1,7 @@
 //! Who waits for whom on MariaDB and MySQL.
 
 use crate::conformance::{Running, execute, forward, one_integer, statements};
-use crate::{stand, stand_on};
+use crate::{stand, stand_on, stand_that_shows_locks, start_server};
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::{LocalMysql, Settings, chosen};
 use lockstep_database::{Job, Patience};
@@ -52,11 +52,9 @@ async fn transactions_that_read_and_then_write_are_not_rolled_back() {
 /// A statement that queued would roll the holder back as soon as that writes.
 #[tokio::test]
 async fn no_statement_queues_behind_one_transaction() {
-    let stand = stand().await;
     // MySQL cannot try a lock without waiting for it.
-    if stand.engine == Engine::Mysql {
-        return;
-    }
+    let server = tokio::task::spawn_blocking(|| start_server(Engine::Mariadb)).await.unwrap();
+    let stand = stand_that_shows_locks(&server, "held").await;
     let holder = stand.users(1).await;
     holder.batch("CREATE VIEW people AS SELECT id, touched FROM users").await.unwrap();
     let database = stand.claimed().await;

@@ -159,7 +159,7 @@ async fn batches_reach_each_row_once_in_the_hour_that_repeats() {
         CREATE TABLE users (id timestamp DEFAULT '2000-01-01' PRIMARY KEY, touched int DEFAULT 0);
         INSERT INTO users (id) WITH RECURSIVE n (i) AS (SELECT -100 UNION ALL SELECT i + 1 FROM n WHERE i < 99)
         SELECT FROM_UNIXTIME(1761440400 + i * 300) FROM n";
-    let server = tokio::task::spawn_blocking(super::start_server).await.unwrap();
+    let server = tokio::task::spawn_blocking(|| super::start_server(super::chosen())).await.unwrap();
     let stand = super::stand_on(&server, "shop").await;
     let plain = stand.plain().await;
     stand.administrator().await.batch(ZONE).await.unwrap();
@@ -179,7 +179,7 @@ async fn a_failed_batch_does_not_show_its_keys() {
 
 #[tokio::test]
 async fn the_age_of_a_transaction_does_not_depend_on_the_time_zone() {
-    let server = tokio::task::spawn_blocking(super::start_server).await.unwrap();
+    let server = tokio::task::spawn_blocking(|| super::start_server(super::chosen())).await.unwrap();
     let stand = super::stand_on(&server, "shop").await;
     let plain = stand.users(1).await;
     plain.batch("BEGIN; UPDATE users SET touched = 1").await.unwrap();

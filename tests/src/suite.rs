@@ -1,0 +1,77 @@
+//! Runs the goldens or cases of an engine as one test, several at a time. A suite that checks nothing fails.
+
+use crate::golden::{Golden, Ground};
+use anyhow::{Result, ensure};
+use futures_util::StreamExt as _;
+use lockstep_planner::Target;
+
+/// Goldens that run at the same time.
+const AT_ONCE_MAX: usize = 4;
+
+/// What a suite did with a golden or case that did not fail.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// It ran on the database.
+    Checked,
+    /// The suite has nothing to check: the planner refuses the change, for example.
+    Skipped,
+}
+
+/// The part of a name that `LOCKSTEP_GOLDEN` asks for.
+pub(crate) fn picked() -> Option<String> {
+    std::env::var("LOCKSTEP_GOLDEN").ok()
+}
+
+/// Runs each golden of an engine that [`picked`] allows and the server's version can run.
+pub(crate) async fn each(target: Target, run: impl AsyncFn(&Golden, &Ground) -> Result<Outcome>) {
+    let ground = Ground::ready(target).await;
+    let picked = picked().unwrap_or_default();
+    let mut goldens = Golden::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
+    goldens.retain(|golden| golden.name().contains(&picked) && golden.is_for(ground.target));
+    let one = async |golden: Golden| {
+        let outcome = ground.tidily(async |ground| run(&golden, ground).await).await;
+        outcome.map_err(|error| error.context(golden.name))
+    };
+    all_hold(run_at_once(goldens.into_iter().map(one)).await);
+}
+
+/// Runs tests, several at a time.
+pub async fn run_at_once(
+    tests: impl Iterator<Item = impl Future<Output = Result<Outcome>>>,
+) -> Vec<Result<Outcome>> {
+    futures_util::stream::iter(tests).buffer_unordered(AT_ONCE_MAX).collect().await
+}
+
+/// Ends a suite.
+///
+/// # Panics
+///
+/// When tests failed, naming all of them, or when none checked anything.
+pub fn all_hold(outcomes: Vec<Result<Outcome>>) {
+    let checked = verdict(outcomes).unwrap_or_else(|error| panic!("{error}"));
+    println!("{checked} checked");
+}
+
+/// How many were checked.
+fn verdict(outcomes: Vec<Result<Outcome>>) -> Result<usize> {
+    let checked = outcomes.iter().filter(|outcome| matches!(outcome, Ok(Outcome::Checked))).count();
+    let failures: Vec<String> =
+        outcomes.into_iter().filter_map(Result::err).map(|error| format!("{error:#}")).collect();
+    ensure!(failures.is_empty(), "{} do not hold:\n\n{}", failures.len(), failures.join("\n\n"));
+    ensure!(checked > 0, "nothing was checked: there is no file, or LOCKSTEP_GOLDEN picks none that runs here");
+    Ok(checked)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Outcome::{Checked, Skipped};
+    use super::verdict;
+
+    #[test]
+    fn a_suite_passes_only_if_it_checks_something_and_nothing_fails() {
+        assert_eq!(verdict(vec![Ok(Checked), Ok(Skipped)]).unwrap(), 1);
+        assert!(verdict(Vec::new()).is_err());
+        assert!(verdict(vec![Ok(Skipped)]).is_err());
+        assert!(verdict(vec![Ok(Checked), Err(anyhow::anyhow!("it differs"))]).is_err());
+    }
+}
