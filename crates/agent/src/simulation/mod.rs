@@ -6,7 +6,7 @@
 //! equal schemas on all nodes.
 //!
 //! Processes take turns, and all randomness comes from the thread's generator: so every `select!` of the simulated code is `biased`.
-//! Raft is not simulated. `LOCKSTEP_SEED` repeats one history; `LOCKSTEP_SEEDS` says how many to run.
+//! Raft is not simulated. `LOCKSTEP_SEED` repeats one history; `LOCKSTEP_SEEDS` says how many to run, from `LOCKSTEP_FIRST_SEED` on.
 
 mod agent;
 mod application;
@@ -236,7 +236,10 @@ fn every_change_ends_once_the_faults_stop() {
     let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a number"));
     let seeds: Vec<u64> = match number("LOCKSTEP_SEED") {
         Some(seed) => vec![seed],
-        None => (0..number("LOCKSTEP_SEEDS").unwrap_or(20)).chain([rand::random()]).collect(),
+        None => {
+            let first = number("LOCKSTEP_FIRST_SEED").unwrap_or(0);
+            (first..first + number("LOCKSTEP_SEEDS").unwrap_or(21)).collect()
+        }
     };
     let outcomes =
         |seed: &u64| Vec::from_iter(simulate(*seed).version_log().iter().map(|entry| entry.is_settled()));

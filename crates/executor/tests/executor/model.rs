@@ -504,10 +504,11 @@ fn no_history_of_three_nodes_and_two_clients_breaks_an_invariant() {
     check_exhaustively(Bounds { nodes: 3, clients: 2, faults: 1, is_rich: false });
 }
 
-/// Beyond the bounds of the exhaustive check: fixed seeds, and a fresh one.
+/// Beyond the bounds of the exhaustive check. The seeds are fixed; `cargo xtask model` runs fresh ones.
 #[test]
 fn random_histories_with_many_faults_end_well() {
-    let seeds = (0..number("LOCKSTEP_SEEDS").unwrap_or(100)).chain([rand::random()]);
+    let first = number("LOCKSTEP_FIRST_SEED").unwrap_or(0);
+    let seeds = first..first + number("LOCKSTEP_SEEDS").unwrap_or(101);
     for seed in number("LOCKSTEP_SEED").map_or_else(|| seeds.collect(), |seed| vec![seed]) {
         let (mut random, mut history) = (StdRng::seed_from_u64(seed), Vec::new());
         let mut world = World::new(Bounds { nodes: 3, clients: 2, faults: 10, is_rich: true });

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use lockstep_storage::{OpenOptions, Store};
-use rand::{Rng as _, RngExt as _};
+use rand::rngs::SmallRng;
+use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use tokio::sync::{Mutex, Notify};
 
 use crate::account::{fingerprint, snapshot_content};
@@ -24,6 +25,7 @@ struct Shared {
 struct Log {
     next: u64,
     epoch: u64,
+    random: SmallRng,
 }
 
 /// Opens the store and writes, without end.
@@ -34,7 +36,7 @@ pub(crate) fn write_until_killed(directory: &Path, round: u64) -> ! {
         let bounds = store.log_bounds();
         let next = bounds.last.or(bounds.last_purged.map(|(index, _)| index)).map_or(0, |last| last + 1);
         // Epochs of a later process are higher than all of an earlier one.
-        let log = Mutex::new(Log { next, epoch: round * 1_000_000 });
+        let log = Mutex::new(Log { next, epoch: round * 1_000_000, random: SmallRng::seed_from_u64(round) });
         let shared = Arc::new(Shared { store, log, appended: Notify::new() });
         for _ in 0..APPENDERS {
             tokio::spawn(append(Arc::clone(&shared)));
@@ -54,8 +56,8 @@ async fn append(shared: Arc<Shared>) {
     loop {
         let (pending, lines) = {
             let mut log = shared.log.lock().await;
-            let count = rand::rng().random_range(1..4);
-            let entries: Vec<_> = (log.next..log.next + count).map(|index| (index, payload(log.epoch))).collect();
+            let count = log.random.random_range(1..4);
+            let entries: Vec<_> = (log.next..log.next + count).map(|index| (index, payload(&mut log))).collect();
             log.next += count;
             let line =
                 |(index, payload): &(u64, Vec<u8>)| format!("A {index} {} {}", log.epoch, fingerprint(payload));
@@ -69,8 +71,7 @@ async fn append(shared: Arc<Shared>) {
 }
 
 /// Begins with the epoch, so that the parent can tell an entry from the one it replaced.
-fn payload(epoch: u64) -> Vec<u8> {
-    let mut random = rand::rng();
+fn payload(Log { epoch, random, .. }: &mut Log) -> Vec<u8> {
     let length = match random.random_range(0..400) {
         0 => 300_000,
         1..5 => 50_000,
@@ -93,13 +94,13 @@ async fn truncate_and_purge(shared: Arc<Shared>) {
             continue;
         };
         if turn % 4 == 0 {
-            let index = rand::rng().random_range(first..=last);
+            let index = log.random.random_range(first..=last);
             drop(log);
             say(&format!("p {index}"));
             shared.store.purge_to(index, index.to_be_bytes().to_vec()).await.unwrap();
             say(&format!("P {index}"));
         } else {
-            let index = last.saturating_sub(rand::rng().random_range(0..10)).max(first);
+            let index = last.saturating_sub(log.random.random_range(0..10)).max(first);
             log.epoch += 1;
             say(&format!("t {index} {}", log.epoch));
             shared.store.truncate_from(index).await.unwrap();

@@ -26,7 +26,7 @@ fn nothing_acknowledged_is_lost_when_the_process_is_killed() {
         child::write_until_killed(Path::new(&directory), round);
     }
     let kills = std::env::var("LOCKSTEP_KILL_TEST_KILLS").map_or(KILLS, |kills| kills.parse().unwrap());
-    let seed = rand::random();
+    let seed = std::env::var("LOCKSTEP_FIRST_SEED").map_or(0, |seed| seed.parse().unwrap());
     println!("seed {seed}");
     let mut random = rand::rngs::SmallRng::seed_from_u64(seed);
     let directory = tempfile::tempdir().unwrap();
