@@ -288,7 +288,7 @@ fn folder(name: &str) -> PathBuf {
 
 /// Findings in the files of a folder.
 fn lint(folder: &Path, version: u32, in_transaction: bool) -> Vec<Finding> {
-    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/squawk/bin/squawk");
+    let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/tools/squawk/bin/squawk");
     let mut squawk = Command::new(&program);
     squawk.current_dir(folder).args(["--reporter", "gcc", "--pg-version", &format!("{version}.0")]);
     for (rule, _) in OFF {

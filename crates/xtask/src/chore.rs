@@ -1,19 +1,31 @@
 //! What each chore runs.
 
-use crate::{deploy, servers, squawk};
+use crate::{deploy, lint, servers, test, tools};
 use anyhow::{Context, Result, bail};
+use std::ffi::OsStr;
+use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::process::Command;
 
 /// Cluster tests stop an agent at exact points of its work; the code for that is in no other build.
 pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
 
+/// Checks licences and bans. Advisories need the network, and change without a commit.
+const CARGO_DENY: &str = "cargo-deny=0.19";
+
 pub(crate) fn verify() -> Result<()> {
+    check()?;
+    test::test(&[])
+}
+
+pub(crate) fn check() -> Result<()> {
     cargo(&["fmt", "--all", "--check"], &[])?;
     cargo(&["clippy", "--workspace", "--all-targets"], &TEST_FEATURES_THEN_DENY)?;
     run(command("cargo", &["doc", "--workspace", "--no-deps", "--quiet"], &[]).env("RUSTDOCFLAGS", "-D warnings"))?;
-    deploy::check()?;
-    test(&[])
+    let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
+    run(&mut command(deny, &["--locked", "check", "licenses", "bans", "sources"], &[]))?;
+    lint::check()?;
+    deploy::check()
 }
 
 const TEST_FEATURES_THEN_DENY: [&str; 5] = [TEST_FEATURES[0], TEST_FEATURES[1], "--", "-D", "warnings"];
@@ -42,35 +54,29 @@ pub(crate) fn quick() -> Result<()> {
     cargo(&["test", "--workspace"], &[&TEST_FEATURES[..], &tests].concat())
 }
 
-pub(crate) fn test(rest: &[String]) -> Result<()> {
-    servers::set_up()?;
-    squawk::set_up()?;
-    // The cluster tests start agents as processes of their own: the program must be there before they run. All targets at once, so
-    // that nothing is built twice with other features.
-    cargo(&["build", "--workspace", "--all-targets"], &TEST_FEATURES)?;
-    let rest: Vec<&str> = rest.iter().map(String::as_str).collect();
-    let features_and_rest = [&TEST_FEATURES[..], &rest].concat();
-    cargo(&["test", "--workspace", "--no-fail-fast"], &features_and_rest)?;
-    if rest.is_empty() { clients() } else { Ok(()) }
-}
-
-/// The packages for other languages, against the program that the tests have built. It lies beside this one.
-fn clients() -> Result<()> {
-    let program = std::env::current_exe()?.with_file_name("lockstep");
-    run(command("bash", &["clients/check"], &[]).env("LOCKSTEP_PROGRAM", program))
-}
-
+/// With a fresh seed, unlike the tests.
 pub(crate) fn model() -> Result<()> {
-    let tests =
-        ["test", "--release", "-p", "lockstep-executor", "-p", "lockstep-agent", "--test", "executor", "--lib"];
-    run(command("cargo", &tests, &["--", "model::", "simulation::", "--include-ignored", "--nocapture"])
-        .env("LOCKSTEP_SEEDS", "10000"))
+    let seed = fresh_seed().to_string();
+    eprintln!("LOCKSTEP_FIRST_SEED={seed} PROPTEST_RNG_SEED={seed}");
+    let with_seed = |arguments: &[&str], rest: &[&str]| {
+        let mut cargo =
+            command("cargo", &[&["test", "--release", "--workspace"], arguments, &["--"]].concat(), rest);
+        run(cargo.env("LOCKSTEP_SEEDS", "10000").env("LOCKSTEP_FIRST_SEED", &seed).env("PROPTEST_RNG_SEED", &seed))
+    };
+    let histories = ["model::", "simulation::", "script::cut::", "--include-ignored", "--nocapture"];
+    with_seed(&["--test", "executor", "--lib"], &histories)?;
+    with_seed(&["--test", "rules", "--test", "log_model", "--test", "kill", "--test", "hostile"], &[])
 }
 
-pub(crate) fn soak(minutes: u64, seed: u64, engine: &str) -> Result<()> {
+fn fresh_seed() -> u64 {
+    // Small enough to count up from.
+    RandomState::new().hash_one(()) >> 16
+}
+
+pub(crate) fn soak(minutes: u64, seed: Option<u64>, engine: &str) -> Result<()> {
     servers::set_up()?;
     cargo(&["build", "--package", "lockstep-cli"], &TEST_FEATURES)?;
-    let (minutes, seed) = (minutes.to_string(), seed.to_string());
+    let (minutes, seed) = (minutes.to_string(), seed.unwrap_or_else(fresh_seed).to_string());
     let run = ["run", "--package", "lockstep-tests", "--example", "soak", "--", &minutes, &seed, engine];
     cargo(&run, &[])
 }
@@ -86,7 +92,7 @@ fn cargo(arguments: &[&str], rest: &[&str]) -> Result<()> {
 }
 
 /// A command in the workspace's folder.
-pub(crate) fn command(program: &str, arguments: &[&str], rest: &[&str]) -> Command {
+pub(crate) fn command(program: impl AsRef<OsStr>, arguments: &[&str], rest: &[&str]) -> Command {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut command = Command::new(program);
     command.args(arguments).args(rest).current_dir(root);

@@ -1,8 +1,8 @@
-//! Releases of PostgreSQL and MySQL other than those of this machine. They come from conda-forge, into `target/servers/NAME`, and stay there.
+//! Releases of PostgreSQL and MySQL other than those of this machine. They come from conda-forge, into `target/tools`, and stay there.
 
 use crate::chore::{TEST_FEATURES, command, run};
-use anyhow::{Context as _, Result, ensure};
-use std::path::{Path, PathBuf};
+use crate::tools;
+use anyhow::{Result, ensure};
 use std::process::Command;
 
 /// A server program, and the tests that depend on its release.
@@ -32,7 +32,7 @@ const MYSQL: Server = Server {
     package: "mysql-server",
     program: "mysqld",
     variable: "MYSQL_BINDIR",
-    suites: &["cases", "goldens", "executor_goldens", "hostile"],
+    suites: &["cases", "goldens", "hostile"],
     test: "mariadb_or_mysql",
     adapter: "mysql",
 };
@@ -64,11 +64,11 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
     let is_wanted = |name: &str| names.is_empty() || names.iter().any(|wanted| wanted == name);
     let mut failed = Vec::new();
     for (name, server, release, skipped) in RELEASES.iter().filter(|(name, ..)| is_wanted(name)) {
-        let bin = fetch(name, server, release)?;
+        let bin = tools::from_conda_forge(&format!("server-{name}"), &[&format!("{}={release}", server.package)])?;
         run(Command::new(bin.join(server.program)).arg("--version"))?;
         let mut shared: Vec<&str> = server.suites.iter().flat_map(|suite| ["--test", suite]).collect();
         shared.extend(["--", "--exact", server.test]);
-        let mut adapter = vec!["--test", server.adapter, "--"];
+        let mut adapter = vec!["--test", server.adapter, "--", "--include-ignored"];
         adapter.extend(skipped.iter().flat_map(|test| ["--skip", test]));
         for suites in [shared, adapter] {
             let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
@@ -78,21 +78,4 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
     }
     ensure!(failed.is_empty(), "{}", failed.join("\n"));
     Ok(())
-}
-
-/// Returns the folder of its programs.
-fn fetch(name: &str, server: &Server, release: &str) -> Result<PathBuf> {
-    let home = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/servers").join(name);
-    let bin = home.join("bin");
-    if !bin.join(server.program).is_file() {
-        let package = format!("{}={release}", server.package);
-        let create = ["create", "--yes", "--quiet", "--override-channels", "--channel", "conda-forge", &package];
-        run(Command::new("micromamba").args(create).arg("--prefix").arg(&home)).with_context(|| {
-            format!(
-                "cannot fetch {package}: install micromamba, or set {} and run `cargo xtask test`",
-                server.variable
-            )
-        })?;
-    }
-    Ok(bin.canonicalize()?)
 }

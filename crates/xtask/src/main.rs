@@ -1,14 +1,16 @@
-//! Developer chores: `cargo xtask verify|fix|quick|test|book|deploy|compatibility|model|mutants|soak|bench|rule|release`.
+//! Developer chores. `cargo xtask --help` lists them.
 
 mod book;
 mod chore;
 mod compatibility;
 mod deploy;
+mod lint;
 mod mutants;
 mod release;
 mod rule;
 mod servers;
-mod squawk;
+mod test;
+mod tools;
 
 use clap::{Parser, Subcommand};
 
@@ -21,8 +23,10 @@ struct Arguments {
 
 #[derive(Subcommand)]
 enum Chore {
-    /// The one read-only gate: format, lints, docs, arrows, tests
+    /// The one read-only gate: `check`, then `test`
     Verify,
+    /// Checks format, lints, types, docs, licences and the files of deploy/
+    Check,
     /// The one chore that rewrites: format, what lints can fix, and the generated pages of the reference
     Fix,
     /// Runs the tests that need no servers and no processes: for every save
@@ -51,9 +55,9 @@ enum Chore {
         /// How long
         #[arg(long, default_value_t = 30)]
         minutes: u64,
-        /// Which events, in which order; a failing one can be run again
-        #[arg(long, default_value_t = 7)]
-        seed: u64,
+        /// Which events, in which order; without, a fresh one
+        #[arg(long)]
+        seed: Option<u64>,
         /// Of the databases: sqlite, postgres or mariadb
         #[arg(long, default_value = "sqlite")]
         engine: String,
@@ -92,9 +96,10 @@ enum Chore {
 fn main() -> anyhow::Result<()> {
     match Arguments::parse().chore {
         Chore::Verify => chore::verify(),
+        Chore::Check => chore::check(),
         Chore::Fix => chore::fix(),
         Chore::Quick => chore::quick(),
-        Chore::Test { rest } => chore::test(&rest),
+        Chore::Test { rest } => test::test(&rest),
         Chore::Book => book::build(),
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),

@@ -3,6 +3,7 @@
 
 use crate::chore::run;
 use anyhow::{Result, bail};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -15,6 +16,13 @@ struct Server {
     remedy: &'static str,
     is_there: fn() -> bool,
 }
+
+const PYTHON: Server = Server {
+    name: "Python",
+    packages: "python3 python3-venv ca-certificates",
+    remedy: "install Python 3.10 or later, with venv and pip",
+    is_there: || succeeds("python3", ["-c", "import ensurepip, ssl, venv"]),
+};
 
 const SERVERS: [Server; 10] = [
     Server {
@@ -36,11 +44,12 @@ const SERVERS: [Server; 10] = [
         is_there: || succeeds("sqlite3", [":memory:", "SELECT 1"]),
     },
     Server {
-        name: "curl, jq or script",
-        packages: "curl jq bsdutils",
-        remedy: "install curl, jq, and `script` of util-linux",
+        name: "curl, jq, kill or script",
+        packages: "curl jq procps bsdutils",
+        remedy: "install curl, jq, `kill` of procps, and `script` of util-linux",
         is_there: || {
-            ["curl", "jq", "script"].iter().all(|program| Command::new(program).arg("--version").output().is_ok())
+            let programs = ["curl", "jq", "kill", "script"];
+            programs.iter().all(|program| Command::new(program).arg("--version").output().is_ok())
         },
     },
     Server {
@@ -67,12 +76,7 @@ const SERVERS: [Server; 10] = [
         remedy: "install Django, psycopg and psycopg2 for /usr/bin/python3",
         is_there: || succeeds("/usr/bin/python3", ["-c", "import django, psycopg, psycopg2"]),
     },
-    Server {
-        name: "Node",
-        packages: "nodejs npm",
-        remedy: "install Node 20 or later, with npm",
-        is_there: || succeeds("npm", ["config", "list"]),
-    },
+    PYTHON,
     Server {
         name: "Rails",
         packages: "ruby ruby-activerecord ruby-pg",
@@ -83,7 +87,16 @@ const SERVERS: [Server; 10] = [
 
 /// Installs the server programs that are missing and can be installed; says what to do where not.
 pub(crate) fn set_up() -> Result<()> {
-    let missing: Vec<&Server> = SERVERS.iter().filter(|server| !(server.is_there)()).collect();
+    set_up_missing(&SERVERS)
+}
+
+/// As [`set_up`], but only what installs packages from PyPI.
+pub(crate) fn set_up_python() -> Result<()> {
+    set_up_missing(&[PYTHON])
+}
+
+fn set_up_missing(needed: &[Server]) -> Result<()> {
+    let missing: Vec<&Server> = needed.iter().filter(|server| !(server.is_there)()).collect();
     let Some(first) = missing.first() else { return Ok(()) };
     if !Path::new("/usr/bin/apt-get").exists() {
         bail!("no {} found: {}", first.name, first.remedy);
@@ -101,8 +114,11 @@ pub(crate) fn install(packages: &[&str]) -> Result<()> {
     apt_get(&[&["install", "--quiet", "--yes", "--no-install-recommends"], packages].concat())
 }
 
+/// Runs it as root.
 pub(crate) fn apt_get(arguments: &[&str]) -> Result<()> {
-    run(Command::new("apt-get").args(arguments).env("DEBIAN_FRONTEND", "noninteractive"))
+    let is_root = std::fs::metadata("/proc/self").is_ok_and(|process| process.uid() == 0);
+    let mut apt_get = Command::new(if is_root { "env" } else { "sudo" });
+    run(apt_get.args(["DEBIAN_FRONTEND=noninteractive", "apt-get"]).args(arguments))
 }
 
 fn succeeds(program: &str, arguments: [&str; 2]) -> bool {

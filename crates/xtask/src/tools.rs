@@ -1,0 +1,99 @@
+//! Programs from PyPI, npm and conda-forge. Each set has a folder of its own in `target/tools`, so that nothing on the machine changes.
+
+use crate::chore::run;
+use crate::release::root;
+use crate::servers;
+use anyhow::{Context as _, Result};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Installs packages of conda-forge without conda.
+pub(crate) const RATTLER: &str = "py-rattler==0.30.0";
+
+/// The oldest Node, as major and minor version, that the TypeScript client, Prisma and Playwright run on. Debian 12 has 18.
+const NODE_MIN: (u32, u32) = (20, 19);
+
+/// Installs Python packages into a virtual environment, and returns the folder of its programs.
+pub(crate) fn from_pypi(name: &str, packages: &[&str]) -> Result<PathBuf> {
+    let home = install_once(name, packages, |home| {
+        servers::set_up_python()?;
+        run(Command::new("python3").args(["-m", "venv"]).arg(home))?;
+        let install = ["install", "--quiet", "--disable-pip-version-check", "--no-compile", "--only-binary=:all:"];
+        run(Command::new(home.join("bin/pip")).args(install).args(packages))
+    })?;
+    Ok(home.join("bin"))
+}
+
+/// Installs packages of conda-forge, and returns the folder of their programs.
+pub(crate) fn from_conda_forge(name: &str, packages: &[&str]) -> Result<PathBuf> {
+    let home = install_once(name, packages, |home| {
+        let python = from_pypi("rattler", &[RATTLER])?.join("python");
+        run(Command::new(python).arg(root().join("crates/xtask/src/conda.py")).arg(home).args(packages))
+    })?;
+    Ok(home.join("bin"))
+}
+
+/// Installs npm packages, and returns the folder of their programs. Those need [`add_node`].
+pub(crate) fn from_npm(name: &str, packages: &[&str]) -> Result<PathBuf> {
+    let home = install_once(name, packages, |home| {
+        let install = ["install", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error", "--prefix"];
+        run(add_node(&mut Command::new("npm"))?.args(install).arg(home).args(packages))
+    })?;
+    Ok(home.join("node_modules/.bin"))
+}
+
+/// Puts a Node that is new enough on the command's `PATH`, unless the machine has one.
+pub(crate) fn add_node(command: &mut Command) -> Result<&mut Command> {
+    let version = |program: &str| {
+        let output = Command::new(program).arg("--version").output().ok()?;
+        parse_version(&String::from_utf8_lossy(&output.stdout))
+    };
+    if version("node").is_some_and(|node| node >= NODE_MIN) && version("npm").is_some() {
+        return Ok(command);
+    }
+    let node = from_conda_forge("node", &["nodejs=22"])?;
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    Ok(command.env("PATH", std::env::join_paths([node].into_iter().chain(std::env::split_paths(&path)))?))
+}
+
+/// The major and minor version in `v20.19.1`.
+fn parse_version(text: &str) -> Option<(u32, u32)> {
+    let mut numbers = text.trim().trim_start_matches('v').split('.').map(str::parse);
+    Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+}
+
+/// Calls `install` with an empty folder, unless that folder already has these packages.
+pub(crate) fn install_once(
+    name: &str,
+    packages: &[&str],
+    install: impl FnOnce(&Path) -> Result<()>,
+) -> Result<PathBuf> {
+    let home = root().canonicalize()?.join("target/tools").join(name);
+    // Scripts in the folder hold its path, so a checkout that has moved installs again.
+    let (stamp, wanted) = (home.join("installed"), format!("{}\n{}", home.display(), packages.join("\n")));
+    if fs::read_to_string(&stamp).is_ok_and(|installed| installed == wanted) {
+        return Ok(home);
+    }
+    if home.exists() {
+        fs::remove_dir_all(&home)?;
+    }
+    fs::create_dir_all(&home)?;
+    install(&home).with_context(|| format!("cannot install {}", packages.join(", ")))?;
+    fs::write(stamp, wanted)?;
+    Ok(home)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{NODE_MIN, parse_version};
+
+    #[test]
+    fn versions_of_node_are_compared_as_numbers() {
+        for (printed, is_enough) in
+            [("v18.20.4\n", false), ("v20.9.0\n", false), ("v20.19.0\n", true), ("v22.1.0\n", true), ("", false)]
+        {
+            assert_eq!(parse_version(printed).is_some_and(|node| node >= NODE_MIN), is_enough, "{printed}");
+        }
+    }
+}
