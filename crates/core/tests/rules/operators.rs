@@ -1,19 +1,14 @@
-//! What each of an operator's commands does in each state: the tables of docs/operating.md, cell by cell.
+//! What each of an operator's commands does in each state, as a snapshot of tables. docs/operating.md sums them up.
 //!
 //! A state is made by a short history of its own. A command is then given twice, under two request ids: the first answer is the
 //! cell, and the second may not be an error where the first was none, nor leave another state.
-//! `LOCKSTEP_WRITE_OPERATING=1 cargo test -p lockstep-core --test rules operators` writes the tables as they are.
+//! In a cell, `→` is the state after the command, and `no:` an error. `INSTA_UPDATE=always` rewrites the snapshot.
 
 use crate::table::World;
 use lockstep_core::State;
 use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::Stage;
 use std::fmt::Write as _;
-use std::path::PathBuf;
-
-const WRITE: &str = "LOCKSTEP_WRITE_OPERATING";
-const BEGIN: &str = "<!-- tables: begin -->\n";
-const END: &str = "<!-- tables: end -->\n";
 
 const COMMANDS: [&str; 8] =
     ["pause", "resume", "approve", "approve --now", "cancel", "rollback", "retry", "accept"];
@@ -130,19 +125,7 @@ fn table(command: &str) -> String {
 }
 
 #[test]
-fn the_tables_of_the_docs_say_what_each_command_does_in_each_state() {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/operating.md");
-    let text = std::fs::read_to_string(&path).expect("docs/operating.md is there");
-    let (before, rest) = text.split_once(BEGIN).expect("the tables have a beginning");
-    let (written, behind) = rest.split_once(END).expect("the tables have an end");
-    let tables = format!("\n{}\n", COMMANDS.map(table).join("\n"));
-    if std::env::var_os(WRITE).is_some() {
-        std::fs::write(&path, format!("{before}{BEGIN}{tables}{END}{behind}")).expect("docs can be written");
-        return;
-    }
-    let differing = written.lines().zip(tables.lines()).find(|(written, actual)| written != actual);
-    assert!(
-        written == tables,
-        "docs/operating.md does not say what the state does; first difference: {differing:#?}; see {WRITE}"
-    );
+fn each_command_in_each_state() {
+    let tables = COMMANDS.map(table).join("\n");
+    insta::assert_snapshot!(tables);
 }
