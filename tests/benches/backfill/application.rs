@@ -2,9 +2,9 @@
 //! before them have been answered or not. What a transaction took counts from the moment at which it should have begun, so that a
 //! stall is counted for everybody who would have come meanwhile.
 
+use crate::ground::Place;
 use crate::latency::{Sample, Samples};
 use anyhow::Result;
-use lockstep_core::Engine;
 use lockstep_database::plain::{self, Connection, Value};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -31,15 +31,15 @@ struct Plan {
 
 impl Application {
     /// Opens its connections and begins.
-    pub(crate) async fn start(engine: Engine, dsn: &str, rows: u64, rate: u32) -> Result<Self> {
+    pub(crate) async fn start(place: &Place, rate: u32) -> Result<Self> {
         let mut connections = Vec::new();
         for _ in 0..CONNECTIONS {
-            connections.push(plain::connect(engine, dsn).await?);
+            connections.push(plain::connect(place.engine, &place.dsn).await?);
         }
         let plan = Arc::new(Plan {
             begin: Instant::now(),
             interval: Duration::from_secs(1) / rate,
-            rows,
+            rows: place.rows,
             next: AtomicU64::new(0),
             is_over: AtomicBool::new(false),
         });

@@ -1,22 +1,29 @@
 //! A server, and the table on it.
 
+use crate::change::Change;
 use crate::way::Way;
 use anyhow::{Context, Result, bail, ensure};
 use lockstep_core::Engine;
 use lockstep_database::local_server::{LocalServer, Settings};
-use lockstep_database::plain::{self, Connection};
+use lockstep_database::plain::{self, Connection, Value};
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
-use std::time::Duration;
+use std::path::PathBuf;
 use tempfile::TempDir;
 
-/// Servers of tests are smaller.
-const DEFAULTS_OF_MARIADB: [&str; 2] = ["innodb-buffer-pool-size=128M", "innodb-log-file-size=96M"];
+/// MariaDB's default sizes (servers of tests are smaller), and the binary log that gh-ost needs. Every way runs with that log.
+const MARIADB_SETTINGS: [&str; 5] = [
+    "innodb-buffer-pool-size=128M",
+    "innodb-log-file-size=96M",
+    "log-bin=binlog",
+    "binlog-format=ROW",
+    "server-id=1",
+];
 
 /// A server with its default settings, durable as in production.
 pub(crate) struct Ground {
     pub(crate) engine: Engine,
     server: LocalServer,
+    places_made: usize,
     // Last: the server must be gone before its files are.
     directory: TempDir,
 }
@@ -24,7 +31,12 @@ pub(crate) struct Ground {
 /// A database with the table.
 pub(crate) struct Place {
     pub(crate) engine: Engine,
+    pub(crate) database: String,
+    pub(crate) port: u16,
     pub(crate) dsn: String,
+    pub(crate) rows: u64,
+    /// For the files of the tool that changes the table.
+    pub(crate) folder: PathBuf,
     pub(crate) connection: Connection,
 }
 
@@ -34,30 +46,34 @@ impl Ground {
         // A server does not run as root, and must be able to walk down to its data.
         std::fs::set_permissions(directory.path(), std::fs::Permissions::from_mode(0o755))?;
         let more =
-            if engine == Engine::Mariadb { DEFAULTS_OF_MARIADB.map(str::to_owned).to_vec() } else { Vec::new() };
+            if engine == Engine::Mariadb { MARIADB_SETTINGS.map(str::to_owned).to_vec() } else { Vec::new() };
         let settings = Settings { connections_max: 200, more, ..Settings::default() };
         let server = LocalServer::start(engine, &directory.path().join("server"), &settings)?;
-        Ok(Self { engine, server: server.context("the engine has no servers")?, directory })
+        Ok(Self { engine, server: server.context("the engine has no servers")?, places_made: 0, directory })
     }
 
-    /// A server that has done such work before: the first to write so much has files of the log made that those after it find.
-    pub(crate) async fn warm(engine: Engine, rows: u64) -> Result<Self> {
-        let ground = Self::start(engine)?;
-        let place = ground.place("warm", rows).await?;
-        Way::ByHand.prepare(&ground, &place, "warm", Duration::ZERO).await?.run(&place, rows).await?;
-        ground.clear("warm", place).await?;
-        Ok(ground)
+    pub(crate) async fn version(&self) -> Result<String> {
+        let query = if self.engine == Engine::Postgres { "SHOW server_version" } else { "SELECT version()" };
+        let rows = self.maintenance().await?.query(query, &[]).await?;
+        let version = rows.iter().flatten().find_map(Value::as_text);
+        Ok(version.context("the server reports no version")?.to_owned())
     }
 
-    /// Where files may be put that go with the server.
-    pub(crate) fn directory(&self) -> &Path {
-        self.directory.path()
+    /// One run that does not count: the first to write so much pays for the log files that later runs reuse.
+    pub(crate) async fn warm_up(&mut self, rows: u64) -> Result<()> {
+        let place = self.place(rows).await?;
+        Way::ByHand.prepare(&place).await?.run(Change::FilledColumn, &place).await?;
+        self.clear(place).await
     }
 
     /// A new database with `rows` accounts, about 100 bytes each, ids from 1, all of it on disk.
-    pub(crate) async fn place(&self, name: &str, rows: u64) -> Result<Place> {
-        self.server.create_database(name).await?;
-        let dsn = self.server.dsn(name);
+    pub(crate) async fn place(&mut self, rows: u64) -> Result<Place> {
+        self.places_made += 1;
+        let database = format!("bench_{}", self.places_made);
+        let folder = self.directory.path().join(&database);
+        std::fs::create_dir(&folder)?;
+        self.server.create_database(&database).await?;
+        let dsn = self.server.dsn(&database);
         let connection = plain::connect(self.engine, &dsn).await?;
         connection
             .batch(
@@ -86,16 +102,25 @@ impl Ground {
         // What was written and dropped before is not to be flushed while something is measured.
         let sync = std::process::Command::new("sync").status().context("sync")?;
         ensure!(sync.success(), "sync ended with {sync}");
-        Ok(Place { engine: self.engine, dsn, connection })
+        let port = match &self.server {
+            LocalServer::Postgres(server) => server.port(),
+            LocalServer::Mysql(server) => server.port(),
+        };
+        Ok(Place { engine: self.engine, database, port, dsn, rows, folder, connection })
     }
 
-    /// Takes a database away, so that the next one finds the server as this one did.
-    pub(crate) async fn clear(&self, name: &str, place: Place) -> Result<()> {
+    /// Drops a database, so that the next one finds the server as this one did.
+    pub(crate) async fn clear(&self, place: Place) -> Result<()> {
+        let statements = match self.engine {
+            Engine::Postgres => format!("DROP DATABASE {} WITH (FORCE)", place.database),
+            _ => format!("DROP DATABASE {}; RESET MASTER", place.database),
+        };
         drop(place);
-        let maintenance = if self.engine == Engine::Postgres { "postgres" } else { "mysql" };
-        let connection = plain::connect(self.engine, &self.server.dsn(maintenance)).await?;
-        let force = if self.engine == Engine::Postgres { " WITH (FORCE)" } else { "" };
-        connection.batch(&format!("DROP DATABASE {name}{force}")).await?;
-        Ok(())
+        Ok(self.maintenance().await?.batch(&statements).await?)
+    }
+
+    async fn maintenance(&self) -> Result<Connection> {
+        let database = if self.engine == Engine::Postgres { "postgres" } else { "mysql" };
+        Ok(plain::connect(self.engine, &self.server.dsn(database)).await?)
     }
 }

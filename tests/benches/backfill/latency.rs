@@ -1,6 +1,8 @@
 //! What the application saw.
 
 use crate::durations::{milliseconds, percentile};
+use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -37,5 +39,12 @@ impl Samples {
             worst_ms: sorted.last().copied().map_or(f64::NAN, milliseconds),
             failures: inside().filter_map(|sample| sample.failure.clone()).collect(),
         }
+    }
+}
+
+/// Prints each distinct error once.
+pub(crate) fn print_failures(way: impl Display, failures: &[String]) {
+    for failure in BTreeSet::from_iter(failures) {
+        println!("\nfailed with {way}: {failure}");
     }
 }

@@ -1,28 +1,32 @@
-//! `cargo xtask bench backfill`: what a new, filled NOT NULL column costs the applications beside it, and how fast it is filled.
+//! `cargo xtask bench backfill`: how long a schema change takes, and what the application beside it notices.
 //!
-//! A table of a million rows on a server of its own, an application that asks at a fixed rate whether it is answered or not, and the
-//! column added in several ways, one after the other in the same run: by plain DDL through Lockstep, by a hand-written loop, by the
-//! plain statement. Read the ratios: what else runs on the machine slows all of them. Nothing is asserted about time.
-//! Options: see [`options::Options`].
+//! Lockstep, hand-written SQL and the other tools on the `PATH` make the same change in turns, on one server and under the same traffic.
+//! Read the ratios: what else runs on the machine slows all of them. Nothing is asserted about time. Options: see [`options::Options`].
 
 mod application;
-mod copy;
+mod change;
 #[path = "../shared/durations.rs"]
 mod durations;
-mod fill;
 mod ground;
 mod latency;
 #[path = "../shared/machine.rs"]
 mod machine;
+#[path = "../shared/markdown.rs"]
+mod markdown;
 mod options;
+mod quiet;
 mod reader;
 #[path = "../shared/summary.rs"]
 mod summary;
+mod traffic;
 mod way;
 
 use anyhow::Result;
+use change::Change;
+use ground::Ground;
 use lockstep_core::Engine;
 use options::{Options, Part};
+use way::{Peer, Way};
 
 fn main() -> Result<()> {
     let options = Options::parse(std::env::args().skip(1))?;
@@ -32,21 +36,45 @@ fn main() -> Result<()> {
 }
 
 async fn run(options: &Options) -> Result<()> {
-    for engine in &options.engines {
-        println!("\n# {engine}");
+    for &engine in &options.engines {
+        let mut ground = Ground::start(engine)?;
+        println!("\n# {engine} {}\n", ground.version().await?);
+        let peers = installed_peers(engine).await?;
+        let with_peers = |ways: &[Way]| [ways, &peers].concat();
+
+        if options.has(Part::Fill) || options.has(Part::Quiet) || options.has(Part::Copy) {
+            ground.warm_up(options.rows).await?;
+        }
         if options.has(Part::Fill) {
-            fill::beside_traffic(*engine, options).await?;
+            let ways = with_peers(&[Way::Lockstep, Way::ByHand, Way::Plain]);
+            traffic::run(&mut ground, Change::FilledColumn, &ways, options).await?;
         }
         if options.has(Part::Quiet) {
-            fill::alone(*engine, options).await?;
+            quiet::run(&mut ground, options).await?;
         }
         if options.has(Part::Reader) {
-            reader::run(*engine, options).await?;
+            reader::run(&mut ground, &with_peers(&[Way::Lockstep, Way::Retry, Way::Plain]), options).await?;
         }
-        if options.has(Part::Copy) && *engine == Engine::Mariadb {
-            copy::run(options).await?;
+        if options.has(Part::Copy) && engine == Engine::Mariadb {
+            let ways = with_peers(&[Way::Lockstep, Way::Plain]);
+            traffic::run(&mut ground, Change::Partitions, &ways, options).await?;
         }
     }
     println!("\nat the end: {}", machine::load_average());
     Ok(())
+}
+
+/// Prints the version of each peer of the engine, or that it is missing.
+async fn installed_peers(engine: Engine) -> Result<Vec<Way>> {
+    let mut ways = Vec::new();
+    for peer in Peer::ALL.into_iter().filter(|peer| peer.engine() == engine) {
+        match peer.version().await? {
+            Some(version) => {
+                println!("* `{} --version`: {version}", peer.program());
+                ways.push(Way::Peer(peer));
+            }
+            None => println!("* `{}` is not on the PATH, and is left out", peer.program()),
+        }
+    }
+    Ok(ways)
 }

@@ -18,7 +18,7 @@ pub(crate) enum Part {
 }
 
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
-/// `--before 10` (seconds of traffic before each way begins), `--holding 10` (seconds that the reader holds the table).
+/// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table).
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,

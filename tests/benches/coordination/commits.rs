@@ -1,10 +1,11 @@
-//! (a) One commit: Lockstep, the bare disk and etcd side by side, in turns.
+//! One commit: Lockstep, the bare disk and etcd side by side, in turns.
 
 use crate::disk;
 use crate::etcd::{Etcd, Put};
 use crate::fleet::Fleet;
 use crate::load::{Outcome, drive};
 use crate::machine::load_average;
+use crate::markdown::{print_header, print_row};
 use crate::options::Options;
 use crate::sessions::{ENTRY_BYTES, OpenAndClose};
 use crate::summary::Rounds;
@@ -29,7 +30,7 @@ impl Cell {
 
     fn print(&self, clients: usize, who: &str) {
         let Self { p50_ms, p99_ms, per_second, failed } = self;
-        println!("{clients:>7}  {who:<9} {p50_ms:>22} {p99_ms:>22} {per_second:>20} {failed:>7}");
+        print_row(&[&clients, &who, per_second, p50_ms, p99_ms, failed]);
     }
 }
 
@@ -60,15 +61,18 @@ pub(crate) async fn run(options: &Options) -> Result<()> {
             }
         }
     }
-    println!(
-        "\n(a) commits on 3 nodes: entries of {ENTRY_BYTES} bytes; Lockstep opens and closes sessions, etcd puts values"
-    );
-    println!("    {} rounds of {:?} a case, min/median/max; {}", options.rounds, options.lasting, load_average());
-    println!("    append + fdatasync alone: p50 {disk_p50_ms} ms, p99 {disk_p99_ms} ms");
-    println!("{:>7}  {:<9} {:>22} {:>22} {:>20} {:>7}", "clients", "", "p50 ms", "p99 ms", "commits/s", "failed");
-    cases.iter().for_each(|case| print(case, etcd.is_some(), disk_p50_ms.median()));
+    println!("\ncommits of {ENTRY_BYTES} bytes on 3 nodes; {}", load_average());
+    println!("{} rounds of {:?}, min / median / max", options.rounds, options.lasting);
+    print_header(&["clients", "", "commits/s", "p50, ms", "p99, ms", "failed"]);
+    for case in &cases {
+        case.lockstep.print(case.clients, "Lockstep");
+        if etcd.is_some() {
+            case.etcd.print(case.clients, "etcd");
+        }
+    }
+    print_row(&[&1, &"append and `fdatasync`", &"-", &disk_p50_ms, &disk_p99_ms, &"-"]);
     if etcd.is_none() {
-        println!("    etcd is not installed and was left out: install etcd-server");
+        println!("\n`etcd` is not on the PATH, and was left out");
     }
     Ok(())
 }
@@ -85,21 +89,4 @@ async fn lockstep(fleet: &Fleet, clients: usize, lasting: Duration) -> Result<Ou
 async fn put(etcd: &Etcd, clients: usize, lasting: Duration) -> Result<Outcome> {
     let leader = etcd.leader().await?;
     Ok(drive(Put::many(&leader, clients)?, lasting).await?.0)
-}
-
-fn print(case: &Case, has_etcd: bool, disk_ms: f64) {
-    let Case { clients, lockstep, etcd } = case;
-    lockstep.print(*clients, "Lockstep");
-    println!("{:>18} p50 is {:.1} x append + fdatasync", "", lockstep.p50_ms.median() / disk_ms);
-    if has_etcd {
-        etcd.print(*clients, "etcd");
-        let ratio = |ours: &Rounds, theirs: &Rounds| ours.median() / theirs.median();
-        println!(
-            "{:>18} Lockstep/etcd, medians: p50 {:.2}, p99 {:.2}, commits/s {:.2}",
-            "",
-            ratio(&lockstep.p50_ms, &etcd.p50_ms),
-            ratio(&lockstep.p99_ms, &etcd.p99_ms),
-            ratio(&lockstep.per_second, &etcd.per_second)
-        );
-    }
 }

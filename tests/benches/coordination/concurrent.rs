@@ -1,4 +1,4 @@
-//! (e) Changes of different tables at the same time: a new column alone, eight at once, and one during a backfill.
+//! Changes of different tables at the same time: a new column alone, eight at once, and one during a backfill.
 
 use crate::durations::milliseconds;
 use crate::options::Options;
@@ -22,7 +22,7 @@ const ROWS: u32 = 50_000;
 
 pub(crate) async fn run(options: &Options) -> Result<()> {
     println!(
-        "\n(e) a new column on 3 nodes, from submission to Settled; {} rounds, min/median/max in ms",
+        "\na new column on 3 nodes, from submission to Settled; {} rounds, min/median/max in ms",
         options.rounds
     );
     for engine in [Engine::Sqlite, Engine::Postgres, Engine::Mariadb] {

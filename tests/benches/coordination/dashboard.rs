@@ -1,4 +1,4 @@
-//! (h) The dashboard of many databases and many unfinished changes, beside `GetStatus` of the same agent.
+//! The dashboard of many databases and many unfinished changes, beside `GetStatus` of the same agent.
 
 use crate::durations::milliseconds;
 use crate::fleet::Fleet;
@@ -18,7 +18,7 @@ const CHANGES: usize = 300;
 pub(crate) async fn run(options: &Options) -> Result<()> {
     let databases = options.databases.iter().copied().max().unwrap_or(AGENTS);
     println!(
-        "\n(h) pages of {databases} databases and {CHANGES} unfinished changes; {} rounds, min/median/max in ms",
+        "\npages of {databases} databases and {CHANGES} unfinished changes; {} rounds, min/median/max in ms",
         options.rounds
     );
     let fleet = Fleet::start_with(AGENTS, databases.div_ceil(AGENTS)).await?;

@@ -15,6 +15,8 @@ mod fleet;
 mod load;
 #[path = "../shared/machine.rs"]
 mod machine;
+#[path = "../shared/markdown.rs"]
+mod markdown;
 mod options;
 mod process;
 mod sessions;

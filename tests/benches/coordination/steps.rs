@@ -1,4 +1,4 @@
-//! (b) One empty step, from its submission until every node holds it and every session has acknowledged it.
+//! One empty step, from its submission until every node holds it and every session has acknowledged it.
 
 use crate::crowd::Crowd;
 use crate::durations::milliseconds;
@@ -25,7 +25,7 @@ const COMMITS_LASTING: Duration = Duration::from_secs(1);
 
 pub(crate) async fn run(options: &Options) -> Result<()> {
     println!(
-        "\n(b) an empty step, from submission to Settled, watched through the leader; sessions spread over all agents"
+        "\nan empty step, from submission to Settled, watched through the leader; sessions spread over all agents"
     );
     println!(
         "    {} rounds, min/median/max in ms; bound: three commits by one client + execution on the slowest node",

@@ -1,4 +1,4 @@
-//! (g) Ten people apply 100 changes to 20 tables of PostgreSQL, under traffic. Three are renames that keep their old column for a day.
+//! Ten people apply 100 changes to 20 tables of PostgreSQL, under traffic. Three are renames that keep their old column for a day.
 
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
@@ -15,7 +15,7 @@ const CHANGES: usize = 100;
 const RENAMES: usize = 3;
 
 pub(crate) async fn run() -> Result<()> {
-    println!("\n(g) {CHANGES} changes by {PEOPLE} people on {TABLES} tables of {NODES} nodes, without rehearsals");
+    println!("\n{CHANGES} changes by {PEOPLE} people on {TABLES} tables of {NODES} nodes, without rehearsals");
     let cluster = Cluster::start_configured(Engine::Postgres, NODES, 1, "change.retention = '24h'".parse()?).await;
     let create = |table| format!("CREATE TABLE t{table} (id serial PRIMARY KEY, note text);");
     apply(&cluster, "tables", &(0..TABLES).map(create).collect::<String>(), &[]).await?;

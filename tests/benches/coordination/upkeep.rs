@@ -1,4 +1,4 @@
-//! (c) What a session costs the leader: memory, and computing time to renew it.
+//! What a session costs the leader: memory, and computing time to renew it.
 
 use crate::crowd::Crowd;
 use crate::fleet::{Fleet, Leader};
@@ -16,7 +16,7 @@ pub(crate) async fn run(options: &Options) -> Result<()> {
     let fleet = Fleet::start(3).await?;
     let leader = fleet.leader().await?;
     let mut crowd = Crowd::new(vec![leader.address.clone()]);
-    println!("\n(c) what {count} sessions cost the leader of 3 nodes; all of them are its own clients");
+    println!("\nwhat {count} sessions cost the leader of 3 nodes; all of them are its own clients");
     // Some before, so that connections, buffers and caches are there already; few, so that what they leave free hides nothing.
     crowd.grow_to(count / 10).await?;
     crowd.close().await?;

@@ -17,11 +17,15 @@ impl Rounds {
     }
 }
 
-/// `min/median/max`.
+/// `min / median / max`.
 impl fmt::Display for Rounds {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Some(min), Some(max)) = (self.0.first(), self.0.last()) else { return formatter.pad("-") };
-        let places = if *max < 100.0 { 2 } else { 0 };
-        formatter.pad(&format!("{min:.places$}/{:.places$}/{max:.places$}", self.median()))
+        let places = match self.median().abs() {
+            ..10.0 => 2,
+            10.0..100.0 => 1,
+            _ => 0,
+        };
+        formatter.pad(&format!("{min:.places$} / {:.places$} / {max:.places$}", self.median()))
     }
 }

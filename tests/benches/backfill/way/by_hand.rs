@@ -1,6 +1,6 @@
 //! What a careful person writes for this table, who knows that its ids have no gaps.
 
-use super::value;
+use crate::change::random_score;
 use crate::ground::Place;
 use anyhow::Result;
 use lockstep_core::Engine;
@@ -9,9 +9,11 @@ use std::time::{Duration, Instant};
 
 const BATCH_ROWS: u64 = 10_000;
 
-/// What the loop took.
-pub(super) async fn run(place: &Place, rows: u64) -> Result<Duration> {
-    let value = value(place.engine);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Adds the filled column, and returns the duration of the loop.
+pub(super) async fn fill(place: &Place) -> Result<Duration> {
+    let value = random_score(place.engine);
     let begin: &[String] = &match place.engine {
         Engine::Postgres => vec![
             "ALTER TABLE accounts ADD COLUMN score int".to_owned(),
@@ -22,7 +24,7 @@ pub(super) async fn run(place: &Place, rows: u64) -> Result<Duration> {
     all(place, begin).await?;
     let started = Instant::now();
     let batch = format!("UPDATE accounts SET score = {value} WHERE id > $1 AND id <= $2 AND score IS NULL");
-    for first in (0..rows).step_by(usize::try_from(BATCH_ROWS)?) {
+    for first in (0..place.rows).step_by(usize::try_from(BATCH_ROWS)?) {
         let bounds = [Value::Integer(i64::try_from(first)?), Value::Integer(i64::try_from(first + BATCH_ROWS)?)];
         place.connection.execute(&batch, &bounds).await?;
     }
@@ -38,6 +40,23 @@ pub(super) async fn run(place: &Place, rows: u64) -> Result<Duration> {
     };
     all(place, end).await?;
     Ok(took)
+}
+
+/// Repeats a statement under a lock timeout until it succeeds.
+pub(super) async fn retry(statement: &str, place: &Place) -> Result<()> {
+    let timeout = match place.engine {
+        Engine::Postgres => "SET lock_timeout = '500ms'",
+        // MariaDB counts in whole seconds.
+        _ => "SET lock_wait_timeout = 1",
+    };
+    place.connection.batch(timeout).await?;
+    while let Err(error) = place.connection.batch(statement).await {
+        if !error.retryable() {
+            return Err(error.into());
+        }
+        tokio::time::sleep(RETRY_PAUSE).await;
+    }
+    Ok(())
 }
 
 async fn all(place: &Place, statements: &[String]) -> Result<()> {

@@ -1,28 +1,25 @@
 //! The plain statement, handed to the `lockstep` command; one agent, as it comes.
 
-use super::plain_ddl;
-use crate::ground::{Ground, Place};
-use anyhow::{Context, Result, ensure};
+use crate::ground::Place;
+use anyhow::{Result, ensure};
 use lockstep_client::{Client, Options};
-use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 use lockstep_tests::agent::{self, ADMIN_TOKEN, free_address, program};
 use lockstep_tests::wait;
-use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::Duration;
+
+const CHANGE: &str = "0001_accounts";
 
 /// An agent beside the database. Killed when dropped.
 pub(crate) struct Agent {
     client: Client,
     agent: agent::Agent,
-    folder: PathBuf,
 }
 
 impl Agent {
     /// Starts it and waits until its node is active.
-    pub(crate) async fn start(ground: &Ground, place: &Place, name: &str) -> Result<Self> {
-        let folder = ground.directory().join(name);
+    pub(super) async fn start(place: &Place) -> Result<Self> {
         let database = [
             ("engine".to_owned(), toml::Value::from(place.engine.name())),
             ("dsn".to_owned(), place.dsn.clone().into()),
@@ -32,7 +29,7 @@ impl Agent {
             ("cluster".to_owned(), toml::Value::Table(toml::Table::from_iter(bootstrap))),
             ("database".to_owned(), toml::Value::Table(toml::Table::from_iter(database))),
         ]);
-        let mut agent = agent::Agent::prepare("shard-1", &folder, free_address()?, settings)?;
+        let mut agent = agent::Agent::prepare("shard-1", &place.folder, free_address()?, settings)?;
         agent.start(&[])?;
         let client =
             Client::connect(Options::new([agent.client_address.to_string()]).with_token(ADMIN_TOKEN)?).await?;
@@ -42,36 +39,22 @@ impl Agent {
             Err(error) => Err(error.to_string()),
         })
         .await;
-        Ok(Self { client, agent, folder })
+        Ok(Self { client, agent })
     }
 
-    /// Adds the column; what the agent's backfill took.
-    pub(crate) async fn fill(&self, engine: Engine) -> Result<Duration> {
-        self.apply("0001_score", &plain_ddl(engine)).await?;
-        let change = self.client.change("0001_score").await?.change;
+    /// Applies a statement with every approval, no retention and no rehearsal, and waits until it has settled. Returns the duration of
+    /// its backfill, if it has one.
+    pub(super) async fn apply(&self, statement: &str, place: &Place) -> Result<Option<Duration>> {
+        let file = place.folder.join(format!("{CHANGE}.sql")).display().to_string();
+        std::fs::write(&file, statement)?;
+        self.change(&["apply", "--yes", "--detach", "--no-rehearsal", "--retention=0s", &file]).await?;
+        self.change(&["approve", CHANGE, "--all"]).await?;
+        self.change(&["wait", CHANGE]).await?;
+
+        let change = self.client.change(CHANGE).await?.change;
         let backfill = change.steps.iter().find(|record| record.step.phase == Phase::Backfill);
-        let backfill = backfill.context("the plan has no backfill")?;
-        let measured = backfill.measurements.values().next().context("the backfill was not measured")?;
-        Ok(Duration::from_millis(measured.duration_ms))
-    }
-
-    /// Has a statement applied; returns when it has settled.
-    pub(crate) async fn apply(&self, name: &str, sql: &str) -> Result<()> {
-        self.change(&["apply", "--yes", &self.file(name, sql)?]).await
-    }
-
-    /// The same, with everything approved, and the old form kept for no time.
-    pub(crate) async fn apply_at_once(&self, name: &str, sql: &str) -> Result<()> {
-        self.change(&["apply", "--yes", "--detach", "--no-rehearsal", "--retention=0s", &self.file(name, sql)?])
-            .await?;
-        self.change(&["approve", name, "--all"]).await?;
-        self.change(&["wait", name]).await
-    }
-
-    fn file(&self, name: &str, sql: &str) -> Result<String> {
-        let file = self.folder.join(format!("{name}.sql"));
-        std::fs::write(&file, sql)?;
-        Ok(file.display().to_string())
+        let measured = backfill.and_then(|record| record.measurements.values().next());
+        Ok(measured.map(|measured| Duration::from_millis(measured.duration_ms)))
     }
 
     async fn change(&self, arguments: &[&str]) -> Result<()> {

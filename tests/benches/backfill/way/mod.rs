@@ -1,86 +1,86 @@
-//! The ways in which the column can be added.
+//! The ways in which a change can be made.
 
 mod by_hand;
 mod lockstep;
-mod plain;
+mod peer;
 
-use crate::ground::{Ground, Place};
-use anyhow::Result;
-use lockstep_core::Engine;
+use crate::change::Change;
+use crate::ground::Place;
+use anyhow::{Result, ensure};
+use lockstep::Agent;
+use std::fmt;
 use std::time::Duration;
 
-pub(crate) use lockstep::Agent;
+pub(crate) use peer::Peer;
 
-/// The new column, as somebody would type it: without NULLs, each row with a value of its own.
-pub(crate) fn plain_ddl(engine: Engine) -> String {
-    format!("ALTER TABLE accounts ADD COLUMN score int NOT NULL DEFAULT ({})", value(engine))
-}
-
-/// An expression that gives each row another value.
-fn value(engine: Engine) -> &'static str {
-    match engine {
-        Engine::Postgres => "(random() * 100)::int",
-        _ => "floor(rand() * 100)",
-    }
-}
-
-/// A way to add the column.
+/// A way to make a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
     /// The plain statement, handed to Lockstep.
     Lockstep,
-    /// What a careful person writes: nullable, batches of 10,000 rows by the key, NOT NULL.
+    /// A nullable column, batches by the key, then NOT NULL. For [`Change::FilledColumn`] only.
     ByHand,
+    /// The plain statement with a lock timeout, repeated until it succeeds.
+    Retry,
     /// The plain statement, run as it stands.
     Plain,
-    /// Nothing at all, for as long as Lockstep took: what the application sees without a change.
-    Nothing,
+    /// Another tool.
+    Peer(Peer),
 }
 
-/// A way that is ready to go.
+/// A way with everything that must run before the clock starts.
 pub(crate) enum Ready {
     Lockstep(Box<Agent>),
-    Other(Way, Duration),
+    ByHand,
+    Retry,
+    Plain,
+    Peer(Peer),
+}
+
+impl fmt::Display for Way {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::Lockstep => "Lockstep",
+            Self::ByHand => "hand-written loop",
+            Self::Retry => "lock timeout and retry",
+            Self::Plain => "plain `ALTER`",
+            Self::Peer(peer) => peer.name(),
+        })
+    }
 }
 
 impl Way {
-    pub(crate) const ALL: [Self; 4] = [Self::Lockstep, Self::ByHand, Self::Plain, Self::Nothing];
-
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Lockstep => "Lockstep",
-            Self::ByHand => "batches of 10,000 by hand",
-            Self::Plain => "the plain ALTER",
-            Self::Nothing => "no change",
-        }
-    }
-
-    /// Prepares what has to be there before the change: an agent. `idle`: how long to do nothing, if that is the way.
-    pub(crate) async fn prepare(
-        self,
-        ground: &Ground,
-        place: &Place,
-        name: &str,
-        idle: Duration,
-    ) -> Result<Ready> {
+    pub(crate) async fn prepare(self, place: &Place) -> Result<Ready> {
         Ok(match self {
-            Self::Lockstep => Ready::Lockstep(Box::new(Agent::start(ground, place, name).await?)),
-            other => Ready::Other(other, idle),
+            Self::Lockstep => Ready::Lockstep(Box::new(Agent::start(place).await?)),
+            Self::ByHand => Ready::ByHand,
+            Self::Retry => Ready::Retry,
+            Self::Plain => Ready::Plain,
+            Self::Peer(peer) => Ready::Peer(peer),
         })
     }
 }
 
 impl Ready {
-    /// Adds the column; what filling its rows alone took, if that was done on its own.
-    pub(crate) async fn run(&self, place: &Place, rows: u64) -> Result<Option<Duration>> {
+    /// Makes the change. Returns the duration of its backfill, if the way reports one.
+    pub(crate) async fn run(&self, change: Change, place: &Place) -> Result<Option<Duration>> {
+        let statement = change.statement(place.engine);
         match self {
-            Self::Lockstep(agent) => agent.fill(place.engine).await.map(Some),
-            Self::Other(Way::ByHand, _) => by_hand::run(place, rows).await.map(Some),
-            Self::Other(Way::Plain, _) => plain::run(place).await.map(|()| None),
-            Self::Other(_, idle) => {
-                tokio::time::sleep(*idle).await;
-                Ok(None)
+            Self::Lockstep(agent) => return agent.apply(&statement, place).await,
+            Self::ByHand => {
+                ensure!(change == Change::FilledColumn, "there is no hand-written loop for {change:?}");
+                return by_hand::fill(place).await.map(Some);
             }
+            Self::Retry => by_hand::retry(&statement, place).await?,
+            Self::Plain => place.connection.batch(&statement).await?,
+            Self::Peer(peer) => peer.run(change, place).await?,
         }
+        Ok(None)
     }
+}
+
+/// Every way in every round, with its position. Each round begins with another way, so that none always finds the server fresh.
+pub(crate) fn in_turns(ways: &[Way], rounds: usize) -> impl Iterator<Item = (usize, Way)> {
+    let of_round = move |round| ways.iter().copied().enumerate().cycle().skip(round).take(ways.len());
+    (0..rounds).flat_map(of_round)
 }

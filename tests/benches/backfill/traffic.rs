@@ -1,0 +1,91 @@
+//! A change is made in each way while the application works.
+
+use crate::application::Application;
+use crate::change::Change;
+use crate::ground::{Ground, Place};
+use crate::latency::{Seen, print_failures};
+use crate::machine::load_average;
+use crate::markdown::{print_header, print_row};
+use crate::options::Options;
+use crate::summary::Rounds;
+use crate::way::{Way, in_turns};
+use anyhow::{Context as _, Result};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Traffic that fills caches and connections before anything counts.
+const WARM_UP: Duration = Duration::from_secs(2);
+
+/// One way in one round.
+struct Measurement {
+    before: Seen,
+    during: Seen,
+    took: Duration,
+}
+
+/// One row of the table.
+#[derive(Clone, Default)]
+struct Figures {
+    took_s: Rounds,
+    p99_ms: Rounds,
+    worst_ms: Rounds,
+    failures: Vec<String>,
+}
+
+impl Figures {
+    fn push(&mut self, seen: Seen) {
+        self.p99_ms.push(seen.p99_ms);
+        self.worst_ms.push(seen.worst_ms);
+        self.failures.extend(seen.failures);
+    }
+}
+
+pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], options: &Options) -> Result<()> {
+    let Options { rows, rate, rounds, .. } = *options;
+    println!("\n`{}`", change.statement(ground.engine));
+    println!("{rows} rows, {rate} transactions/s; {rounds} rounds, min / median / max");
+
+    let mut figures = vec![Figures::default(); ways.len()];
+    let mut unchanged = Figures::default();
+    for (position, way) in in_turns(ways, rounds) {
+        let place = ground.place(rows).await?;
+        let Measurement { before, during, took } = measure(&place, change, way, options).await.context(way)?;
+        ground.clear(place).await?;
+        let Seen { p99_ms, worst_ms, .. } = during;
+        eprintln!("  {way}: {took:.1?}, p99 {p99_ms:.1} ms, longest {worst_ms:.1} ms; {}", load_average());
+        unchanged.push(before);
+        figures[position].push(during);
+        figures[position].took_s.push(took.as_secs_f64());
+    }
+
+    let names = ways.iter().map(Way::to_string).chain(["no change".to_owned()]);
+    let table: Vec<(String, Figures)> = names.zip(figures.into_iter().chain([unchanged])).collect();
+    print_header(&["", "whole change, s", "p99, ms", "longest wait, ms", "failed statements"]);
+    for (name, Figures { took_s, p99_ms, worst_ms, failures }) in &table {
+        print_row(&[name, took_s, p99_ms, worst_ms, &failures.len()]);
+    }
+    for (name, figures) in &table {
+        print_failures(name, &figures.failures);
+    }
+    Ok(())
+}
+
+async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> Result<Measurement> {
+    let ready = way.prepare(place).await?;
+    let application = Application::start(place, options.rate).await?;
+    tokio::time::sleep(WARM_UP).await;
+    let before = Instant::now();
+    tokio::time::sleep(options.before).await;
+
+    let begin = Instant::now();
+    ready.run(change, place).await?;
+    let end = Instant::now();
+
+    let samples = application.finish().await?;
+    change.verify(place).await?;
+    Ok(Measurement {
+        before: samples.within(before, begin),
+        during: samples.within(begin, end),
+        took: end - begin,
+    })
+}
