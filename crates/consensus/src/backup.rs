@@ -6,11 +6,11 @@
 
 use crate::certificates::Certificates;
 use crate::clock::SystemClock;
-use crate::format::{self, FORMAT};
+use crate::format;
 use crate::peers::{Client, Peers};
 use crate::raft::{LogId, Member, Membership, SnapshotMeta, StoredMembership, Vote};
 use crate::{Config, Error, snapshot};
-use lockstep_core::command::{Actor, Role};
+use lockstep_core::command::{Actor, FORMAT, Role};
 use lockstep_core::node::Addresses;
 use lockstep_core::{AgentId, Command, LogIndex, Stamped, State, Timestamp};
 use lockstep_proto::v1;
@@ -89,7 +89,7 @@ impl Backup {
             }
         }
         match state.cluster() {
-            Some(_) => Ok(Self { format: FORMAT, term, state }),
+            Some(_) => Ok(Self { format: format::stored(state.format()), term, state }),
             None => Err(Error::NotMember),
         }
     }

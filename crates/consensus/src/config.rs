@@ -1,6 +1,7 @@
 //! Settings.
 
 use crate::Error;
+use lockstep_core::command::FORMAT;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -39,6 +40,8 @@ pub struct Config {
     pub transfer_timeout: Duration,
     /// Soft state is sent no more often than this. Default 500 ms.
     pub soft_state_interval: Duration,
+    /// The newest format that this agent lets the cluster be raised to. Default, and at most, [`FORMAT`].
+    pub format_max: u32,
 }
 
 impl Default for Config {
@@ -59,6 +62,7 @@ impl Default for Config {
             connect_timeout: Duration::from_secs(1),
             transfer_timeout: Duration::from_secs(5),
             soft_state_interval: Duration::from_millis(500),
+            format_max: FORMAT,
         }
     }
 }
@@ -82,6 +86,8 @@ impl Config {
             Some(format!("command_bytes_max is {}, the limit is {COMMAND_BYTES_LIMIT}", self.command_bytes_max))
         } else if self.snapshot_every_entries == 0 {
             Some("snapshot_every_entries is 0".to_owned())
+        } else if self.format_max > FORMAT {
+            Some(format!("format_max is {}, this release reads formats up to {FORMAT}", self.format_max))
         } else {
             None
         };

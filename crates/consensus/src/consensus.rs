@@ -16,7 +16,7 @@ use crate::standstill::Standstill;
 use crate::status::{self, Status};
 use crate::{
     Committed, Config, Error, Events, JoinToken, Proposal, in_term, join, moving, question, read, reconcile,
-    service, snapshotting, upkeep, watchdog,
+    service, snapshotting, upgrade, upkeep, watchdog,
 };
 use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::{AgentId, LogIndex, State, Timestamp};
@@ -46,7 +46,7 @@ pub(crate) struct Inner {
     pub(crate) store: Store,
     pub(crate) certificates: Certificates,
     pub(crate) stamper: Arc<Stamper>,
-    /// Held by whoever stamps and writes commands; exclusively by whoever sets the time back, until that is applied.
+    /// Held by whoever stamps and writes commands; exclusively by whoever sets the time back, until that is applied, or raises the format.
     pub(crate) stamping: RwLock<()>,
     pub(crate) replica: Arc<Replica>,
     pub(crate) peers: Arc<Peers>,
@@ -225,8 +225,8 @@ impl Consensus {
     /// # Errors
     ///
     /// [`Error::NoQuorum`]: not proposed, retryable. [`Error::Unknown`]: it may or may not take effect; only a proposal with a
-    /// request id may be repeated. [`Error::Stopped`]: not proposed, retryable at another agent. [`Error::TooLarge`],
-    /// [`Error::NotMember`], [`Error::Removed`].
+    /// request id may be repeated. [`Error::Stopped`]: not proposed, retryable at another agent. [`Error::Refused`]: not proposed,
+    /// because the command is newer than the cluster's format. [`Error::TooLarge`], [`Error::NotMember`], [`Error::Removed`].
     pub async fn propose(&self, proposal: Proposal) -> Result<Committed, Error> {
         self.inner.propose(proposal).await
     }
@@ -342,6 +342,7 @@ impl Consensus {
     pub fn status(&self) -> Result<Status, Error> {
         let mut status = status::of(self.inner.running()?);
         status.stopped = self.inner.failed.borrow().clone();
+        status.formats = upgrade::reported_formats(&self.inner);
         status.peers.iter_mut().for_each(|peer| peer.stands_still_for = self.inner.standstill.of(peer.node));
         Ok(status)
     }
@@ -446,6 +447,29 @@ impl Consensus {
         ended.expect_err("nobody answers any more");
     }
 
+    /// Tries a raise on the leader, as if these agents had just reported that they read the format.
+    #[cfg(test)]
+    pub(crate) async fn raise(
+        &self,
+        format: u32,
+        agents: std::collections::BTreeSet<AgentId>,
+    ) -> Result<(), Error> {
+        let term = self.inner.leadership.borrow().expect("it leads");
+        upgrade::Raise { format, agents }.carry_out(&self.inner, self.inner.running()?, term).await
+    }
+
+    /// Whether a raise keeps other commands out of the log.
+    #[cfg(test)]
+    pub(crate) fn is_raising(&self) -> bool {
+        self.inner.stamping.try_read().is_err()
+    }
+
+    /// Deletes this agent's copy of the authority's key.
+    #[cfg(test)]
+    pub(crate) fn forget_authority(&self) {
+        self.inner.certificates.forget_authority().expect("deleted");
+    }
+
     /// What this agent stores in.
     #[cfg(test)]
     pub(crate) fn store(&self) -> &Store {
@@ -488,13 +512,14 @@ impl Inner {
         let leader_heard = std::sync::Mutex::default();
         let running =
             self.running.get_or_init(|| Arc::new(Running { identity, raft, log, patience, leader_heard }));
-        let [following, reconciling, watching, snapshotting, upkeep] =
+        let [following, reconciling, watching, snapshotting, upkeep, upgrading] =
             std::array::from_fn(|_| Arc::clone(running));
         self.spawn(|inner| leadership::follow(inner, following));
         self.spawn(|inner| reconcile::run(inner, reconciling));
         self.spawn(|inner| watchdog::run(inner, watching));
         self.spawn(|inner| snapshotting::run(inner, snapshotting));
         self.spawn(|inner| upkeep::run(inner, upkeep));
+        self.spawn(|inner| upgrade::run(inner, upgrading));
         Ok(running)
     }
 

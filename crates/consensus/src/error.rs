@@ -89,7 +89,7 @@ pub enum Error {
         /// Why.
         problem: String,
     },
-    /// The cluster's state refused to let this agent in.
+    /// The cluster's state refused to let this agent in, or a command is newer than the cluster's format.
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// Another agent could not be reached or refused the call. Retryable.

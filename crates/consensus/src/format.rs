@@ -1,9 +1,10 @@
 //! What is stored, in formats of our own: openraft's types may change with any of its releases, stored bytes may not.
 //!
-//! Everything is JSON. A reader ignores fields that it does not know and refuses a `format` that it does not know.
+//! Everything is JSON. A reader ignores fields that it does not know and refuses a `format` that it does not know. A record has the
+//! lowest `format` that can read it, so that older releases can follow until the cluster's format is raised.
 
 use crate::raft::{Entry, LogId, Member, Membership, Proposed, SnapshotMeta, StoredMembership, Vote};
-use lockstep_core::command::Stamped;
+use lockstep_core::command::{FORMAT, OLDEST_FORMAT, Stamped};
 use openraft::EntryPayload;
 use openraft::impls::leader_id_adv::LeaderId;
 use serde::de::DeserializeOwned;
@@ -11,8 +12,29 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-/// The newest format of everything in this file.
-pub(crate) const FORMAT: u32 = 1;
+/// The `format` of records that every release reads.
+const FIRST_FORMAT: u32 = 1;
+
+const _: () = assert!(lockstep_storage::FORMAT == FORMAT, "a data directory has the format of its cluster");
+
+/// The `format` of a record or data directory that holds commands or a state of this format. It is the same number, except that
+/// releases of the oldest format accept only 1.
+pub(crate) fn stored(format: u32) -> u32 {
+    if format <= OLDEST_FORMAT { FIRST_FORMAT } else { format }
+}
+
+/// The `format` of a log entry.
+pub(crate) fn of_entry(entry: &Entry) -> u32 {
+    match &entry.payload {
+        EntryPayload::Normal(proposed) => stored(proposed.0.command.format()),
+        EntryPayload::Blank | EntryPayload::Membership(_) => FIRST_FORMAT,
+    }
+}
+
+/// The `format` of an encoded record; an error when it is too new.
+pub(crate) fn of_record(what: &str, bytes: &[u8]) -> io::Result<u32> {
+    decode::<FormatOnly>(what, bytes).map(|record| record.format)
+}
 
 /// A position in the log together with the leader that wrote it.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -99,7 +121,7 @@ pub(crate) fn encode_entry(entry: &Entry) -> io::Result<Vec<u8>> {
         EntryPayload::Normal(proposed) => StoredPayload::Command(Box::new(proposed.0.clone())),
         EntryPayload::Membership(membership) => StoredPayload::Membership(membership.into()),
     };
-    encode(&StoredEntry { format: FORMAT, id: (&entry.log_id).into(), payload })
+    encode(&StoredEntry { format: of_entry(entry), id: (&entry.log_id).into(), payload })
 }
 
 pub(crate) fn decode_entry(bytes: &[u8]) -> io::Result<Entry> {
@@ -123,7 +145,7 @@ pub(crate) fn decode_log_id(bytes: &[u8]) -> io::Result<LogId> {
 
 pub(crate) fn encode_vote(vote: &Vote) -> io::Result<Vec<u8>> {
     let (term, leader) = (vote.leader_id.term, vote.leader_id.node_id);
-    encode(&StoredVote { format: FORMAT, term, leader, committed: vote.committed })
+    encode(&StoredVote { format: FIRST_FORMAT, term, leader, committed: vote.committed })
 }
 
 pub(crate) fn decode_vote(bytes: &[u8]) -> io::Result<Vote> {
@@ -132,9 +154,10 @@ pub(crate) fn decode_vote(bytes: &[u8]) -> io::Result<Vote> {
     Ok(Vote { leader_id, committed: stored.committed })
 }
 
-pub(crate) fn encode_snapshot_meta(meta: &SnapshotMeta) -> io::Result<Vec<u8>> {
+/// `format` is that of the snapshot's content, so that a reader can refuse it unread.
+pub(crate) fn encode_snapshot_meta(meta: &SnapshotMeta, format: u32) -> io::Result<Vec<u8>> {
     encode(&StoredSnapshotMeta {
-        format: FORMAT,
+        format,
         last_applied: meta.last_log_id.as_ref().map(Into::into),
         membership_at: meta.last_membership.log_id().as_ref().map(Into::into),
         membership: meta.last_membership.membership().into(),
@@ -155,6 +178,12 @@ fn encode(value: &impl Serialize) -> io::Result<Vec<u8>> {
 /// A record that says its format.
 trait Formatted {
     fn format(&self) -> u32;
+}
+
+impl Formatted for FormatOnly {
+    fn format(&self) -> u32 {
+        self.format
+    }
 }
 
 impl Formatted for StoredEntry {
@@ -204,10 +233,11 @@ mod tests {
 
     use super::*;
     use lockstep_core::command::{Actor, Command, Role};
-    use lockstep_core::{RequestId, SessionId, Timestamp};
+    use lockstep_core::{AgentId, RequestId, SessionId, Timestamp};
 
     const BLANK: &str = r#"{"format":1,"term":2,"leader":1,"index":7,"payload":"blank"}"#;
     const COMMAND: &str = r#"{"format":1,"term":2,"leader":1,"index":8,"payload":{"command":{"at":1000,"actor":{"name":"shop-1","role":"client"},"request":"r-1","command":{"kind":"close_session","session":5}}}}"#;
+    const RAISE: &str = r#"{"format":11,"term":2,"leader":1,"index":8,"payload":{"command":{"at":1000,"actor":{"name":"agent a","role":"agent"},"request":null,"command":{"kind":"raise_format","format":11,"agents":[1,4]}}}}"#;
     const MEMBERSHIP: &str = r#"{"format":1,"term":2,"leader":1,"index":9,"payload":{"membership":{"voters":[[1]],"nodes":{"1":{"peer":"a:1","client":"a:2"},"4":{"peer":"b:1","client":"b:2"}}}}}"#;
     const VOTE: &str = r#"{"format":1,"term":3,"leader":4,"committed":true}"#;
     const LOG_ID: &str = r#"{"term":2,"leader":1,"index":7}"#;
@@ -250,6 +280,16 @@ mod tests {
     }
 
     #[test]
+    fn the_entry_of_a_raise_has_the_new_format() {
+        let actor = Actor { name: "agent a".to_owned(), role: Role::Agent };
+        let command = Command::RaiseFormat { format: 11, agents: [AgentId(1), AgentId(4)].into() };
+        check_entry(
+            RAISE,
+            EntryPayload::Normal(Proposed(Stamped { at: Timestamp(1_000), actor, request: None, command })),
+        );
+    }
+
+    #[test]
     fn votes_log_ids_and_snapshot_descriptions_are_stored_as_ever() {
         let vote = Vote { leader_id: LeaderId { term: 3, node_id: 4 }, committed: true };
         assert_eq!(encode_vote(&vote).expect("writable"), VOTE.as_bytes());
@@ -258,16 +298,24 @@ mod tests {
         assert_eq!(decode_log_id(LOG_ID.as_bytes()).expect("readable"), log_id(7));
         let last_membership = StoredMembership::new(Some(log_id(9)), membership(&[(1, "a")]));
         let meta = SnapshotMeta { last_log_id: Some(log_id(9)), last_membership };
-        assert_eq!(encode_snapshot_meta(&meta).expect("writable"), SNAPSHOT.as_bytes());
+        assert_eq!(encode_snapshot_meta(&meta, 1).expect("writable"), SNAPSHOT.as_bytes());
         assert_eq!(decode_snapshot_meta(SNAPSHOT.as_bytes()).expect("readable"), meta);
     }
 
     #[test]
     fn a_newer_format_is_told_from_a_damaged_record() {
-        for newer in [r#"{"format":2,"something":"else"}"#, r#"{"format":2,"term":3,"leader":4,"committed":true}"#]
-        {
-            let error = decode_vote(newer.as_bytes()).expect_err("newer").to_string();
-            assert!(error.contains("vote has format 2, this release reads formats up to 1"), "{error}");
+        let newer = |stored: &str| stored.replacen(r#""format":1"#, r#""format":99"#, 1).into_bytes();
+        let refusals = [
+            ("vote", decode_vote(&newer(VOTE)).map(drop)),
+            ("vote", decode_vote(br#"{"format":99,"something":"else"}"#).map(drop)),
+            ("log entry", decode_entry(&newer(COMMAND)).map(drop)),
+            ("log entry", decode_entry(&newer(&COMMAND.replace("close_session", "drain_node"))).map(drop)),
+            ("snapshot description", decode_snapshot_meta(&newer(SNAPSHOT)).map(drop)),
+        ];
+        for (what, refusal) in refusals {
+            let error = refusal.expect_err("newer").to_string();
+            let expected = format!("{what} has format 99, this release reads formats up to {FORMAT}");
+            assert!(error.contains(&expected), "{error}");
         }
         let damaged = decode_vote(b"{").expect_err("damaged").to_string();
         assert!(damaged.contains("vote cannot be read"), "{damaged}");

@@ -3,7 +3,7 @@
 
 use crate::consensus::Inner;
 use crate::raft::{LeaderId, Proposed};
-use crate::{Committed, Error, Proposal};
+use crate::{Committed, Error, Proposal, upgrade};
 use lockstep_core::Stamped;
 use openraft::errors::ClientWriteError;
 use openraft::impls::ProgressResponder;
@@ -11,10 +11,20 @@ use openraft::impls::ProgressResponder;
 /// Proposes a command here, in this term or not at all.
 pub(crate) async fn propose(inner: &Inner, term: u64, proposal: Proposal) -> Result<Committed, Error> {
     inner.check_member()?;
+    upgrade::check_command(inner, &proposal.command).await?;
+    write(inner, term, proposal, inner.stamping.read().await).await
+}
+
+/// Stamps and appends a command of any format. `stamping` is a guard of [`Inner::stamping`], released once the command has its place.
+pub(crate) async fn write(
+    inner: &Inner,
+    term: u64,
+    proposal: Proposal,
+    stamping: impl Send,
+) -> Result<Committed, Error> {
     let running = inner.running()?;
     let leader = LeaderId { term, node_id: running.identity.node_id };
     let Proposal { request, actor, command, .. } = proposal;
-    let stamping = inner.stamping.read().await;
     let at = inner.stamp();
     let (responder, written) = ProgressResponder::complete_only();
     // openraft compares at the moment of the append, so that no pause of this process can come in between.

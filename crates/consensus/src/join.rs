@@ -3,6 +3,7 @@
 use crate::consensus::{Inner, Running};
 use crate::peers::Client;
 use crate::{Error, JoinToken, Proposal, in_term};
+use lockstep_core::message::JoinProblem;
 use lockstep_core::node::Candidate;
 use lockstep_core::{AgentId, Command, NodeId, Refusal, Reply, RequestId, token};
 use lockstep_proto::v1;
@@ -122,7 +123,7 @@ pub(crate) async fn join(
     let trust = Trust::fingerprint(token.authority);
     inner.peers.connect_with(Connector::to_join(trust, &token.cluster_id));
     let request = JoinRequest { candidate, secret: token.secret.clone(), replace };
-    let (key, Joined { node, cluster_id, certificates }) = ask_to_join(inner, via, request).await?;
+    let (key, Joined { node, cluster_id, certificates }) = ask_in_cluster_format(inner, via, request).await?;
     let identity = Identity { cluster_id, node_id: node.0, name };
     inner.certificates.take(&key, &certificates)?;
     // Durable before the first Raft call: this id must never be lost or used twice.
@@ -130,6 +131,27 @@ pub(crate) async fn join(
     inner.store.remove_secret(PENDING)?;
     inner.run_as(identity).await?;
     Ok(node)
+}
+
+/// A cluster of the oldest format admits only a candidate that names that format, so a refusal that names a format which this agent
+/// reads is answered with it. Formats only rise, which ends the loop.
+async fn ask_in_cluster_format(
+    inner: &Inner,
+    via: &[String],
+    mut request: JoinRequest,
+) -> Result<(PrivateKey, Joined), Error> {
+    let format_max = request.candidate.command_format;
+    loop {
+        match ask_to_join(inner, via, request.clone()).await {
+            Err(Error::Refused(Refusal::JoinRefused {
+                problem: JoinProblem::OtherFormat { expected, .. },
+                ..
+            })) if expected <= format_max => {
+                request.candidate.command_format = expected;
+            }
+            answer => return answer,
+        }
+    }
 }
 
 /// An answer to an earlier request may have been lost: that one is repeated first, or this agent could become two nodes.

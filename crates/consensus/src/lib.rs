@@ -45,6 +45,7 @@ mod standstill;
 mod status;
 mod strangers;
 mod token;
+mod upgrade;
 mod upkeep;
 mod vouching;
 mod watchdog;

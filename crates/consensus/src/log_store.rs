@@ -140,6 +140,10 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         Entries: IntoIterator<Item = Entry> + Send,
         Entries::IntoIter: Send,
     {
+        let entries: Vec<Entry> = entries.into_iter().collect();
+        if let Some(format) = entries.iter().map(format::of_entry).max() {
+            self.store.raise_format(format).map_err(io::Error::other)?;
+        }
         let encode = |entry: Entry| format::encode_entry(&entry).map(|bytes| (entry.log_id.index, bytes));
         let encoded: Vec<(u64, Vec<u8>)> = entries.into_iter().map(encode).collect::<io::Result<_>>()?;
         self.appended_bytes

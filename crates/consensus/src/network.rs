@@ -3,7 +3,6 @@
 use crate::append::{self, AppendAnswers};
 use crate::certificates::Kept;
 use crate::clock::Stamper;
-use crate::format;
 use crate::machine::Replica;
 use crate::peers::{CallError, Peers};
 use crate::raft::{Member, Snapshot, TypeConfig, Vote};
@@ -229,7 +228,7 @@ impl Connection {
         let Body::Stored(reader) = snapshot.snapshot else {
             return Err(NetworkError::from_string("only a stored snapshot can be sent").into());
         };
-        let meta = format::encode_snapshot_meta(&snapshot.meta).map_err(|error| NetworkError::new(&error))?;
+        let meta = reader.meta().map_err(|error| NetworkError::new(&error))?;
         let meta = String::from_utf8(meta).map_err(|error| NetworkError::new(&error))?;
         let payload = encode(&SnapshotHead { vote, meta })?;
         let description =

@@ -3,7 +3,7 @@
 use crate::consensus::Inner;
 use crate::peers::CallError;
 use crate::raft::{Proposed, Raft};
-use crate::{Committed, Error, Proposal};
+use crate::{Committed, Error, Proposal, upgrade};
 use bytes::Bytes;
 use futures_util::{FutureExt, StreamExt};
 use lockstep_core::{AgentId, Command, Stamped};
@@ -63,6 +63,7 @@ impl Claim {
 /// Proposes until the outcome is known, the time is up, or another try could do harm.
 pub(crate) async fn propose(inner: &Arc<Inner>, proposal: Proposal) -> Result<Committed, Error> {
     inner.running()?;
+    upgrade::check_command(inner, &proposal.command).await?;
     let bytes = encode(&proposal, inner.config.command_bytes_max)?;
     let deadline = Instant::now() + inner.config.request_timeout;
     let mut maybe_done: Option<String> = None;

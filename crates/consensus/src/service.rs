@@ -5,7 +5,7 @@ use crate::format;
 use crate::network::SnapshotHead;
 use crate::peers::{MESSAGE_BYTES_MAX, REFUSED_KEY, Refused, WHOEVER};
 use crate::raft::{Snapshot, TypeConfig, Vote};
-use crate::snapshot::Body;
+use crate::snapshot::{self, Body};
 use crate::soft::Order;
 use crate::strangers::Queue;
 use crate::{Asked, Error, Proposal, append, certificates, join, propose, vouching};
@@ -202,7 +202,7 @@ impl PeerService for Service {
         let head: SnapshotHead = decode(&description.payload)?;
         let raft = &self.admit_voter(&caller, description.header.as_ref(), &head.vote)?.raft;
         let meta = format::decode_snapshot_meta(head.meta.as_bytes()).map_err(failed)?;
-        let mut writer = self.inner.store.begin_snapshot(head.meta.into_bytes()).map_err(failed)?;
+        let mut writer = snapshot::begin(&self.inner.store, head.meta.into_bytes()).map_err(failed)?;
         let mut received = 0;
         while let Some(part) = next_part(&mut parts).await? {
             let v1::install_snapshot_request::Part::Chunk(chunk) = part else {
@@ -275,7 +275,7 @@ impl PeerService for Service {
         let (caller, request) = (caller(&request), request.into_inner());
         self.admit(&caller, request.header.as_ref())?;
         let order = Order { life: request.life, sequence: request.sequence };
-        self.inner.soft.received(node_of(&caller)?, order, request.payload);
+        self.inner.soft.received(node_of(&caller)?, order, request.format_max, request.payload);
         Ok(Response::new(v1::PushSoftStateResponse {}))
     }
 
@@ -325,6 +325,24 @@ impl PeerService for Service {
         }
         let authority = self.inner.certificates.authority().ok_or_else(no_authority)?;
         Ok(Response::new(v1::GetAuthorityResponse { authority: certificates::to_text(&authority) }))
+    }
+
+    async fn prepare_format(
+        &self,
+        request: Request<v1::PrepareFormatRequest>,
+    ) -> Answer<v1::PrepareFormatResponse> {
+        let (caller, request) = (caller(&request), request.into_inner());
+        if !self.admit(&caller, request.header.as_ref())?.is_voter(node_of(&caller)?.0) {
+            return Err(Status::permission_denied("only a voter can raise the cluster's format"));
+        }
+        let format_max = self.inner.config.format_max;
+        if request.format > format_max {
+            return Err(Status::failed_precondition(format!("this agent reads formats up to {format_max}")));
+        }
+        if request.mark {
+            self.inner.store.raise_format(format::stored(request.format)).map_err(failed)?;
+        }
+        Ok(Response::new(v1::PrepareFormatResponse {}))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Snapshots: the state as JSON, in chunks, through the store and over the wire.
 
-use crate::format::{self, FORMAT};
+use crate::format;
 use crate::raft::{Snapshot, SnapshotMeta, TypeConfig};
+use lockstep_core::command::FORMAT;
 use lockstep_core::state::State;
 use lockstep_storage::{SnapshotReader, SnapshotWriter, Store};
 use openraft::storage::RaftSnapshotBuilder;
@@ -49,9 +50,15 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
     }
 }
 
+/// Begins a snapshot with this encoded description, once the data directory has its format.
+pub(crate) fn begin(store: &Store, description: Vec<u8>) -> io::Result<SnapshotWriter> {
+    store.raise_format(format::of_record("snapshot", &description)?).map_err(io::Error::other)?;
+    store.begin_snapshot(description).map_err(io::Error::other)
+}
+
 /// Makes the state the store's current snapshot.
 pub(crate) async fn write(store: &Store, meta: &SnapshotMeta, state: Arc<State>) -> io::Result<()> {
-    let mut writer = store.begin_snapshot(format::encode_snapshot_meta(meta)?).map_err(io::Error::other)?;
+    let mut writer = begin(store, format::encode_snapshot_meta(meta, format::stored(state.format()))?)?;
     let (chunks, mut arriving) = mpsc::channel(CHUNKS_AHEAD);
     let serialiser = tokio::task::spawn_blocking(move || serialise(&state, chunks));
     while let Some(chunk) = arriving.recv().await {
@@ -63,7 +70,7 @@ pub(crate) async fn write(store: &Store, meta: &SnapshotMeta, state: Arc<State>)
 
 fn serialise(state: &State, chunks: mpsc::Sender<Vec<u8>>) -> io::Result<()> {
     let mut writer = io::BufWriter::with_capacity(lockstep_storage::SNAPSHOT_CHUNK_BYTES, ChunkSender { chunks });
-    serde_json::to_writer(&mut writer, &ContentRef { format: FORMAT, state })?;
+    serde_json::to_writer(&mut writer, &ContentRef { format: format::stored(state.format()), state })?;
     io::Write::flush(&mut writer)
 }
 
@@ -109,7 +116,7 @@ fn is_current(store: &Store, reader: &SnapshotReader) -> io::Result<bool> {
 }
 
 async fn copy(store: &Store, reader: &SnapshotReader) -> io::Result<()> {
-    let mut writer = store.begin_snapshot(reader.meta().map_err(io::Error::other)?).map_err(io::Error::other)?;
+    let mut writer = begin(store, reader.meta().map_err(io::Error::other)?)?;
     for chunk in reader.chunks() {
         writer.write(&chunk.map_err(io::Error::other)?).await.map_err(io::Error::other)?;
     }

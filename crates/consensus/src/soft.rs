@@ -3,6 +3,7 @@
 use crate::consensus::Inner;
 use bytes::Bytes;
 use lockstep_core::AgentId;
+use lockstep_core::command::OLDEST_FORMAT;
 use lockstep_proto::v1;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -12,6 +13,8 @@ use tokio::sync::watch;
 
 /// Soft state is sent again after this even when it has not changed, to those who have come up meanwhile.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(5);
+/// For how long a reported format counts: one push may be lost.
+const FORMAT_VALID_FOR: Duration = Duration::from_secs(12);
 /// Deadline of one push.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -28,6 +31,7 @@ pub(crate) struct Soft {
 struct Received {
     order: Order,
     at: Instant,
+    format_max: u32,
     value: Bytes,
 }
 
@@ -57,13 +61,16 @@ impl Soft {
     }
 
     /// Takes what another agent tells, unless something newer of it came first.
-    pub(crate) fn received(&self, sender: AgentId, order: Order, value: Bytes) {
+    pub(crate) fn received(&self, sender: AgentId, order: Order, format_max: u32, value: Bytes) {
         let mut known = self.known();
         let is_late = |newest: Order| newest.life == order.life && newest.sequence >= order.sequence;
         if known.get(&sender).is_some_and(|received| is_late(received.order)) {
             return;
         }
-        known.insert(sender, Received { order, at: Instant::now(), value });
+        known.insert(
+            sender,
+            Received { order, at: Instant::now(), format_max: format_max.max(OLDEST_FORMAT), value },
+        );
         drop(known);
         self.arrived.send_modify(|count| *count += 1);
     }
@@ -72,6 +79,13 @@ impl Soft {
         let mut known = self.known();
         known.retain(|node, _| is_member(*node));
         known.iter().map(|(node, received)| (*node, (received.at, received.value.clone()))).collect()
+    }
+
+    /// The newest format that each agent reads, of those that were heard from lately.
+    pub(crate) fn formats(&self) -> BTreeMap<AgentId, u32> {
+        let known = self.known();
+        let fresh = known.iter().filter(|(_, received)| received.at.elapsed() < FORMAT_VALID_FOR);
+        fresh.map(|(agent, received)| (*agent, received.format_max)).collect()
     }
 
     /// Counts what arrives.
@@ -100,7 +114,7 @@ pub(crate) async fn run_pushes(inner: Arc<Inner>) {
         if let Ok(running) = inner.running() {
             let me = AgentId(running.identity.node_id);
             if !value.is_empty() {
-                inner.soft.received(me, order, value.clone());
+                inner.soft.received(me, order, inner.config.format_max, value.clone());
             }
             push_to_all(&inner, me, order, &value).await;
         }
@@ -119,7 +133,8 @@ async fn push_to_all(inner: &Inner, me: AgentId, order: Order, payload: &Bytes) 
     let pushes = others.into_iter().map(|(node, address)| {
         let header = Some(inner.peers.header(node.0));
         let Order { life, sequence } = order;
-        let request = v1::PushSoftStateRequest { header, payload: payload.clone(), sequence, life };
+        let format_max = inner.config.format_max;
+        let request = v1::PushSoftStateRequest { header, payload: payload.clone(), sequence, life, format_max };
         async move {
             let call = |mut client: crate::peers::Client| async move { client.push_soft_state(request).await };
             if let Err(error) = inner.peers.call(node.0, &address, PUSH_TIMEOUT, call).await {
@@ -140,24 +155,33 @@ mod tests {
     #[test]
     fn what_arrives_late_does_not_undo_what_is_newer() {
         let soft = Soft::default();
-        soft.received(AgentId(1), SECOND, Bytes::from("newer"));
-        soft.received(AgentId(1), FIRST, Bytes::from("late"));
+        soft.received(AgentId(1), SECOND, 0, Bytes::from("newer"));
+        soft.received(AgentId(1), FIRST, 0, Bytes::from("late"));
         assert_eq!(soft.known_of(|_| true)[&AgentId(1)].1, Bytes::from("newer"));
     }
 
     #[test]
     fn an_agent_is_heard_again_after_a_restart() {
         let soft = Soft::default();
-        soft.received(AgentId(1), SECOND, Bytes::from("before"));
-        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, Bytes::from("after"));
+        soft.received(AgentId(1), SECOND, 0, Bytes::from("before"));
+        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, 0, Bytes::from("after"));
         assert_eq!(soft.known_of(|_| true)[&AgentId(1)].1, Bytes::from("after"));
+    }
+
+    #[test]
+    fn an_agent_that_went_back_to_a_release_that_reports_no_format_reads_the_oldest() {
+        let soft = Soft::default();
+        soft.received(AgentId(1), FIRST, 11, Bytes::new());
+        assert_eq!(soft.formats()[&AgentId(1)], 11);
+        soft.received(AgentId(1), Order { life: 3, sequence: 1 }, 0, Bytes::new());
+        assert_eq!(soft.formats()[&AgentId(1)], 10);
     }
 
     #[test]
     fn nodes_that_are_gone_are_forgotten() {
         let soft = Soft::default();
-        soft.received(AgentId(1), FIRST, Bytes::from("1"));
-        soft.received(AgentId(2), FIRST, Bytes::from("2"));
+        soft.received(AgentId(1), FIRST, 0, Bytes::from("1"));
+        soft.received(AgentId(2), FIRST, 0, Bytes::from("2"));
         assert!(soft.known_of(|node| node == AgentId(2)).keys().eq([&AgentId(2)]));
     }
 }

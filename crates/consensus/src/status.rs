@@ -4,7 +4,7 @@ use crate::consensus::Running;
 use crate::raft::Metrics;
 use lockstep_core::{AgentId, LogIndex};
 use openraft::Instant as _;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// How the Raft group looks from this agent.
@@ -36,6 +36,8 @@ pub struct Status {
     pub changing: bool,
     /// The other members as the leader sees them; empty on other agents.
     pub peers: Vec<PeerStatus>,
+    /// The newest format that each agent reads, as far as it has reported lately.
+    pub formats: BTreeMap<AgentId, u32>,
     /// Why consensus has stopped here, if it has.
     pub stopped: Option<String>,
 }
@@ -101,6 +103,7 @@ fn of_metrics(running: &Running, metrics: &Metrics) -> Status {
         learners: membership.learner_ids().map(AgentId).collect(),
         changing: membership.get_joint_config().len() > 1,
         peers: others.map(peer).collect(),
+        formats: BTreeMap::new(),
         stopped: None,
     }
 }

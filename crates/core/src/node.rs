@@ -175,6 +175,6 @@ pub struct Candidate {
     pub claimed: Vec<Version>,
     /// The schema as it is now.
     pub objects: Objects,
-    /// The command format of the agent's program; see [`crate::command::FORMAT`].
+    /// A format that the agent reads: [`crate::command::FORMAT`], or the cluster's where the cluster accepts no newer one.
     pub command_format: u32,
 }

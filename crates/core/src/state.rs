@@ -112,14 +112,14 @@ pub struct State {
     pub(crate) noticed: BTreeMap<ChangeId, Noticed>,
 }
 
-/// What never changes in a cluster's life.
+/// What a cluster is bootstrapped with. Only its format ever changes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cluster {
     /// Random and unique.
     pub id: String,
     /// Of all its databases.
     pub engine: Engine,
-    /// The command format that its agents must be able to apply.
+    /// The format that its agents must read; see [`State::format`].
     pub command_format: u32,
     /// When it was bootstrapped.
     pub created_at: Timestamp,

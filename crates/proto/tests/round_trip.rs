@@ -460,6 +460,7 @@ fn cluster_status_with_members_of_every_kind() {
         sessions: 4,
         gates: vec![gate()],
         warnings: vec![view::Warning { kind: "clock".into(), message: "2 s off".into(), remedy: "chrony".into() }],
+        format: Some(view::ClusterFormat { current: 10, newest: 11, blocked_by: vec!["shard-2".into()] }),
     });
     check::<_, v1::AuditRecord>(view::AuditRecord {
         index: LogIndex(9),

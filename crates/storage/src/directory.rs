@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! LOCK         held while the store is open
-//! format       version of this layout, and of everything below
+//! format       the format that a release must read to open anything below
 //! CURRENT      which generation holds the data; written last when a store is created or rewritten
 //! gen-NNNN/    one engine directory; a second one exists only while the live records are being rewritten
 //! journal      the last batches, which the engine may not have on disk yet
@@ -13,14 +13,17 @@
 
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use crate::barrier;
 use crate::error::Error;
 use crate::private;
 use crate::sealed;
 
-/// Newest layout that this release reads and the one it writes.
-pub(crate) const FORMAT: u32 = 1;
+/// The newest format of a data directory that this release opens. It covers the payloads too: see [`crate::Store::raise_format`].
+pub const FORMAT: u32 = 11;
+/// The format of a new directory, which every release opens.
+const FIRST_FORMAT: u32 = 1;
 const LOCK_FILE: &str = "LOCK";
 const FORMAT_FILE: &str = "format";
 const CURRENT_FILE: &str = "CURRENT";
@@ -32,6 +35,8 @@ pub(crate) struct Directory {
     path: PathBuf,
     /// Held for its lock alone.
     _lock: File,
+    /// The directory has at least this format. Locked while the format is raised, so that it never goes down.
+    format_min: Mutex<u32>,
 }
 
 impl Directory {
@@ -43,7 +48,7 @@ impl Directory {
         let lock_path = path.join(LOCK_FILE);
         let lock = private::open_file(&lock_path).map_err(|error| Error::io("open", &lock_path, error))?;
         match lock.try_lock() {
-            Ok(()) => Ok(Self { path, _lock: lock }),
+            Ok(()) => Ok(Self { path, _lock: lock, format_min: Mutex::new(FIRST_FORMAT) }),
             Err(TryLockError::WouldBlock) => Err(Error::InUse { directory: path }),
             Err(TryLockError::Error(error)) => Err(Error::io("lock", &lock_path, error)),
         }
@@ -85,7 +90,7 @@ impl Directory {
         barrier::sync_directory(&self.path)
     }
 
-    /// Reads the layout's version. `None` when the directory is new.
+    /// Reads the format. `None` when the directory is new.
     pub(crate) fn check_format(&self) -> Result<Option<u32>, Error> {
         let Some(content) = sealed::read(&self.path, FORMAT_FILE)? else {
             return Ok(None);
@@ -100,8 +105,24 @@ impl Directory {
         Ok(Some(found))
     }
 
-    pub(crate) fn write_format(&self) -> Result<(), Error> {
-        sealed::write(&self.path, FORMAT_FILE, &format!("lockstep-storage {FORMAT}\n"))
+    pub(crate) fn write_first_format(&self) -> Result<(), Error> {
+        self.write_format(FIRST_FORMAT)
+    }
+
+    pub(crate) fn raise_format(&self, format: u32) -> Result<(), Error> {
+        let mut format_min = self.format_min.lock().unwrap_or_else(PoisonError::into_inner);
+        if format <= *format_min {
+            return Ok(());
+        }
+        if self.check_format()?.is_none_or(|found| found < format) {
+            self.write_format(format)?;
+        }
+        *format_min = format;
+        Ok(())
+    }
+
+    fn write_format(&self, format: u32) -> Result<(), Error> {
+        sealed::write(&self.path, FORMAT_FILE, &format!("lockstep-storage {format}\n"))
     }
 
     /// Fails when damage was found here earlier: the engine "repairs" what it opens, so a second look can seem fine.

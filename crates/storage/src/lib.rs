@@ -53,6 +53,7 @@ mod vote;
 mod watermark;
 mod writer;
 
+pub use directory::FORMAT;
 pub use error::{DAMAGED_REMEDY, Error};
 pub use identity::Identity;
 pub use log::{ENTRY_BYTES_MAX, LogBounds};

@@ -57,7 +57,9 @@ struct Parts {
 }
 
 fn open_parts(directory: &Directory, options: &OpenOptions) -> Result<Parts, Error> {
+    // Either may be too new. Both are read before the engine, which writes when it opens.
     let format = directory.check_format()?;
+    let identity = identity::read(directory.path())?;
     let generation = match directory.current()? {
         Some(_) if format.is_none() => return Err(lost("format", directory)),
         Some(generation) => generation,
@@ -74,7 +76,6 @@ fn open_parts(directory: &Directory, options: &OpenOptions) -> Result<Parts, Err
     let (journal, batches) = Journal::open(directory.path())?.ok_or_else(|| lost("journal", directory))?;
     journal::replay(batches, verify::recovered_head(&database)?.1.sequence, &database)?;
     let verified = verify::verify(&database, acknowledged)?;
-    let identity = identity::read(directory.path())?;
     if verified.head.identity.is_some() && verified.head.identity != identity.as_ref().map(identity_digest) {
         return Err(Error::damage("identity is not the one that was set", directory.path().display().to_string()));
     }
@@ -96,7 +97,7 @@ fn create(directory: &Directory, options: &OpenOptions) -> Result<u64, Error> {
         return Err(lost("CURRENT", directory));
     }
     directory.remove_other_generations(None)?;
-    directory.write_format()?;
+    directory.write_first_format()?;
     let engine_path = directory.generation(FIRST_GENERATION);
     let database = engine::open(&engine_path, options.cache_bytes)?;
     let record = Head::default().to_record();

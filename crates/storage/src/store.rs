@@ -83,6 +83,16 @@ impl Store {
         self.inner.shared.directory.path()
     }
 
+    /// Makes releases whose [`crate::FORMAT`] is lower refuse the directory before they write to it. Call it before you store a payload
+    /// that they cannot read. Durable when this returns; a lower format than the directory's changes nothing. Blocks.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Io`].
+    pub fn raise_format(&self, format: u32) -> Result<(), Error> {
+        self.inner.shared.directory.raise_format(format)
+    }
+
     /// Whose data this is; `None` before [`Store::set_identity`].
     #[must_use]
     pub fn identity(&self) -> Option<Identity> {

@@ -276,12 +276,41 @@ fn a_finding_outlives_the_repair_of_its_cause() {
 }
 
 #[test]
+fn the_format_of_a_directory_only_rises() {
+    let directory = filled();
+    let format = || std::fs::read_to_string(directory.path().join("format")).unwrap();
+    assert!(format().starts_with("lockstep-storage 1\n"), "{}", format());
+    let store = open(directory.path()).unwrap();
+    store.raise_format(11).unwrap();
+    drop(store);
+    let store = open(directory.path()).unwrap();
+    store.raise_format(2).unwrap();
+    assert_eq!(store.entries(60..).unwrap(), entries()[59..]);
+    assert!(format().starts_with("lockstep-storage 11\n"), "{}", format());
+}
+
+#[test]
+fn a_newer_identity_is_refused_before_the_engine_writes() {
+    let directory = filled();
+    let content = "{\"format\": 99}\n";
+    let sealed = format!("{content}crc32 {:08x}\n", crc32fast::hash(content.as_bytes()));
+    std::fs::write(directory.path().join("identity"), sealed).unwrap();
+    let before = std::fs::read(engine_file(directory.path())).unwrap();
+    let refused = open(directory.path()).unwrap_err();
+    assert!(matches!(refused, Error::NewerFormat { found: 99, .. }), "{refused}");
+    assert!(std::fs::read(engine_file(directory.path())).unwrap() == before, "the engine's file has changed");
+}
+
+#[test]
 fn a_newer_data_directory_is_told_from_a_damaged_one() {
     let directory = filled();
-    let content = "lockstep-storage 2\n";
+    let content = "lockstep-storage 99\n";
     let sealed = format!("{content}crc32 {:08x}\n", crc32fast::hash(content.as_bytes()));
     std::fs::write(directory.path().join("format"), sealed).unwrap();
     let refused = open(directory.path()).unwrap_err();
-    assert!(matches!(refused, Error::NewerFormat { found: 2, supported: 1, .. }), "{refused}");
+    assert!(
+        matches!(refused, Error::NewerFormat { found: 99, supported: lockstep_storage::FORMAT, .. }),
+        "{refused}"
+    );
     assert!(refused.to_string().contains("start the release that wrote it"), "{refused}");
 }

@@ -8,7 +8,7 @@ use super::memory::Memory;
 use crate::soft::{NodeReport, Teller};
 use crate::{Config, Error, config};
 use lockstep_core::node::Addresses;
-use lockstep_core::{AgentId, Command, Engine, NodeId};
+use lockstep_core::{AgentId, Command, Engine, NodeId, State};
 use lockstep_database::{Database, Owner};
 use lockstep_executor::{Ended, Reconciler, Repeated, Slots};
 use lockstep_storage::{Identity, Store};
@@ -129,9 +129,11 @@ impl Databases {
             return Ok((node, database));
         }
         let _permit = self.joining.acquire().await;
-        let (candidate, _) =
+        let (mut candidate, _) =
             admission::candidate(&self.config, settings, &*database, &self.addresses, &self.identity.cluster_id)
                 .await?;
+        // A cluster of the oldest format admits no candidate that names a newer one.
+        candidate.command_format = consensus.with_state(State::format);
         let refused = lockstep_consensus::Error::from;
         consensus.with_state(|state| state.check_new_node(agent, &candidate)).map_err(refused)?;
         let committed = self.around.propose(Command::AddNode { agent, candidate }).await?;

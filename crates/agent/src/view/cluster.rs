@@ -10,8 +10,8 @@ use lockstep_core::notice::Outbox;
 use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
 use lockstep_core::{AgentId, State};
-use lockstep_proto::view::{ClusterStatus, Health, Member, Warning};
-use std::collections::BTreeSet;
+use lockstep_proto::view::{ClusterFormat, ClusterStatus, Health, Member, Warning};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The status; `None` before there is a cluster.
 pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStatus> {
@@ -34,11 +34,20 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
         version_spread: state.spread() as u64,
         sessions: state.sessions().len() as u64,
         gates: gates(state, around),
+        format: raft.map(|status| cluster_format(state, &status.formats)),
     };
     let of_state = quarantined(state).chain(drifted(state)).chain(reverted(state)).chain(left_behind(state));
     let of_agents = warnings(state, around, &status.agents().collect::<Vec<_>>());
     status.warnings = of_agents.into_iter().chain(stuck(state, around)).chain(of_state).collect();
     Some(status)
+}
+
+/// `reported`: the newest format that each agent reads.
+pub(super) fn cluster_format(state: &State, reported: &BTreeMap<AgentId, u32>) -> ClusterFormat {
+    let current = state.format();
+    let reads = |agent: AgentId| reported.get(&agent).map_or(current, |format| current.max(*format));
+    let newest = state.agents().keys().copied().map(reads).fold(current, u32::max);
+    ClusterFormat { current, newest, blocked_by: state.agents_to_upgrade(|agent| reads(agent) == newest) }
 }
 
 /// All members, by name.

@@ -64,8 +64,12 @@ fn executing_with(revert: &serde_json::Value) -> State {
 }
 
 pub(crate) fn apply(state: &mut State, command: Command) {
-    let is_of_person = matches!(command, Command::SubmitChange { .. } | Command::CancelChange { .. });
-    let actor = Actor { name: "test".to_owned(), role: if is_of_person { Role::Operator } else { Role::Agent } };
+    let role = match command {
+        Command::IssueJoinToken { .. } => Role::Admin,
+        Command::SubmitChange { .. } | Command::CancelChange { .. } => Role::Operator,
+        _ => Role::Agent,
+    };
+    let actor = Actor { name: "test".to_owned(), role };
     let index = LogIndex(state.applied().0 + 1);
     state.apply(index, &Stamped { at: Timestamp(1_000), actor, request: None, command }).result.unwrap();
 }
@@ -263,11 +267,30 @@ fn a_member_that_answers_but_is_not_heard_is_degraded() {
         learners: [].into(),
         changing: false,
         peers: vec![peer],
+        formats: BTreeMap::new(),
         stopped: None,
     };
     let around = Surroundings { status: Some(status), ..around(42, NodeReport::default()) };
     let member = super::member::member(&executing(), &executing().nodes()[&NODE], &around);
     assert_eq!((member.health, member.health_message.as_str()), (Health::Degraded, super::member::ONE_WAY));
+}
+
+#[test]
+fn the_format_names_the_agents_that_block_its_raise() {
+    let mut state = executing();
+    let invitation = Command::IssueJoinToken { token_hash: "t".to_owned(), expires_at: Timestamp(9_000) };
+    let candidate = Candidate { agent: "shard-2".to_owned(), ..candidate("shard-2") };
+    apply(&mut state, invitation);
+    apply(&mut state, Command::JoinNode { candidate, token_hash: "t".to_owned(), replace: false });
+    let (first, second) = (AgentId(1), AgentId(state.applied().0));
+    let shown = |reported: &[(AgentId, u32)]| {
+        let format = super::cluster::cluster_format(&state, &reported.iter().copied().collect());
+        (format.current, format.newest, format.blocked_by.join(", "))
+    };
+    assert_eq!(shown(&[(first, 10)]), (10, 10, String::new()));
+    assert_eq!(shown(&[(first, 11)]), (10, 11, "shard-2".to_owned()));
+    assert_eq!(shown(&[(first, 10), (second, 11)]), (10, 11, "shard-1".to_owned()));
+    assert_eq!(shown(&[(first, 11), (second, 11)]), (10, 11, String::new()));
 }
 
 fn warnings(around: &Surroundings) -> Vec<String> {

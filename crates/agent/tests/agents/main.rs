@@ -10,3 +10,4 @@ mod encryption;
 mod failure;
 mod management;
 mod rights;
+mod too_new;

@@ -5,7 +5,7 @@ use super::{answered, gate, time};
 use crate::view::{Status, schema_groups};
 use comfy_table::Cell;
 use lockstep_core::{Timestamp, node};
-use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, Warning, who};
+use lockstep_proto::view::{ClusterFormat, ClusterStatus, Gate, Health, Member, Warning, who};
 
 /// Characters of a node's health in a table of nodes; more would push the rest off the screen.
 const HEALTH_CHARS_MAX: usize = 50;
@@ -27,6 +27,7 @@ pub(crate) fn status(view: &Status, look: Look) -> String {
     parts.push(String::new());
     parts.push(agreement(cluster, look));
     parts.push(format!("sessions: {}; versions in use differ by {}", cluster.sessions, spread(cluster, look)));
+    parts.extend(cluster.format.as_ref().map(|format| format_line(format, look)));
     parts.extend(view.gates().iter().map(|gate| waiting(gate, look, view.asked_at)));
     if cluster.gates.is_empty() && cluster.warnings.iter().all(|warning| warning.kind != "left_behind") {
         parts.push(look.paint(Tone::Good, "nothing is waiting"));
@@ -177,6 +178,15 @@ fn agreement(cluster: &ClusterStatus, look: Look) -> String {
 fn spread(cluster: &ClusterStatus, look: Look) -> String {
     let tone = if cluster.version_spread > 1 { Tone::Bad } else { Tone::Plain };
     look.paint(tone, &cluster.version_spread.to_string())
+}
+
+fn format_line(ClusterFormat { current, newest, blocked_by }: &ClusterFormat, look: Look) -> String {
+    if blocked_by.is_empty() {
+        return format!("format: {current}");
+    }
+    let blocked =
+        format!("the raise to {newest} is blocked by {} (not upgraded, or not running)", blocked_by.join(", "));
+    format!("format: {current}; {}", look.paint(Tone::Care, &blocked))
 }
 
 fn waiting(waiting: &Gate, look: Look, now: Timestamp) -> String {

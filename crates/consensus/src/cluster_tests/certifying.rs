@@ -6,7 +6,7 @@ use lockstep_tls::PrivateKey;
 use std::path::Path;
 use tonic::Code;
 
-fn has_authority(agent: &Agent) -> bool {
+pub(super) fn has_authority(agent: &Agent) -> bool {
     agent.directory.join("secrets/authority.pem").exists()
 }
 

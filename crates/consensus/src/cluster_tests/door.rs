@@ -2,7 +2,7 @@ use super::harness::{CLUSTER, Cluster, admin, call, config, header};
 use crate::{Config, Error, Proposal};
 use lockstep_core::{AgentId, Command};
 use lockstep_proto::v1::{
-    FindMembersRequest, ForwardProposalsRequest, GetAuthorityRequest, PushSoftStateRequest,
+    FindMembersRequest, ForwardProposalsRequest, GetAuthorityRequest, PrepareFormatRequest, PushSoftStateRequest,
     RenewCertificateRequest,
 };
 use lockstep_tls::{Authority, Connector, Credentials, Current, Identity, PrivateKey, Trust, UnixTime};
@@ -53,6 +53,7 @@ async fn a_stranger_can_ask_to_join_and_nothing_else() {
             .forward_proposals(ForwardProposalsRequest { header: header(1), ..Default::default() })
             .await
             .map(drop),
+        client.prepare_format(PrepareFormatRequest { header: header(1), ..Default::default() }).await.map(drop),
         client.append_entries(tokio_stream::empty()).await.map(drop),
         client.install_snapshot(tokio_stream::empty()).await.map(drop),
     ];
@@ -123,6 +124,7 @@ fn settings_that_cannot_work_are_refused() {
         Config { election_timeout_max: config().election_timeout_min, ..config() },
         Config { command_bytes_max: 10 << 20, ..config() },
         Config { snapshot_every_entries: 0, ..config() },
+        Config { format_max: 99, ..config() },
     ];
     for wrong in wrong {
         assert!(matches!(wrong.check(), Err(Error::Config { .. })), "{wrong:?}");

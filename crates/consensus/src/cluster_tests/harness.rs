@@ -3,7 +3,7 @@
 use crate::clock::{Clock, SystemClock};
 use crate::{Committed, Config, Consensus, Error, JoinToken, Proof, Proposal, Status};
 use futures_util::future::BoxFuture;
-use lockstep_core::command::{Actor, FORMAT, Role};
+use lockstep_core::command::{Actor, Role};
 use lockstep_core::node::{Addresses, Candidate};
 use lockstep_core::session::Compatibility;
 use lockstep_core::token;
@@ -231,6 +231,13 @@ impl Agent {
         self.begin(listener).await;
     }
 
+    /// Stops, and comes back as a program that reads formats up to this one.
+    pub(super) async fn restart_with_format(&mut self, format_max: u32) {
+        self.stop().await;
+        self.config.format_max = format_max;
+        self.restart().await;
+    }
+
     /// Listens where this agent did before it was killed.
     pub(super) async fn listener(&self) -> std::net::TcpListener {
         let mut listener = None;
@@ -369,7 +376,7 @@ impl Agent {
             gaps: [].into(),
             claimed: Vec::new(),
             objects: Default::default(),
-            command_format: FORMAT,
+            command_format: self.config.format_max,
         }
     }
 

@@ -19,3 +19,4 @@ mod snapshots;
 mod soft_state;
 mod storage_suite;
 mod throughput;
+mod upgrading;

@@ -1,6 +1,7 @@
 //! The cluster itself: bootstrap, join tokens, joining.
 
 use super::Reply;
+use super::format::RuleChange;
 use crate::event::Event;
 use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::message::{Action, Flaw, JoinProblem, Refusal};
@@ -200,8 +201,9 @@ fn require_fit(state: &State, candidate: &Candidate) -> Result<String, Refusal> 
             expected: cluster.engine,
         });
     }
-    if candidate.command_format != cluster.command_format {
-        let (found, expected) = (candidate.command_format, cluster.command_format);
+    let (found, expected) = (candidate.command_format, cluster.command_format);
+    let fits = if state.follows(RuleChange::NewerAgentsMayJoin) { found >= expected } else { found == expected };
+    if !fits {
         return Err(refuse(candidate, JoinProblem::OtherFormat { found, expected }));
     }
     Ok(cluster.id.clone())

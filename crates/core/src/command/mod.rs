@@ -7,6 +7,7 @@ mod clock;
 mod cluster;
 mod connection;
 mod drift;
+mod format;
 mod hold;
 mod node;
 mod notice;
@@ -21,6 +22,7 @@ mod token;
 
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
+pub use format::{FORMAT, OLDEST_FORMAT};
 pub(crate) use recover::note_proved;
 
 use crate::canary::Observation;
@@ -44,9 +46,6 @@ pub use clock::CLOCKS_DISAGREE_MS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
-
-/// The command format of this program. Grows when a command is added or changes its meaning.
-pub const FORMAT: u32 = 10;
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -87,6 +86,13 @@ pub enum Command {
         candidate: Candidate,
         /// Hash of the first administrator's token; see [`crate::token::hash`].
         admin_token_hash: String,
+    },
+    /// The leader raises the cluster's format. Void unless the format is newer than the cluster's.
+    RaiseFormat {
+        /// The new format.
+        format: u32,
+        /// The agents that have prepared for it. Refused if the cluster has another one.
+        agents: BTreeSet<AgentId>,
     },
     /// Makes a token with which somebody proves who they are.
     CreateToken {
@@ -556,6 +562,7 @@ impl Command {
             Self::Bootstrap { cluster_id, node, candidate, admin_token_hash } => {
                 cluster::bootstrap(state, context, cluster_id, *node, candidate, admin_token_hash)
             }
+            Self::RaiseFormat { format, agents } => format::raise(state, context, *format, agents),
             Self::CreateToken { name, role, token_hash, expires_at } => {
                 token::create(state, context, name, *role, token_hash, *expires_at)
             }

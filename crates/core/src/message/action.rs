@@ -17,6 +17,8 @@ pub enum Action {
     Bootstrap { cluster_id: String },
     #[display("recover the cluster from agent {agent}")]
     Recover { agent: String },
+    #[display("raise the cluster's format from {from} to {to}")]
+    RaiseFormat { from: u32, to: u32 },
     #[display("repair the cluster's clock")]
     RepairClock,
     #[display("repair the cluster's clock, which was {seconds} s ahead")]

@@ -88,6 +88,15 @@ pub enum Refusal {
     InvalidRelease { problem: Flaw },
     #[error("release {release} cannot start now: {}", listed(blockers))]
     CannotStart { release: ReleaseName, blockers: Vec<Objection> },
+    #[error("the request needs format {needed}, and the cluster has format {current}; {}", upgrade_remedy(agents))]
+    UpgradeFirst { needed: u32, current: u32, agents: Vec<String> },
+}
+
+fn upgrade_remedy(agents: &[String]) -> String {
+    if agents.is_empty() {
+        return "all agents are upgraded, so try again in a moment".to_owned();
+    }
+    format!("upgrade these agents first: {}", listed(agents))
 }
 
 /// What has a unique name.
@@ -158,6 +167,7 @@ impl Refusal {
             | Self::UnknownAnnouncement { .. }
             | Self::ExpiryVoid { .. }
             | Self::NotDue { .. }
+            | Self::UpgradeFirst { .. }
             | Self::SessionEvicting { .. } => Class::NotNow,
         }
     }

@@ -63,6 +63,7 @@ fn all() -> Vec<(Class, Refusal)> {
         (Class::NotNow, Refusal::StaleReport { node: text("shard-1"), version, state: Staleness::NotInFlight }),
         (Class::NotNow, Refusal::UnknownAnnouncement { session, revision: LogIndex(9), newest: LogIndex(8) }),
         (Class::NotNow, Refusal::ExpiryVoid { session }),
+        (Class::NotNow, Refusal::UpgradeFirst { needed: 11, current: 10, agents: vec![text("shard-1")] }),
         // Not given by the state itself: the lease keeper answers a renewal with it.
         (Class::NotNow, Refusal::SessionEvicting { session, by: text("operator"), reason: text("too old") }),
     ]

@@ -1,36 +1,18 @@
 //! The stored format: what was written by an earlier program must be read to the same value by this one, and what a newer one
 //! wrote must be an error, never half understood.
-//!
-//! A golden file is never rewritten once it was released: a format that grows gets a new file beside the old one.
-//! `LOCKSTEP_WRITE_GOLDEN=1 cargo test -p lockstep-core stored_format` writes those that are not there.
 
+use crate::golden::{read, text};
 use crate::make;
 use crate::table::World;
-use lockstep_core::command::{Command, Role, Stamped};
+use lockstep_core::command::{Command, FORMAT, OLDEST_FORMAT, Role, Stamped};
 use lockstep_core::in_flight::Preparation;
 use lockstep_core::limits::Kind;
 use lockstep_core::node::Candidate;
 use lockstep_core::session::Compatibility;
 use lockstep_core::{
-    Difference, Drift, LogIndex, NodeId, RequestId, SessionId, Source, State, Timestamp, Version,
+    AgentId, Difference, Drift, LogIndex, NodeId, RequestId, SessionId, Source, State, Timestamp, Version,
 };
-use serde::Serialize;
 use serde_json::Value;
-use std::path::PathBuf;
-
-fn golden(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
-}
-
-/// The text of a golden file.
-fn read(name: &str, value: &impl Serialize) -> String {
-    let path = golden(name);
-    if std::env::var_os("LOCKSTEP_WRITE_GOLDEN").is_some() && !path.exists() {
-        let text = serde_json::to_string_pretty(value).expect("it serialises");
-        std::fs::write(&path, text + "\n").expect("the folder is there");
-    }
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("golden file {name}: {error}"))
-}
 
 fn reports() -> Vec<Command> {
     let (node, version, message) = (NodeId(1), Version(2), "disk full".to_owned());
@@ -63,7 +45,7 @@ fn commands_of_the_cluster() -> Vec<Command> {
         },
         Command::IssueJoinToken { token_hash: token_hash.clone(), expires_at: Timestamp(9_000) },
         Command::JoinNode { candidate, token_hash, replace: true },
-        Command::MoveAgent { agent: lockstep_core::AgentId(node.0), addresses: make::addresses("new") },
+        Command::MoveAgent { agent: AgentId(node.0), addresses: make::addresses("new") },
         Command::RemoveNode { node: "shard-1".to_owned(), reason, force: true },
     ]
 }
@@ -111,9 +93,8 @@ fn stamped() -> Vec<Stamped> {
     commands.into_iter().enumerate().map(stamped).collect()
 }
 
-/// Every kind of command that golden files have.
+/// Every kind of command that the golden files of format 10 have.
 pub(crate) fn every_command() -> Vec<Command> {
-    let text = |name: &str| std::fs::read_to_string(golden(name)).expect("it is there");
     let stamped: Vec<Stamped> = serde_json::from_str(&text("commands-drift-2.json")).expect("it is readable");
     let later = ["commands-3.json", "commands-4.json"]
         .into_iter()
@@ -215,6 +196,14 @@ fn limits_and_their_breaches_are_read_as_they_were_written() {
     assert_eq!(read, written);
 }
 
+#[test]
+fn a_raise_is_read_as_it_was_written() {
+    let written = Command::RaiseFormat { format: 11, agents: [AgentId(1), AgentId(4)].into() };
+    let read: Command =
+        serde_json::from_str(&read("commands-11.json", &written)).expect("the golden file is readable");
+    assert_eq!(read, written);
+}
+
 /// A history that leaves something in every field of the state, in front of each stage.
 const HISTORIES: [(&str, &str); 6] = [
     ("state-idle-1.json", "pass v2"),
@@ -294,21 +283,87 @@ fn a_state_that_was_read_goes_on_as_if_it_had_not_been_written() {
     }
 }
 
-/// When this fails, agents of two releases would come to different states: raise `FORMAT`, which records a new file.
+/// A cluster of the oldest format that is raised in the middle of a change, and then uses most kinds of command.
+fn raised_history() -> World {
+    let mut world = World::default();
+    world.run(&format!(
+        "
+        bootstrap shard-1 format {OLDEST_FORMAT}
+        token token
+        join shard-2 format {FORMAT}
+        join shard-2 format {OLDEST_FORMAT}
+        caughtup shard-2 v0
+        subscribe all
+        open shop/a knows users
+        id r1: submit users expand switch_reads contract? on users
+        all ready v1
+        executed shard-1 v1
+        raise {FORMAT} shard-1
+        raise {FORMAT} shard-1,shard-2
+        executed shard-2 v1
+        ack shop/a v1
+        id r2: join shard-3 format {OLDEST_FORMAT}
+        join shard-3 format 99
+        caughtup shard-3 v1
+        add tenant of shard-3
+        remove tenant
+        move shard-2
+        credential ci operator
+        used ci
+        revoke ci
+        release add shop/1 knows users user shop
+        release deployed shop/1
+        release add shop/2 knows users
+        release hold shop/2
+        seen shard-1 shop
+        seen shard-1 report
+        connection ignore backup
+        connection override users
+        pass v2
+        approve users
+        submit fill expand backfill on a canary shard-2
+        all ready v4
+        failed shard-2 v4
+        all reverted v4
+        retry fill
+        pause fill
+        resume fill
+        all drift schema s9 in c
+        accept-node shard-1
+        wait 1000
+        wake
+        blocked fill
+        delivered 1
+        cancel fill
+        rollback users
+        evict shop/a
+        lost shard-3
+        secondperson on
+        "
+    ));
+    world
+}
+
+/// When this fails, agents of two releases would reach different states: see `src/command/format.rs` for how to change a rule.
 #[test]
 fn recorded_commands_replay_to_the_same_digest() {
-    let world = history(
-        "subscribe all\npass v2\nsubmit fill expand backfill on a canary shard-2\nsubmit quick expand on b\nall ready v3\nexecuted shard-2 v3\npass v4\n\
-         all observed v3\nall executed v3\nall drift schema s9 in c\naccept-node shard-1\nrollback quick\ncancel fill\n\
-         wait 1000\nblocked fill\ndelivered 1",
-    );
-    let text =
-        read(&format!("replay-{}.json", lockstep_core::command::FORMAT), &(&world.commands, world.state.digest()));
-    let (commands, digest): (Vec<(LogIndex, Stamped)>, String) =
-        serde_json::from_str(&text).expect("it is readable");
-    let mut state = State::default();
-    commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));
-    assert_eq!(state.digest(), digest);
+    let world = raised_history();
+    read(&format!("replay-{FORMAT}.json"), &(&world.commands, world.state.digest()));
+    for format in OLDEST_FORMAT..=FORMAT {
+        let (commands, digest): (Vec<(LogIndex, Stamped)>, String) =
+            serde_json::from_str(&text(&format!("replay-{format}.json"))).expect("it is readable");
+        let mut state = State::default();
+        commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));
+        assert_eq!((state.format(), state.digest()), (format, digest));
+    }
+}
+
+/// Byte for byte: an agent that starts from a snapshot must have the digest of one that replayed the log.
+#[test]
+fn a_raised_state_is_written_back_as_it_was_read() {
+    let text = read("state-raised-11.json", &raised_history().state);
+    let read: State = serde_json::from_str(&text).expect("the golden file is readable");
+    assert_eq!(serde_json::to_string_pretty(&read).expect("a state serialises"), text.trim_end());
 }
 
 #[test]

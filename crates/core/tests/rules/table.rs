@@ -204,6 +204,7 @@ impl World {
                 self.now -= 1_000 * words.at(1).parse::<u64>().expect("seconds");
                 String::new()
             }
+            "format" => self.state.format().to_string(),
             "outbox" => crate::notices::answer(&self.state, &words),
             "releases" | "check" => crate::releases::answer(&self.state, &words),
             "why" | "remedies" | "ages" | "status" | "reasons" | "audit" | "phase" | "nodes" | "running"
@@ -280,6 +281,7 @@ impl World {
                 (Role::Agent, self.report(words, words.at(0), self.node(words.at(1)), words.version(2)))
             }
             "seen" | "quiet" | "gone" => (Role::Agent, crate::releases::report(words, self.node(words.at(1)))),
+            "raise" => (Role::Agent, crate::format::raise(&self.state, words)),
             "release" | "connection" => (Role::Operator, crate::releases::command(words)),
             "subscribe" | "blocked" | "delivered" => (Role::Agent, crate::notices::command(&self.state, words)),
             "open" | "ack" | "close" | "heard" | "expire" | "evict" => self.command_of_session(words),

@@ -181,6 +181,7 @@ impl From<view::ClusterStatus> for v1::ClusterStatus {
             version_spread: status.version_spread,
             gates: status.gates.into_iter().map(Into::into).collect(),
             warnings: status.warnings.into_iter().map(Into::into).collect(),
+            format: status.format.map(Into::into),
         }
     }
 }
@@ -205,7 +206,20 @@ impl TryFrom<v1::ClusterStatus> for view::ClusterStatus {
             version_spread: status.version_spread,
             gates: list("gates", status.gates)?,
             warnings: list("warnings", status.warnings)?,
+            format: status.format.map(Into::into),
         })
+    }
+}
+
+impl From<view::ClusterFormat> for v1::ClusterFormat {
+    fn from(view::ClusterFormat { current, newest, blocked_by }: view::ClusterFormat) -> Self {
+        Self { current, newest, blocked_by }
+    }
+}
+
+impl From<v1::ClusterFormat> for view::ClusterFormat {
+    fn from(v1::ClusterFormat { current, newest, blocked_by }: v1::ClusterFormat) -> Self {
+        Self { current, newest, blocked_by }
     }
 }
 

@@ -39,6 +39,20 @@ pub struct ClusterStatus {
     pub gates: Vec<Gate>,
     /// What an operator should look at.
     pub warnings: Vec<Warning>,
+    /// `None` when the answering agent's release does not report it.
+    #[serde(default)]
+    pub format: Option<ClusterFormat>,
+}
+
+/// The format of what the agents store and replicate. The cluster raises it once every agent reads a newer one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterFormat {
+    /// The cluster's format.
+    pub current: u32,
+    /// The newest format that any agent reads.
+    pub newest: u32,
+    /// Names of the agents that block the raise to `newest`: they run an older release, or have not reported lately.
+    pub blocked_by: Vec<String>,
 }
 
 /// Something that an operator should look at.

@@ -12,7 +12,7 @@ mod step;
 
 pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
-pub use cluster::{AuditRecord, ClusterStatus, Health, Member, RaftRole, Warning};
+pub use cluster::{AuditRecord, ClusterFormat, ClusterStatus, Health, Member, RaftRole, Warning};
 pub use numbers::{age, bytes, count, duration, grouped};
 pub use progress::NodeProgress;
 pub use release::{ConnectionList, ConnectionRule, Connections, Release, Start};

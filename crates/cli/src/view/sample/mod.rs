@@ -15,7 +15,7 @@ use lockstep_core::limits::{self, Stop};
 use lockstep_core::node::{Addresses, Fingerprint, Node, Role};
 use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{AgentId, ChangeId, Engine, LogIndex, NodeId, SessionId, Timestamp, Version, node};
-use lockstep_proto::view::{ClusterStatus, Gate, Health, Member, NodeProgress, RaftRole, Warning};
+use lockstep_proto::view::{ClusterFormat, ClusterStatus, Gate, Health, Member, NodeProgress, RaftRole, Warning};
 
 /// When everything is looked at.
 pub(crate) const NOW: Timestamp = Timestamp(1_700_000_000_000);
@@ -146,6 +146,7 @@ pub(crate) fn cluster() -> ClusterStatus {
         sessions: 12,
         gates: Vec::new(),
         warnings: Vec::new(),
+        format: Some(ClusterFormat { current: 11, newest: 11, blocked_by: Vec::new() }),
     }
 }
 
@@ -218,7 +219,7 @@ pub(crate) fn waiting() -> Status {
     status_of(status, Vec::new())
 }
 
-/// As [`waiting`], for too long; a node is quarantined, another has another schema, and a clock is off.
+/// As [`waiting`], for too long; a node is quarantined and not upgraded, another has another schema, and a clock is off.
 pub(crate) fn blocked() -> Status {
     let mut status = cluster();
     let mut gate = gate();
@@ -228,6 +229,7 @@ pub(crate) fn blocked() -> Status {
     status.gates = vec![gate];
     let reason = "column users.fax is not in version 7".to_owned();
     status.members[1].node.status = node::Status::Quarantined { reason, since: ago(1_200) };
+    status.format = Some(ClusterFormat { current: 10, newest: 11, blocked_by: vec!["shard-b".to_owned()] });
     status.members[2].node.fingerprint = Fingerprint("0ddba11000000000".to_owned());
     status.warnings.push(Warning {
         kind: "clock".to_owned(),

@@ -1,0 +1,155 @@
+//! The cluster's format: which commands its log may hold, and by which rules they are applied.
+//!
+//! A program reads every format up to its own [`FORMAT`]. A cluster keeps its format until all agents read a newer one, and then
+//! raises it by [`Command::RaiseFormat`]. Until that entry, a newer program must write nothing that an older one cannot read, and
+//! must reach the same state, answers and events from every command. So:
+//!
+//! | to | do |
+//! |---|---|
+//! | add a command | raise [`FORMAT`], and give the command that number in [`Command::format`] |
+//! | add a field to a command | the same, for commands that set the field; leave it out of the JSON when it is not set |
+//! | change what a command does, or what the state stores | raise [`FORMAT`], add a [`RuleChange`], and keep the old code where [`State::follows`] is false |
+
+use super::{Command, Reply};
+use crate::ids::AgentId;
+use crate::message::{Action, Refusal};
+use crate::state::{Context, State};
+use std::collections::BTreeSet;
+
+/// The newest format that this program reads, and that of the clusters that it bootstraps.
+pub const FORMAT: u32 = 11;
+
+/// The oldest format that a cluster can be raised from. Its agents do not report what they read.
+pub const OLDEST_FORMAT: u32 = 10;
+
+/// A rule that holds from some format on. Commands before the raise to that format are applied without it, also when they are replayed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum RuleChange {
+    /// An agent may join with a newer format than the cluster's. Before, it had to name the cluster's.
+    NewerAgentsMayJoin,
+}
+
+impl RuleChange {
+    fn format(self) -> u32 {
+        match self {
+            Self::NewerAgentsMayJoin => 11,
+        }
+    }
+}
+
+impl Command {
+    /// The format that a program must read to apply this command.
+    #[must_use]
+    pub fn format(&self) -> u32 {
+        match self {
+            Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
+            Self::RaiseFormat { format, .. } => (*format).max(11),
+            // This list is complete: a new command gets a new format.
+            Self::CreateToken { .. }
+            | Self::RevokeToken { .. }
+            | Self::RecordTokenUse { .. }
+            | Self::RequireSecondPerson { .. }
+            | Self::IssueJoinToken { .. }
+            | Self::JoinNode { .. }
+            | Self::AddNode { .. }
+            | Self::RemoveAgent { .. }
+            | Self::MoveAgent { .. }
+            | Self::RemoveNode { .. }
+            | Self::RecoverCluster { .. }
+            | Self::AcceptNode { .. }
+            | Self::RepairClock { .. }
+            | Self::ReportCaughtUp { .. }
+            | Self::ReportDrift { .. }
+            | Self::ReportLedgerMismatch { .. }
+            | Self::ReportObservation { .. }
+            | Self::ReportPreparation { .. }
+            | Self::ReportExecuted { .. }
+            | Self::ReportExecuteFailed { .. }
+            | Self::ReportReverted { .. }
+            | Self::ReportRevertFailed { .. }
+            | Self::ReportBreach { .. }
+            | Self::SubmitChange { .. }
+            | Self::ApproveStep { .. }
+            | Self::HoldChange { .. }
+            | Self::ReleaseChange { .. }
+            | Self::CancelChange { .. }
+            | Self::AcceptChange { .. }
+            | Self::RollbackChange { .. }
+            | Self::RetryChange { .. }
+            | Self::Wake {}
+            | Self::Subscribe { .. }
+            | Self::RecordBlocked { .. }
+            | Self::RecordDelivery { .. }
+            | Self::OpenSession { .. }
+            | Self::Acknowledge { .. }
+            | Self::CloseSession { .. }
+            | Self::ResumeSession { .. }
+            | Self::ExpireSession { .. }
+            | Self::EvictSession { .. }
+            | Self::AddRelease { .. }
+            | Self::MarkRelease { .. }
+            | Self::ReserveRelease { .. }
+            | Self::ReportConnections { .. }
+            | Self::AssignConnections { .. }
+            | Self::OverrideConnections { .. } => OLDEST_FORMAT,
+        }
+    }
+}
+
+pub(super) fn raise(
+    state: &mut State,
+    context: &mut Context<'_>,
+    format: u32,
+    prepared: &BTreeSet<AgentId>,
+) -> Result<Reply, Refusal> {
+    let action = Action::RaiseFormat { from: state.format(), to: format };
+    context.require_agent(&action)?;
+    if format <= state.format() {
+        return Ok(Reply::Done);
+    }
+    state.check_raise(format, prepared)?;
+    state.cluster.as_mut().ok_or(Refusal::NotBootstrapped)?.command_format = format;
+    context.record(state, action, "", Vec::new());
+    Ok(Reply::Done)
+}
+
+impl State {
+    /// The cluster's format; [`OLDEST_FORMAT`] before there is a cluster.
+    #[must_use]
+    pub fn format(&self) -> u32 {
+        self.cluster.as_ref().map_or(OLDEST_FORMAT, |cluster| cluster.command_format.max(OLDEST_FORMAT))
+    }
+
+    /// Whether the changed rule is in force.
+    pub(crate) fn follows(&self, change: RuleChange) -> bool {
+        self.format() >= change.format()
+    }
+
+    /// Whether every agent can read the command. Any other command must stay out of the log: to refuse it at apply is too late.
+    #[must_use]
+    pub fn can_log(&self, command: &Command) -> bool {
+        let makes_cluster = self.cluster.is_none() && matches!(command, Command::Bootstrap { .. });
+        makes_cluster || command.format() <= self.format()
+    }
+
+    /// Names of the agents for which `is_upgraded` is false, sorted.
+    pub fn agents_to_upgrade(&self, is_upgraded: impl Fn(AgentId) -> bool) -> Vec<String> {
+        let behind = self.agents.values().filter(|agent| !is_upgraded(agent.id));
+        let mut names: Vec<String> = behind.map(|agent| agent.name.clone()).collect();
+        names.sort();
+        names
+    }
+
+    /// Whether the format may be raised, now that these agents have prepared for it.
+    ///
+    /// # Errors
+    ///
+    /// [`Refusal::UpgradeFirst`] with the names of all other agents.
+    pub fn check_raise(&self, format: u32, prepared: &BTreeSet<AgentId>) -> Result<(), Refusal> {
+        let agents = self.agents_to_upgrade(|agent| prepared.contains(&agent));
+        if agents.is_empty() {
+            return Ok(());
+        }
+        Err(Refusal::UpgradeFirst { needed: format, current: self.format(), agents })
+    }
+}

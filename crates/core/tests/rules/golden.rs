@@ -1,0 +1,72 @@
+//! The files in `tests/golden`. A file never changes: a format that grows gets a new file beside the old one.
+//!
+//! `LOCKSTEP_WRITE_GOLDEN=1` writes the files that do not exist and are not in [`RELEASED`]. Add each new file to that list.
+
+use serde::Serialize;
+use sha2::{Digest, Sha256};
+use std::collections::BTreeMap;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+/// The output of `sha256sum`. Only ever added to.
+const RELEASED: &str = "
+6a9941f9113cb3765525d456016b8b9f21fed6476a6da388815125c5388044e9  commands-1.json
+09951f44ab1f4882db165d135ca6d8d5956dda70a285198700220f4d0f742f62  commands-2.json
+eeea72dfc29ec64f71cf697d8dc388a8280a0e38a8df00159bc50c2f27f46803  commands-3.json
+4f066164c75c4806f3f82bfb43caa2286d82e3890cb6ab638c587df5d61ac1c3  commands-4.json
+9a4fbd0450ac9b9b1d667f84eeed151e9ee0045f6925fbadf5419301a2a51622  commands-drift-2.json
+2a0865d4c403a172e6074e990114a9eee1662eab9a75c531aa65090d175a8258  replay-10.json
+ed0dd76fa109034522e96168003edc5b74ebafe7f046da414f809b8b20491161  state-approval-1.json
+6ff274e6b0788710f8692bf332559aadc67957900eeaf920488a9f25225e1420  state-executing-1.json
+24681a65ac87429895b5d152fc6d2b3b57dc7011541cad3cabaca9208c000048  state-idle-1.json
+af301f037b52675e30834a52f41446579a7646e50f2137b61a77fcfda84ac6f0  state-preparing-1.json
+cd69b3d6bbb9f501c108ecc5012ce89d315bacb56b7e3dbff0af83c4fdef470e  state-reverting-1.json
+93ad49dfb7dbfd427af7e9011ce95766bde30a74b480116b03b424bfaa255d95  state-settling-1.json
+fdd43e6a6acbb1968669ac66405495eab7ec44784430ac3d3916c571bc8d2e95  commands-11.json
+a3c39ddbf44748cc8c41fd3c6f9aef096a4ae1674be9a4d4226a3ee64655609b  replay-11.json
+3f3b6c7d3b3456625285885e6489365af6e6d7421fafea6ebfe775a88b8b17c5  state-raised-11.json
+1025a3283c9622b6502cdb01424d926a578414da94a07ffb5631a3ea655cf857  types-11-1.txt
+";
+
+fn released() -> BTreeMap<String, String> {
+    let rows = RELEASED.lines().filter_map(|line| line.split_once("  "));
+    rows.map(|(hash, name)| (name.to_owned(), hash.to_owned())).collect()
+}
+
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden")
+}
+
+/// The text of a file that exists.
+pub(crate) fn text(name: &str) -> String {
+    std::fs::read_to_string(folder().join(name)).unwrap_or_else(|error| panic!("golden file {name}: {error}"))
+}
+
+/// The text of a file. A new one is written with `content`.
+pub(crate) fn text_or_new(name: &str, content: &str) -> String {
+    if std::env::var_os("LOCKSTEP_WRITE_GOLDEN").is_some()
+        && !released().contains_key(name)
+        && let Ok(mut file) = std::fs::File::create_new(folder().join(name))
+    {
+        file.write_all(content.as_bytes()).expect("the file is writable");
+    }
+    text(name)
+}
+
+/// The text of a file. A new one is written with `value` as JSON.
+pub(crate) fn read(name: &str, value: &impl Serialize) -> String {
+    text_or_new(name, &(serde_json::to_string_pretty(value).expect("it serialises") + "\n"))
+}
+
+#[test]
+fn no_golden_file_has_changed() {
+    let mut released = released();
+    for file in std::fs::read_dir(folder()).expect("the folder exists") {
+        let name = file.expect("the folder is readable").file_name().into_string().expect("a name in UTF-8");
+        let hash: String = Sha256::digest(text(&name)).iter().map(|byte| format!("{byte:02x}")).collect();
+        let expected =
+            released.remove(&name).unwrap_or_else(|| panic!("add this line to RELEASED:\n{hash}  {name}"));
+        assert_eq!(hash, expected, "{name} has changed: restore it, and add a new file instead");
+    }
+    assert!(released.is_empty(), "restore these files: {:?}", released.keys());
+}
