@@ -50,6 +50,8 @@ pub struct Agent {
     pub peer_address: SocketAddr,
     /// Where it has metrics and the dashboard.
     pub management_address: SocketAddr,
+    /// The program that it is started with.
+    pub executable: PathBuf,
     process: Option<Child>,
     /// Where its data directory is, once it has a disk of its own.
     disk: Option<SmallDisk>,
@@ -60,7 +62,7 @@ impl Agent {
     ///
     /// # Errors
     ///
-    /// When a file cannot be written or no port is free.
+    /// When a file cannot be written, no port is free, or the program has not been built.
     pub fn prepare(name: &str, directory: &Path, peer_address: SocketAddr, settings: toml::Table) -> Result<Self> {
         let agent = Self {
             name: name.to_owned(),
@@ -68,6 +70,7 @@ impl Agent {
             client_address: free_address()?,
             peer_address,
             management_address: free_address()?,
+            executable: program()?,
             process: None,
             disk: None,
         };
@@ -186,7 +189,7 @@ impl Agent {
     pub fn start(&mut self, environment: &[(&str, &str)]) -> Result<u32> {
         ensure!(self.process.is_none(), "{} runs already", self.name);
         let log = File::options().create(true).append(true).open(self.directory.join("log"))?;
-        let mut command = Command::new(program()?);
+        let mut command = Command::new(&self.executable);
         if self.clock().exists() {
             // Debian's package `faketime`; the loader replaces `$LIB`.
             command.env("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1");

@@ -3,12 +3,13 @@
 use crate::agent::{ADMIN_TOKEN, Agent, free_address};
 use crate::network::Network;
 use crate::shard::Shards;
-use crate::traffic::{Release, SHORT_TTL, Traffic};
+use crate::traffic::{Release, SHORT_TTL, TTL, Traffic};
 use crate::wait;
 use lockstep_client::{Client, Options, PageRequest, view};
 use lockstep_core::change::{Spec, Status};
 use lockstep_core::{Engine, Version};
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::time::Duration;
 use tempfile::TempDir;
 
@@ -33,6 +34,8 @@ pub struct Cluster {
     pub network: Network,
     /// Its agents, by name.
     pub agents: BTreeMap<String, Agent>,
+    /// The program of the agents that join, of traffic, and of [`Cluster::program`].
+    pub(crate) executable: PathBuf,
     /// Tables of every agent's configuration, beside those that a story does not care for.
     tables: toml::Table,
     /// The databases of each agent, beside the one with its own name.
@@ -92,11 +95,25 @@ impl Cluster {
     }
 
     async fn start_on(engine: Engine, has_statistics: bool, nodes: usize, rows: u32, tables: toml::Table) -> Self {
+        let executable = crate::agent::program().unwrap_or_else(|error| panic!("{error:#}"));
+        Self::start_executable(executable, engine, has_statistics, nodes, rows, tables).await
+    }
+
+    /// A cluster whose agents run this program.
+    pub(crate) async fn start_executable(
+        executable: PathBuf,
+        engine: Engine,
+        has_statistics: bool,
+        nodes: usize,
+        rows: u32,
+        tables: toml::Table,
+    ) -> Self {
         let directory = tempfile::tempdir().expect("there is room for temporary files");
         let mut cluster = Self {
             shards: Shards::start_with(engine, directory.path(), has_statistics),
             network: Network::default(),
             agents: BTreeMap::new(),
+            executable,
             tables,
             tenants: BTreeMap::new(),
             rows,
@@ -174,7 +191,9 @@ impl Cluster {
         let reached = self.network.proxy(name, listen).await.expect("a port is free");
         let directory = self.directory.path().join(name);
         let settings = self.settings(name, &cluster, &reached.to_string());
-        let agent = Agent::prepare(name, &directory, listen, settings).expect("the configuration can be written");
+        let mut agent =
+            Agent::prepare(name, &directory, listen, settings).expect("the configuration can be written");
+        agent.executable.clone_from(&self.executable);
         self.agents.insert(name.to_owned(), agent);
         self.start_agent(name, environment);
     }
@@ -346,8 +365,7 @@ impl Cluster {
     ///
     /// When it cannot be run.
     pub async fn program(&self, arguments: &[&str]) -> (Option<i32>, String) {
-        let program = crate::agent::program().unwrap_or_else(|error| panic!("{error:#}"));
-        let mut command = tokio::process::Command::new(program);
+        let mut command = tokio::process::Command::new(&self.executable);
         for agent in self.agents.values() {
             command.args(["--endpoint", &agent.client_address.to_string()]);
         }
@@ -383,7 +401,7 @@ impl Cluster {
     /// When its session is refused.
     pub fn traffic(&mut self, instance: &str, release: Release) -> Traffic {
         let (row, arguments) = self.traffic_arguments();
-        Traffic::start(instance, release, row, &arguments)
+        Traffic::start(&self.executable, instance, release, row, TTL, &arguments)
     }
 
     /// As [`Cluster::traffic`], with a lease that runs out soon after the last renewal.
@@ -393,7 +411,7 @@ impl Cluster {
     /// When its session is refused.
     pub fn short_lived_traffic(&mut self, instance: &str, release: Release) -> Traffic {
         let (row, arguments) = self.traffic_arguments();
-        Traffic::start_with(instance, release, row, SHORT_TTL, &arguments)
+        Traffic::start(&self.executable, instance, release, row, SHORT_TTL, &arguments)
     }
 
     fn traffic_arguments(&mut self) -> (i64, Vec<String>) {

@@ -3,14 +3,15 @@
 //! They are the demo's: the old release knows `mail` only; the new one asks its guard which phase the change is in. Each process has a
 //! row of its own on every shard, so that it knows what must be there.
 
-use crate::agent::{ADMIN_TOKEN, program};
+use crate::agent::ADMIN_TOKEN;
 use lockstep_core::SessionId;
 use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::time::Duration;
 
 /// A lease that outlasts elections on a busy machine.
-const TTL: Duration = Duration::from_secs(15);
+pub(crate) const TTL: Duration = Duration::from_secs(15);
 
 /// A lease short enough that a test of its end does not take long.
 pub const SHORT_TTL: Duration = Duration::from_secs(3);
@@ -49,26 +50,22 @@ pub struct Report {
 }
 
 impl Traffic {
-    /// Starts a process that works on the shards with these arguments; returns when it holds a session.
+    /// Starts a process that works on the shards with these arguments and a lease of this length; returns when it holds a session.
     ///
     /// # Panics
     ///
     /// When it cannot be started, or its session is refused.
-    #[must_use]
-    pub fn start(instance: &str, release: Release, row: i64, arguments: &[String]) -> Self {
-        Self::start_with(instance, release, row, TTL, arguments)
-    }
-
-    /// As [`Traffic::start`], with a lease of this length.
-    ///
-    /// # Panics
-    ///
-    /// As [`Traffic::start`].
-    #[must_use]
-    pub fn start_with(instance: &str, release: Release, row: i64, ttl: Duration, arguments: &[String]) -> Self {
+    pub(crate) fn start(
+        executable: &Path,
+        instance: &str,
+        release: Release,
+        row: i64,
+        ttl: Duration,
+        arguments: &[String],
+    ) -> Self {
         let release = if release == Release::Old { "old" } else { "new" };
         let ttl = format!("{}ms", ttl.as_millis());
-        let mut process = Command::new(program().expect("the program was built"))
+        let mut process = Command::new(executable)
             .args(["demo-app", "--instance", instance, "--release", release, "--ttl", &ttl])
             .args(["--row", &row.to_string(), "--interval", "25ms"])
             .args(arguments)

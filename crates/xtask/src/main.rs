@@ -1,4 +1,4 @@
-//! Developer chores: `cargo xtask verify|fix|quick|test|book|deploy|compatibility|model|mutants|soak|bench|rule|release`.
+//! Developer chores: `cargo xtask verify|fix|quick|test|book|deploy|compatibility|model|mutants|soak|upgrade|bench|rule|release`.
 
 mod book;
 mod chore;
@@ -9,8 +9,10 @@ mod release;
 mod rule;
 mod servers;
 mod squawk;
+mod upgrade;
 
 use clap::{Parser, Subcommand};
+use std::path::PathBuf;
 
 #[derive(Parser)]
 #[command(name = "cargo xtask", about = "Developer chores")]
@@ -58,6 +60,18 @@ enum Chore {
         #[arg(long, default_value = "sqlite")]
         engine: String,
     },
+    /// Upgrades a live cluster from an earlier commit, one agent at a time, under traffic and in the middle of a change
+    Upgrade {
+        /// The earlier commit; it is built once, in target/upgrade
+        #[arg(default_value = upgrade::OLDEST_COMMIT)]
+        commit: String,
+        /// An earlier `lockstep` program that is already built, instead of a commit
+        #[arg(long, conflicts_with = "commit")]
+        program: Option<PathBuf>,
+        /// Of the databases
+        #[arg(long, default_value = "sqlite", value_parser = ["sqlite", "postgres", "mariadb"])]
+        engine: String,
+    },
     /// Runs a benchmark and prints its figures
     Bench {
         /// Which
@@ -101,6 +115,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Model => chore::model(),
         Chore::Mutants => mutants::check(),
         Chore::Soak { minutes, seed, engine } => chore::soak(minutes, seed, &engine),
+        Chore::Upgrade { commit, program, engine } => upgrade::upgrade(&commit, program.as_deref(), &engine),
         Chore::Bench { name, rest } => chore::bench(&name, &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),
         Chore::Release { dry_run, profile } => release::release(&profile, dry_run),
