@@ -151,6 +151,8 @@ async fn an_agent_that_went_back_or_is_down_stops_the_raise_before_any_directory
     let error = try_raise(&cluster, agents.clone()).await.expect_err("it went back").to_string();
     assert!(error.contains("this agent reads formats up to 10"), "{error}");
     cluster.agents[2].kill();
+    // A refused connection would end the attempt before the other agent has answered.
+    let _silent = cluster.agents[2].listener().await;
     try_raise(&cluster, agents).await.expect_err("it is down");
     assert!(cluster.agents.iter().all(|agent| directory_format(agent) == 1));
 }
