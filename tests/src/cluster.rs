@@ -40,7 +40,8 @@ pub struct Cluster {
     tables: toml::Table,
     /// The databases of each agent, beside the one with its own name.
     tenants: BTreeMap<String, Vec<String>>,
-    rows: u32,
+    /// Users on each shard that is added.
+    pub(crate) rows: u32,
     next_row: i64,
     expected_errors: Vec<String>,
     directory: TempDir,

@@ -13,9 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-/// Users on each shard, and in a batch: the backfill should outlast some restarts.
-const ROWS: u32 = 10_000;
-const BATCH_ROWS: u32 = 2;
+/// Users on each shard, and in a batch: the backfill is to outlast all restarts, also on a fast machine.
+const ROWS: u32 = 40_000;
+const BATCH_ROWS: u32 = 1;
+/// Users that are left for the backfill after the last restart, and on the shards that join.
+const FEW_ROWS: u32 = 20;
 
 /// Which of the two programs.
 #[derive(Clone, Copy, Debug)]
@@ -46,7 +48,8 @@ pub async fn run(engine: Engine, old: PathBuf, new: PathBuf) {
         election_timeout_min = "3s"
         election_timeout_max = "5s"
     };
-    let cluster = Cluster::start_executable(old.clone(), engine, false, 3, ROWS, tables).await;
+    let mut cluster = Cluster::start_executable(old.clone(), engine, false, 3, ROWS, tables).await;
+    cluster.rows = FEW_ROWS;
     let status = cluster.wait_status("a status", |_| true).await;
     let old_format = status.format.map_or(OLDEST_FORMAT, |format| format.current);
     let mut upgrade = Upgrade { cluster, old, new, old_format, started: Instant::now() };
@@ -60,6 +63,7 @@ pub async fn run(engine: Engine, old: PathBuf, new: PathBuf) {
         upgrade.check_raise().await;
     }
 
+    upgrade.shorten_backfill().await;
     upgrade.cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
     upgrade.operate(Program::Old, &["change", "approve", ALL_PHASES]).await;
     old_traffic.finish();
@@ -102,7 +106,7 @@ impl Upgrade {
     /// A new agent joins the cluster while it has the old format, adds a second database, takes part in a change, and is removed.
     async fn admit_visitor(&mut self) {
         self.join(Program::New, "visitor").await;
-        self.cluster.shards.create("tenant", 1).await;
+        self.cluster.shards.create("tenant", FEW_ROWS).await;
         self.cluster.restart_with_tenants("visitor", &["tenant"]);
         self.wait_active("tenant").await;
         self.create_table(Program::Old, "during_the_upgrade").await;
@@ -135,6 +139,20 @@ impl Upgrade {
         let log = self.cluster.agents.remove("latecomer").expect("it was added").log();
         assert!(log.contains("`latecomer` may not join") && log.contains(&FORMAT.to_string()), "{log}");
         self.say("an old agent may not join");
+    }
+
+    /// Deletes most users that the backfill has not reached. One that it skipped at a restart stays, and fails the validation.
+    async fn shorten_backfill(&self) {
+        for name in self.cluster.agents.keys() {
+            let database = self.cluster.shards.connect(name).await;
+            let filled = format!("SELECT max(id) FROM users WHERE email IS NOT NULL AND id <= {ROWS}");
+            let reached = database.query(&filled, &[]).await.expect("a query")[0][0].as_integer();
+            let kept = reached.expect("the backfill has begun") + i64::from(FEW_ROWS);
+            database
+                .batch(&format!("DELETE FROM users WHERE id > {kept} AND id <= {ROWS}"))
+                .await
+                .expect("deleted");
+        }
     }
 
     fn path(&self, program: Program) -> PathBuf {
