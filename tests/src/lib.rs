@@ -22,4 +22,5 @@ pub mod soak;
 pub mod solo;
 pub mod suite;
 pub mod traffic;
+pub mod upgrade;
 pub mod wait;

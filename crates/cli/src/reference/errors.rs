@@ -130,6 +130,7 @@ fn refusals() -> Vec<Refusal> {
             release: ReleaseName { version: text("1.43"), ..release() },
             blockers: vec![Objection::Blocker { name: change(), cause: Cause::NotInEffect }],
         },
+        Refusal::UpgradeFirst { needed: 12, current: 11, agents: vec![node()] },
     ]
 }
 

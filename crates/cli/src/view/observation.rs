@@ -77,12 +77,15 @@ impl Observation {
     /// What the answers say together; `None` when nobody answered.
     pub(crate) fn status(&self) -> Option<Status> {
         let (best, status) = self.answered().max_by_key(|(_, status)| trust(status))?;
+        // The leader is upgraded last, and its release may not report the format.
+        let with_format = self.answered().map(|(_, status)| status).filter(|status| status.format.is_some());
+        let format = with_format.max_by_key(|status| trust(status)).and_then(|status| status.format.clone());
         let status = Status {
             asked_at: self.asked_at,
             freshness: self.freshness(status),
             quorum_problem: self.quorum_problem.clone(),
             answered_by: best.endpoint.clone(),
-            status: status.clone(),
+            status: ClusterStatus { format, ..status.clone() },
             agents: self.answers.iter().map(Agent::of).collect(),
             findings: findings::compare(status, &self.answered().map(|(_, status)| status).collect::<Vec<_>>()),
         };
