@@ -159,6 +159,14 @@ pub enum Error {
         /// The newest that this program knows.
         supported: u32,
     },
+    /// The ledger was written by a release of the first format, and is not converted yet.
+    #[error(
+        "the ledger in {database} has the first format (commit 72faaf5); stop its agent, and convert it with `lockstep cluster migrate`"
+    )]
+    FirstFormatLedger {
+        /// Where.
+        database: String,
+    },
     /// No agent ever claimed this database.
     #[error(
         "database {database} has no ledger; the agent of a primary makes it when it claims the database, and a replica gets it from there"

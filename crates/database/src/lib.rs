@@ -20,6 +20,7 @@ pub mod decision;
 mod dsn;
 pub mod error;
 mod failed_batch;
+pub mod first_format;
 pub mod health;
 mod holders;
 pub mod job;

@@ -143,7 +143,7 @@ pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, E
             (SELECT COALESCE(MAX(fence), 0) FROM lockstep_ledger),
             (SELECT MAX(version) FROM lockstep_ledger WHERE state = 'executed'),
             (SELECT hash FROM lockstep_ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1),
-            (SELECT MIN(version) FROM lockstep_ledger WHERE state = 'claimed'), incarnation
+            (SELECT MIN(version) FROM lockstep_ledger WHERE state = 'claimed'), lockstep_meta.*
         FROM lockstep_meta";
     let row: Option<mysql_async::Row> =
         connection.query_first(sql).await.map_err(|error| failed(place, sql, &error))?;
@@ -152,6 +152,9 @@ pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, E
     if stored > FORMAT {
         return Err(Error::NewerLedger { database: place.to_owned(), stored, supported: FORMAT });
     }
+    let Some(incarnation) = row.columns_ref().iter().position(|column| column.name_ref() == b"incarnation") else {
+        return Err(Error::FirstFormatLedger { database: place.to_owned() });
+    };
     let claimed = match cell::<Option<u64>>(place, &row, 8)? {
         None => None,
         Some(version) => one_row(place, connection, Version(version)).await?,
@@ -164,7 +167,7 @@ pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, E
             node_name: cell(place, &row, 4)?,
         },
         fence: Fence(cell(place, &row, 5)?),
-        incarnation: cell(place, &row, 9)?,
+        incarnation: cell(place, &row, incarnation)?,
         head: Version(cell::<Option<u64>>(place, &row, 6)?.unwrap_or(0)),
         head_hash: cell::<Option<String>>(place, &row, 7)?.unwrap_or_default(),
         claimed: claimed.filter(|row| row.state == State::Claimed),

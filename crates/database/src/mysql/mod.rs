@@ -66,7 +66,7 @@ use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use mysql_async::Conn;
-pub(crate) use sql::{literal, quote};
+pub(crate) use sql::{literal, quote, without_database};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};

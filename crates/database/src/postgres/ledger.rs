@@ -150,7 +150,7 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
     }
     let sql = "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
                    (SELECT coalesce(max(fence), 0) FROM lockstep.ledger), h.version, h.hash,
-                   (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), m.incarnation
+                   (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), (to_jsonb(m) ->> 'incarnation')::bigint
                FROM lockstep.meta m LEFT JOIN LATERAL (
                    SELECT version, hash FROM lockstep.ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
                ) h ON true";
@@ -160,6 +160,9 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
     if stored > FORMAT {
         return Err(Error::NewerLedger { database: place.to_owned(), stored, supported: FORMAT });
     }
+    let Some(incarnation) = row.get(9) else {
+        return Err(Error::FirstFormatLedger { database: place.to_owned() });
+    };
     let claimed = match row.get::<_, Option<i64>>(8) {
         None => None,
         Some(version) => one_row(place, client, Version(unsigned(version))).await?,
@@ -172,7 +175,7 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
             node_name: row.get(4),
         },
         fence: Fence(unsigned(row.get(5))),
-        incarnation: unsigned(row.get(9)),
+        incarnation: unsigned(incarnation),
         head: Version(row.get::<_, Option<i64>>(6).map_or(0, unsigned)),
         head_hash: row.get::<_, Option<String>>(7).unwrap_or_default(),
         claimed: claimed.filter(|row| row.state == State::Claimed),

@@ -24,7 +24,7 @@ mod one_by_one;
 mod pages;
 mod pooler;
 mod preflight;
-mod printed;
+pub(crate) mod printed;
 mod probe;
 mod rights;
 mod sample;

@@ -2,7 +2,7 @@
 //! once what was printed is run: a constraint that a rollback makes again must not look like another one.
 
 /// The text with such lists in the second way, in which they stay.
-pub(super) fn settled(text: &str) -> String {
+pub(crate) fn settled(text: &str) -> String {
     const BEGIN: &str = "(ARRAY[";
     const END: &str = "])::text[]";
     let (mut out, mut rest) = (String::with_capacity(text.len()), text);
@@ -26,7 +26,7 @@ pub(super) fn settled(text: &str) -> String {
 
 /// A definition of extended statistics with its columns in the order of their texts: that of the table, in which they are printed, means
 /// nothing, and changes with the type of one.
-pub(super) fn in_order(definition: &str) -> String {
+pub(crate) fn in_order(definition: &str) -> String {
     let parts = || {
         let (head, rest) = definition.split_once(" ON ")?;
         let (list, table) = rest.rsplit_once(" FROM ")?;

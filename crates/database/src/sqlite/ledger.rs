@@ -127,9 +127,13 @@ fn check_format(here: &Here<'_>) -> Result<(), Error> {
     if !exists(here)? {
         return Err(Error::NoLedger { database: here.place.to_owned() });
     }
-    let stored: u32 = here.row("SELECT format FROM lockstep_meta", |row| row.get(0))?;
+    let (stored, has_incarnation): (u32, bool) = here
+        .row("SELECT * FROM lockstep_meta", |row| Ok((row.get("format")?, row.get_ref("incarnation").is_ok())))?;
     if stored > FORMAT {
         return Err(Error::NewerLedger { database: here.place.to_owned(), stored, supported: FORMAT });
+    }
+    if !has_incarnation {
+        return Err(Error::FirstFormatLedger { database: here.place.to_owned() });
     }
     Ok(())
 }
