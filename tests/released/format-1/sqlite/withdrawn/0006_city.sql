@@ -1,0 +1,1 @@
+ALTER TABLE users ADD COLUMN city varchar(20);

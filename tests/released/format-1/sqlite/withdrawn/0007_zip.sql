@@ -1,0 +1,1 @@
+ALTER TABLE users ADD COLUMN zip varchar(9);
