@@ -80,7 +80,8 @@ async fn read(store: Store) -> Result<(Store, Backup), Error> {
     Ok(reading.await.map_err(ended)??)
 }
 
-async fn begin(
+/// Makes the store that of the only voter of a cluster that goes on from the backup.
+pub(crate) async fn begin(
     config: &Config,
     store: &Store,
     backup: Backup,

@@ -1,6 +1,7 @@
 //! What every command is given: how to reach the cluster, as whom, and where output goes.
 
 use crate::arguments::Global;
+use crate::deprecated::{OPERATOR_TOKEN, OPERATOR_TOKEN_FILE};
 use crate::failure::Failure;
 use crate::output::Output;
 use lockstep_client::{Client, Options, PageRequest, view};
@@ -12,6 +13,9 @@ use tokio::time::Instant;
 
 /// Items that are asked for at once.
 const PAGE_SIZE: u32 = 1_000;
+
+/// The variables for a token, and for a file that holds it.
+const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
 
 /// What every command is given.
 #[derive(Debug)]
@@ -89,20 +93,29 @@ impl Context {
         })
     }
 
-    /// Flags before environment before the usual files; within each, the token or the file that holds it.
+    /// The name that `--actor` gives.
+    pub(crate) fn actor(&self) -> Option<String> {
+        self.global.deprecated.actor.clone()
+    }
+
+    /// Flags before environment before the usual files; within each, today's names before the deprecated ones.
     fn token(&self) -> Result<Option<String>, Failure> {
-        let Global { token, token_file, .. } = &self.global;
-        match (token, token_file) {
-            (Some(token), _) => Ok(Some(token.clone())),
-            (None, Some(file)) => read_token(file).map(Some),
-            (None, None) => {
-                let variable = |name| std::env::var(name).ok();
-                let told = token_of_environment(variable("LOCKSTEP_TOKEN"), variable("LOCKSTEP_TOKEN_FILE"))?;
-                let is_usual = told.is_none() && self.global.certificate_file.is_none();
-                Ok(told
-                    .or_else(|| usual_files().iter().filter(|_| is_usual).find_map(|file| read_token(file).ok())))
+        let Global { token, token_file, deprecated, .. } = &self.global;
+        for flags in [(token, token_file), (&deprecated.operator_token, &deprecated.operator_token_file)] {
+            match flags {
+                (Some(token), _) => return Ok(Some(token.clone())),
+                (None, Some(file)) => return read_token(file).map(Some),
+                (None, None) => {}
             }
         }
+        for names in [VARIABLES, [OPERATOR_TOKEN, OPERATOR_TOKEN_FILE]] {
+            let [token, file] = names.map(|name| std::env::var(name).ok());
+            if let Some(token) = token_of_environment(names, token, file)? {
+                return Ok(Some(token));
+            }
+        }
+        let is_usual = self.global.certificate_file.is_none();
+        Ok(usual_files().iter().filter(|_| is_usual).find_map(|file| read_token(file).ok()))
     }
 }
 
@@ -112,10 +125,14 @@ fn usual_files() -> Vec<PathBuf> {
     own.into_iter().chain([PathBuf::from("/var/lib/lockstep/admin-token")]).collect()
 }
 
-fn token_of_environment(token: Option<String>, file: Option<String>) -> Result<Option<String>, Failure> {
+fn token_of_environment(
+    names: [&str; 2],
+    token: Option<String>,
+    file: Option<String>,
+) -> Result<Option<String>, Failure> {
     match (token, file) {
         (Some(_), Some(_)) => {
-            Err(Failure::usage("LOCKSTEP_TOKEN and LOCKSTEP_TOKEN_FILE are both set; keep one of them"))
+            Err(Failure::usage(format!("{} are both set; keep one of them", names.join(" and "))))
         }
         (Some(token), None) => Ok(Some(token)),
         (None, Some(file)) => read_token(Path::new(&file)).map(Some),
@@ -159,7 +176,7 @@ where
 
 #[cfg(test)]
 mod tests {
-    use super::{collect, token_of_environment};
+    use super::{VARIABLES, collect, token_of_environment};
     use lockstep_client::{PageRequest, view::Page};
 
     #[tokio::test]
@@ -178,11 +195,11 @@ mod tests {
     #[test]
     fn a_token_has_one_source() {
         let set = |text: &str| Some(text.to_owned());
-        assert_eq!(token_of_environment(None, None).unwrap(), None);
-        assert_eq!(token_of_environment(set("t"), None).unwrap(), set("t"));
-        assert!(token_of_environment(set("t"), set("f")).is_err());
+        assert_eq!(token_of_environment(VARIABLES, None, None).unwrap(), None);
+        assert_eq!(token_of_environment(VARIABLES, set("t"), None).unwrap(), set("t"));
+        assert!(token_of_environment(VARIABLES, set("t"), set("f")).is_err());
         // Somebody gives the token itself.
-        let error = token_of_environment(None, set("lockstep_secret")).unwrap_err().message;
+        let error = token_of_environment(VARIABLES, None, set("lockstep_secret")).unwrap_err().message;
         assert!(error.contains("LOCKSTEP_TOKEN_FILE") && !error.contains("secret"), "{error}");
     }
 }

@@ -8,6 +8,7 @@
 
 mod check;
 mod databases;
+mod deprecated;
 mod derived;
 mod error;
 mod receiver;
@@ -63,12 +64,13 @@ impl Config {
             })?;
             values.add_file(path, &text)?;
         }
-        let warnings = values.add_environment(environment)?;
+        let mut warnings = values.add_environment(environment)?;
         for (key, value) in flags {
             values.add_flag(&key, value)?;
         }
         let config = Self::read(&values)?;
         check::together(&config, &values)?;
+        warnings.extend(config.security.deprecation_warning());
         Ok(Loaded { config, warnings })
     }
 

@@ -22,7 +22,7 @@ fn page() -> String {
         let title =
             if prefix.is_empty() { "Agent".to_owned() } else { format!("`[{}]`", prefix.trim_end_matches('.')) };
         let _ = write!(page, "\n## {title}\n\n{about}\n\n| setting | value | default | |\n|---|---|---|---|\n");
-        for setting in *settings {
+        for setting in settings.iter().filter(|setting| !setting.is_deprecated()) {
             let _ = writeln!(page, "{}", row(setting));
         }
     }

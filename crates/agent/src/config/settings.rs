@@ -297,6 +297,8 @@ settings! {
         /// PEM file with the certificate and the private key of an authority of your own, for a new or restored cluster. By default, the
         /// cluster makes one. The agent keeps a copy: remove the file once the cluster runs.
         authority_file: Option<PathBuf>,
+        /// Deprecated. The first administrator's token of a cluster that this agent creates or migrates.
+        operator_token: Option<Secret>,
     }
 }
 

@@ -68,7 +68,10 @@ fn flags(section: &'static Section) -> impl Iterator<Item = Arg> {
         prefix => prefix.trim_end_matches('.'),
     };
     let file = |key| flag(key).value_name("FILE").help("File that holds the same secret.");
-    let both = move |setting: &Setting| std::iter::once(value(setting)).chain(setting.file_key.map(file));
+    let both = move |setting: &Setting| {
+        let is_hidden = setting.is_deprecated();
+        std::iter::once(value(setting)).chain(setting.file_key.map(file)).map(move |arg| arg.hide(is_hidden))
+    };
     section.settings.iter().flat_map(both).map(move |arg| arg.help_heading(heading))
 }
 

@@ -3,6 +3,7 @@
 mod audit;
 mod backup;
 mod join_token;
+mod migrate;
 mod recover;
 mod repair_clock;
 mod restore;
@@ -35,6 +36,8 @@ pub(crate) enum Command {
     Restore(restore::Arguments),
     /// Continue with one stopped agent after the majority is lost for good
     Recover(recover::Arguments),
+    /// Convert the data directory and the ledger of a stopped agent of the first format
+    Migrate(migrate::Arguments),
 }
 
 /// Runs one of them.
@@ -49,5 +52,6 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
         Command::Backup(arguments) => backup::run(arguments, context).await,
         Command::Restore(arguments) => restore::run(arguments, context).await,
         Command::Recover(arguments) => recover::run(arguments, context).await,
+        Command::Migrate(arguments) => migrate::run(arguments, context).await,
     }
 }

@@ -22,5 +22,5 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { reason, others_are_lost, settings } = arguments;
     let config = settings.load()?;
-    print(&lockstep_agent::recovery::recover(&config, &user(), &reason, others_are_lost).await?, context)
+    print(&lockstep_agent::recovery::recover(&config, &user(context), &reason, others_are_lost).await?, context)
 }

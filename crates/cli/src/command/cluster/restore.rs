@@ -22,13 +22,13 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { file, reason, settings } = arguments;
-    print(&lockstep_agent::recovery::restore(&settings.load()?, &file, &user(), &reason).await?, context)
+    print(&lockstep_agent::recovery::restore(&settings.load()?, &file, &user(context), &reason).await?, context)
 }
 
 /// Whom the audit log names: whoever can write an agent's data directory needs no token.
-pub(super) fn user() -> String {
+pub(super) fn user(context: &Context) -> String {
     let user = ["SUDO_USER", "USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok());
-    user.unwrap_or_else(|| "the owner of the data directory".to_owned())
+    context.actor().or(user).unwrap_or_else(|| "the owner of the data directory".to_owned())
 }
 
 /// Prints from which node the cluster goes on, and what is left to do.
