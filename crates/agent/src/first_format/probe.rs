@@ -15,7 +15,7 @@ const GREETING: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 const ACKNOWLEDGEMENT: [u8; 9] = [0, 0, 0, 4, 1, 0, 0, 0, 0];
 
 /// The names of those that answer.
-pub(super) async fn running<'a>(nodes: impl Iterator<Item = &'a Node>) -> Vec<String> {
+pub(super) async fn running(nodes: impl Iterator<Item = &Node>) -> Vec<String> {
     let asked = nodes.map(|node| async move {
         let answer = tokio::time::timeout(TIMEOUT, accepts_plain_http2(&node.addresses.peer)).await;
         matches!(answer, Ok(Ok(()))).then(|| node.name.clone())
