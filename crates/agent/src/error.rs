@@ -79,6 +79,16 @@ pub enum Error {
         /// Why.
         source: lockstep_storage::Error,
     },
+    /// The data directory has the first format, or its migration was interrupted.
+    #[error(
+        "data directory {} has the first format (commit 72faaf5), or is not fully migrated from it; stop all agents of the old \
+         cluster, and run `lockstep cluster migrate` with this agent's settings",
+        directory.display()
+    )]
+    FirstFormat {
+        /// The directory.
+        directory: PathBuf,
+    },
     /// The data directory was restored from an older copy.
     #[error(
         "data directory {} is an older copy: {evidence}. A node that has forgotten what it acknowledged must not vote. Put the newest \
@@ -294,12 +304,15 @@ impl Error {
             | Self::OtherNode { .. }
             | Self::WrongCluster { .. }
             | Self::EmptyDataDirectory { .. }
+            | Self::FirstFormat { .. }
             | Self::OlderDirectory { .. }
             | Self::DirectoryNotEmpty { .. }
             | Self::ClusterIsLed { .. }
             | Self::OthersMayDecide { .. }
             | Self::Database(
-                lockstep_database::Error::Claimed { .. } | lockstep_database::Error::ForeignLedger { .. },
+                lockstep_database::Error::Claimed { .. }
+                | lockstep_database::Error::FirstFormatLedger { .. }
+                | lockstep_database::Error::ForeignLedger { .. },
             ) => Class::Conflict,
             Self::Store { source, .. } => of_store(source),
             Self::Consensus(error) => of_consensus(error),

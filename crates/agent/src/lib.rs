@@ -7,6 +7,7 @@
 
 pub mod config;
 mod error;
+pub mod first_format;
 mod leases;
 pub mod logging;
 mod node;
@@ -18,6 +19,7 @@ mod service;
 #[cfg(test)]
 mod simulation;
 mod soft;
+mod unmigrated;
 mod view;
 mod web;
 

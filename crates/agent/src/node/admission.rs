@@ -32,6 +32,7 @@ pub(super) async fn admit(
     };
     match consensus.identity() {
         None if config.cluster.bootstrap => {
+            admin_token::adopt_operator_token(config)?;
             let cluster_id = new_cluster_id(store).await?;
             let (candidate, _) = first(cluster_id.clone()).await?;
             consensus.bootstrap(&cluster_id, candidate, &admin_token::hash(&config.data_dir)?).await?;

@@ -1,6 +1,6 @@
 //! The data directory, and whether it is the one that the configuration means.
 
-use crate::{Config, Error};
+use crate::{Config, Error, unmigrated};
 use lockstep_consensus::JoinToken;
 use lockstep_storage::{Identity, OpenOptions, Store};
 use std::io::ErrorKind;
@@ -18,6 +18,9 @@ pub(crate) async fn open(config: &Config) -> Result<Store, Error> {
 /// Opens the data directory, whatever is in it.
 pub(crate) async fn open_directory(config: &Config) -> Result<Store, Error> {
     let directory = config.data_dir.clone();
+    if unmigrated::needs_migration(&directory) {
+        return Err(Error::FirstFormat { directory });
+    }
     let opened = tokio::task::spawn_blocking(move || Store::open(&directory, OpenOptions::default())).await;
     let opened =
         opened.map_err(|error| Error::Ended { part: "opening of the store", reason: error.to_string() })?;
@@ -34,7 +37,7 @@ fn refused(config: &Config, error: lockstep_storage::Error) -> Error {
     }
 }
 
-fn check(config: &Config, identity: &Identity) -> Result<(), Error> {
+pub(crate) fn check(config: &Config, identity: &Identity) -> Result<(), Error> {
     let directory = config.data_dir.clone();
     if let Some(expected) = config.cluster.id.as_ref().filter(|expected| **expected != identity.cluster_id) {
         let source = lockstep_storage::Error::OtherCluster {
