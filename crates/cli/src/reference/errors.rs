@@ -59,11 +59,11 @@ fn line(status: &Status, text: &str) -> String {
     row(&[&format!("`{}`", problem.reason), &format!("{:?}", status.code()), &exit, retry, text])
 }
 
-fn failure(reason: Reason) -> Status {
+pub(super) fn failure(reason: Reason) -> Status {
     match reason {
         Reason::InvalidField => status::invalid(&convert::Error { field: String::new(), problem: String::new() }),
         Reason::NotFound => status::not_found(""),
-        Reason::NotLeader => status::not_leader(None),
+        Reason::NotLeader => status::not_leader(Some("db-1:7400")),
         Reason::NoQuorum => status::no_quorum(""),
         Reason::OutcomeUnknown => status::outcome_unknown(""),
         Reason::Unauthenticated => status::unauthenticated(""),
@@ -78,7 +78,7 @@ fn failure(reason: Reason) -> Status {
 }
 
 /// One example of each kind.
-fn refusals() -> Vec<Refusal> {
+pub(super) fn refusals() -> Vec<Refusal> {
     let text = str::to_owned;
     let (change, node, client) = (|| text("0002_email"), || text("shard-2"), || text("shop/web-1"));
     let release = || ReleaseName { app: text("shop"), version: text("1.42") };

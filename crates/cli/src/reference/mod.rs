@@ -2,6 +2,7 @@
 
 mod commands;
 mod errors;
+mod interfaces;
 
 use std::path::Path;
 

@@ -1,0 +1,45 @@
+//! What people write into migrations: directives in SQL files, and plan files.
+
+use crate::released::{self, Facts};
+use crate::source::Source;
+use crate::wire_format::{Direction, shape_of};
+use lockstep_core::Engine;
+use lockstep_core::limits::Kind;
+use lockstep_planner::{plan_file, script};
+
+#[test]
+fn directives_only_grow() {
+    let parse = |directive: &str| {
+        let statement = "ALTER TABLE users ADD COLUMN mail text;";
+        script::parse(
+            Engine::Sqlite,
+            &format!("-- lockstep: {}\n{statement}", directive.replace("COLUMN", "mail")),
+        )
+    };
+    // The error for an unknown directive lists the known ones. Each is tried, with its placeholders as names.
+    let error = parse("?").err().expect("it is no directive").to_string();
+    let mut facts = Facts::new();
+    for form in error.lines().skip(1).filter_map(|line| line.trim().split("  ").next()) {
+        let script = parse(form).unwrap_or_else(|error| panic!("`{form}` is listed, but refused: {error}"));
+        assert_eq!(script.statements[0].directives.len(), 1, "{form}");
+        facts.insert(format!("-- lockstep: {form}"));
+    }
+    released::check("directives", &facts);
+}
+
+#[test]
+fn plan_files_only_grow() {
+    let shape = shape_of(&Source::default(), "lockstep_planner::plan_file::PlanFile", Direction::Read);
+    let mut facts = shape.facts("plan .");
+    // To serde, the keys of these tables are any text.
+    for table in ["throttle", "thresholds"] {
+        for reading in Kind::ALL.map(Kind::name) {
+            let step = "[[step]]\nname = 'wait'\nphase = 'expand'";
+            let plan = format!("engine = 'sqlite'\n{table}.{reading} = 'off'\n{step}");
+            if plan_file::parse("plan.toml", "plan", &plan).is_ok() {
+                facts.insert(format!("plan .{table}.{reading}"));
+            }
+        }
+    }
+    released::check("plan-files", &facts);
+}

@@ -1,0 +1,172 @@
+//! What each command prints with `--output json`. The facts come from the types; real output shows that these are the right types.
+
+use crate::agent::Cluster;
+use crate::released::{self, Facts};
+use crate::shape::Shape;
+use crate::source::Source;
+use crate::wire_format::{Direction, shape_of};
+use lockstep_client::{Client, Options, Session, SessionOptions};
+use lockstep_core::session::Compatibility;
+use serde_json::{Deserializer, Value};
+use std::collections::BTreeSet;
+
+const EFFECT: &[&str] = &["command::Effect"];
+const ORDER: &[&str] = &["command::Effect", "command::ordered::Unchanged"];
+const RECOVERED: &[&str] = &["lockstep_agent::recovery::Recovered"];
+const NO_JSON: &[&str] = &[];
+
+/// Each command, and the types that it passes to `Output::print`.
+const PRINTED: &[(&str, &[&str])] = &[
+    ("agent", NO_JSON),
+    ("change accept", ORDER),
+    ("change apply", &["command::change::apply::Accepted"]),
+    ("change approve", ORDER),
+    ("change baseline", NO_JSON),
+    ("change cancel", ORDER),
+    ("change list", &["Vec<lockstep_client::view::ChangeSummary>"]),
+    ("change pause", ORDER),
+    ("change plan", &["Vec<view::Plan>"]),
+    ("change resume", ORDER),
+    ("change retry", ORDER),
+    ("change rollback", ORDER),
+    ("change show", &["lockstep_client::view::Change"]),
+    ("change wait", NO_JSON),
+    ("change watch", &["lockstep_client::view::Change"]),
+    ("cluster audit", &["Vec<lockstep_client::view::AuditRecord>"]),
+    ("cluster backup", &["command::cluster::backup::BackedUp"]),
+    ("cluster join-token", &["command::cluster::join_token::JoinToken"]),
+    ("cluster recover", RECOVERED),
+    ("cluster repair-clock", EFFECT),
+    ("cluster restore", RECOVERED),
+    ("cluster second-person", EFFECT),
+    ("cluster status", &["view::Status"]),
+    ("cluster why", &["view::Why"]),
+    ("completions", NO_JSON),
+    ("config print", NO_JSON),
+    ("connection ignore", EFFECT),
+    ("connection list", &["lockstep_client::view::ConnectionList"]),
+    ("connection map", EFFECT),
+    ("connection override", EFFECT),
+    ("connection unmap", EFFECT),
+    ("demo", NO_JSON),
+    // Only the demo of the same program reads its report.
+    ("demo-app", NO_JSON),
+    ("manual", NO_JSON),
+    ("node accept", EFFECT),
+    ("node list", &["Vec<lockstep_client::view::Member>"]),
+    ("node remove", EFFECT),
+    ("node repair", &["lockstep_core::node::Node"]),
+    ("node show", &["lockstep_client::view::Member"]),
+    ("release add", EFFECT),
+    ("release check", &["lockstep_client::view::Start"]),
+    ("release deployed", EFFECT),
+    ("release list", &["Vec<lockstep_client::view::Release>"]),
+    ("release released", EFFECT),
+    ("release retire", EFFECT),
+    ("session evict", EFFECT),
+    ("session list", &["Vec<lockstep_client::view::Session>"]),
+    ("session show", &["lockstep_client::view::Session"]),
+    ("token create", &["command::token::create::Created"]),
+    ("token list", &["Vec<lockstep_core::token::Token>"]),
+    ("token revoke", EFFECT),
+    ("top", &["view::Overview"]),
+    ("version list", &["Vec<lockstep_client::view::Version>"]),
+    ("version show", &["lockstep_client::view::Version"]),
+];
+
+/// Run in this order, with one table `users` and one session that blocks its renaming.
+const EXAMPLES: &str = "\
+change plan rename.sql
+change apply rename.sql --yes --detach
+change pause rename --reason lunch
+change pause rename --reason lunch
+change resume rename
+change list
+change show rename
+change watch users
+change wait users
+cluster status
+cluster why
+top --once
+node list
+node show shard
+node repair shard
+node accept shard --reason hotfix
+version list
+version show 1
+session list
+session show SESSION
+release add shop 1 --needs users
+release check shop 1
+release deployed shop 1
+release released shop 1
+release list
+connection map shop 1 --user shop
+connection ignore --user backup --reason reads
+connection list
+connection unmap --user shop
+release retire shop 1 --reason old
+session evict SESSION --reason stuck
+change cancel rename --reason late
+token create --name ci --role operator
+token list
+token revoke ci
+cluster second-person on
+cluster join-token
+cluster audit";
+
+/// Run after the agent has stopped.
+const OFFLINE_EXAMPLES: &str = "\
+cluster backup backup --config agent.toml
+cluster recover --config agent.toml --reason lost";
+
+#[test]
+fn json_output_only_grows() {
+    let (source, mut facts) = (Source::default(), Facts::new());
+    for (command, types) in PRINTED {
+        for name in *types {
+            facts.extend(shape_of(&source, name, Direction::Write).facts(&format!("{command} .")));
+        }
+    }
+    released::check("output", &facts);
+}
+
+#[test]
+fn every_command_names_the_types_that_it_prints() {
+    let recorded = include_str!("../../../../tests/released/interfaces/commands.txt").lines();
+    let commands: BTreeSet<&str> =
+        recorded.filter_map(|fact| fact.strip_prefix("lockstep ")?.strip_suffix(" is a command")).collect();
+    let listed: BTreeSet<&str> = PRINTED.iter().map(|(command, _)| *command).collect();
+    let differing = Vec::from_iter(commands.symmetric_difference(&listed));
+    assert!(differing.is_empty(), "`PRINTED` in {} and commands.txt differ in {differing:?}", file!());
+}
+
+#[test]
+fn real_output_has_the_shape_of_its_type() {
+    let mut cluster = Cluster::start("");
+    cluster.create_table("users");
+    std::fs::write(cluster.folder().join("rename.sql"), "ALTER TABLE users RENAME COLUMN mail TO email;").unwrap();
+    let session = cluster.runtime.block_on(async {
+        let options = Options::new([cluster.endpoint.clone()]).with_token(&cluster.admin_token()).unwrap();
+        let client = Client::connect(options).await.unwrap();
+        Session::open(&client, SessionOptions::new("shop", "web-1", Compatibility::default())).await.unwrap()
+    });
+
+    let (source, mut seen) = (Source::default(), BTreeSet::new());
+    let mut check = |cluster: &Cluster, line: &str| {
+        let (_, types) = PRINTED.iter().find(|(command, _)| line.starts_with(command)).unwrap();
+        let shapes: Vec<(&str, Shape)> =
+            types.iter().map(|name| (*name, shape_of(&source, name, Direction::Write))).collect();
+        for value in Deserializer::from_str(&cluster.run(line)).into_iter::<Value>().map(Result::unwrap) {
+            assert!(value.as_array().is_none_or(|list| !list.is_empty()), "an empty list shows nothing: {line}");
+            let fitting = shapes.iter().find(|(_, shape)| shape.fits(&value));
+            seen.insert(fitting.unwrap_or_else(|| panic!("`{line}` printed none of {types:?}: {value:#}")).0);
+        }
+    };
+    EXAMPLES.lines().for_each(|line| check(&cluster, &line.replace("SESSION", &session.id().to_string())));
+    cluster.stop();
+    OFFLINE_EXAMPLES.lines().for_each(|line| check(&cluster, line));
+
+    let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
+    assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());
+}
