@@ -17,7 +17,7 @@ fn directives_only_grow() {
         )
     };
     // The error for an unknown directive lists the known ones. Each is tried, with its placeholders as names.
-    let error = parse("?").err().expect("it is no directive").to_string();
+    let error = parse("?").expect_err("it is no directive").to_string();
     let mut facts = Facts::new();
     for form in error.lines().skip(1).filter_map(|line| line.trim().split("  ").next()) {
         let script = parse(form).unwrap_or_else(|error| panic!("`{form}` is listed, but refused: {error}"));
