@@ -19,11 +19,12 @@ fn the_python_client_only_grows() {
 fn the_typescript_client_only_grows() {
     let (client, copy) = folders("typescript");
     lines(command("rm", &copy).args(["-rf", "src"]));
-    let files = ["package.json", "package-lock.json", "tsconfig.json", "src", "interface"];
-    lines(command("cp", &client).arg("-R").args(files).arg(&copy));
+    let files =
+        ["package.json", "package-lock.json", "tsconfig.json", "src", "test/tsconfig.json", "test/interface.ts"];
+    lines(command("cp", &client).args(["--recursive", "--parents"]).args(files).arg(&copy));
     lines(command("npm", &copy).args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"]));
-    lines(command("npx", &copy).args(["tsc", "--project", "interface"]));
-    released::check("typescript", &lines(command("node", &copy).arg("dist/interface/describe.js")));
+    lines(command("npx", &copy).args(["tsc", "--project", "test"]));
+    released::check("typescript", &lines(command("node", &copy).arg("dist/test/interface.js")));
 }
 
 /// That of the client, and one to work in.
