@@ -28,8 +28,8 @@ pub(crate) async fn give(engine: Engine, administrator: &Connection, database: &
     /// PostgreSQL fails one of two sessions that change a role at once.
     static ALONE: Mutex<()> = Mutex::const_new(());
     let (shop, page) = match engine {
-        Engine::Postgres => (POSTGRES_SHOP, include_str!("../../docs/grants.md")),
-        Engine::Mariadb | Engine::Mysql => (MYSQL_SHOP, include_str!("../../docs/mariadb.md")),
+        Engine::Postgres => (POSTGRES_SHOP, include_str!("included/grants.md")),
+        Engine::Mariadb | Engine::Mysql => (MYSQL_SHOP, include_str!("included/mariadb.md")),
         Engine::Sqlite => return Ok(()),
     };
     let agent = page.split("```").find_map(|block| block.strip_prefix("sql\n")).expect("the page has SQL");

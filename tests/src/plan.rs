@@ -60,11 +60,12 @@ pub fn large(mut spec: Spec) -> Spec {
 #[must_use]
 pub fn all_phases(engine: Engine, batch_rows_max: u32) -> Spec {
     let text = match engine {
-        Engine::Sqlite => include_str!("../../crates/cli/src/demo/plans/0001_users_email.sqlite.toml"),
-        Engine::Postgres => include_str!("../../crates/cli/src/demo/plans/0001_users_email.postgres.toml"),
-        Engine::Mariadb => include_str!("../../crates/cli/src/demo/plans/0001_users_email.mariadb.toml"),
-        Engine::Mysql => &include_str!("../../crates/cli/src/demo/plans/0001_users_email.mariadb.toml")
-            .replace("\"mariadb\"", "\"mysql\""),
+        Engine::Sqlite => include_str!("included/plans/0001_users_email.sqlite.toml"),
+        Engine::Postgres => include_str!("included/plans/0001_users_email.postgres.toml"),
+        Engine::Mariadb => include_str!("included/plans/0001_users_email.mariadb.toml"),
+        Engine::Mysql => {
+            &include_str!("included/plans/0001_users_email.mariadb.toml").replace("\"mariadb\"", "\"mysql\"")
+        }
     };
     let mut spec = lockstep_planner::plan_file::parse("0001_users_email", ALL_PHASES, text)
         .expect("the demo's plan is a plan");
