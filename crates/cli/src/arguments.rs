@@ -14,7 +14,7 @@ const VERSION: &str = match option_env!("LOCKSTEP_VERSION") {
     None => env!("CARGO_PKG_VERSION"),
 };
 
-/// Rolls schema changes out over many databases at once, without failing a single request.
+/// Rolls schema changes out over many databases at once, while your application keeps running.
 #[derive(clap::Parser, Debug)]
 #[command(name = "lockstep", version = VERSION, after_help = Exit::HELP, subcommand_required = true, max_term_width = 110)]
 pub(crate) struct Cli {

@@ -13,7 +13,7 @@ struct Server {
     /// Tells the tests where that is.
     variable: &'static str,
     suites: &'static [&'static str],
-    /// Its test in each of them.
+    /// Part of the name of its tests in them.
     test: &'static str,
     /// The suite of its adapter.
     adapter: &'static str,
@@ -23,7 +23,7 @@ const POSTGRES: Server = Server {
     package: "postgresql",
     program: "postgres",
     variable: "PG_BINDIR",
-    suites: &["cases", "goldens", "hostile"],
+    suites: &["cases", "goldens", "hostile", "released"],
     test: "postgres",
     adapter: "postgres",
 };
@@ -32,7 +32,7 @@ const MYSQL: Server = Server {
     package: "mysql-server",
     program: "mysqld",
     variable: "MYSQL_BINDIR",
-    suites: &["cases", "goldens", "hostile"],
+    suites: &["cases", "goldens", "hostile", "released"],
     test: "mariadb_or_mysql",
     adapter: "mysql",
 };
@@ -67,7 +67,7 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
         let bin = tools::from_conda_forge(&format!("server-{name}"), &[&format!("{}={release}", server.package)])?;
         run(Command::new(bin.join(server.program)).arg("--version"))?;
         let mut shared: Vec<&str> = server.suites.iter().flat_map(|suite| ["--test", suite]).collect();
-        shared.extend(["--", "--exact", server.test]);
+        shared.extend(["--", server.test]);
         let mut adapter = vec!["--test", server.adapter, "--", "--include-ignored"];
         adapter.extend(skipped.iter().flat_map(|test| ["--skip", test]));
         for suites in [shared, adapter] {

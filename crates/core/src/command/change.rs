@@ -1,7 +1,7 @@
 //! Changes: submit, approve, cancel.
 //!
 //! What an operator wishes twice is fulfilled once: the second time the answer says how it is, and nothing changes. An error is only
-//! what contradicts the state. docs/operating.md has the answer for every state; its tables are a test.
+//! what contradicts the state. The snapshot of `tests/rules/operators.rs` has the answer for every state.
 
 use super::Reply;
 use crate::change::{Approval, Change, Defaults, Spec, Status, StepRecord, StepStatus};
