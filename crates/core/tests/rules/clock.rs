@@ -32,13 +32,15 @@ fn a_repair_takes_an_operator_and_a_reason_and_what_is_kept_is_kept_from_then_on
     );
 }
 
-/// Every stamp of the state but those of the audit log, whatever it is called.
+/// Every stamp of the state, whatever it is called, but those of the audit log and of notices: a notice's time is part of its event id.
 fn stamps<'a>(value: &'a mut Value, found: &mut Vec<&'a mut Value>) {
     const NAMES: [&str; 8] =
         ["at", "since", "clock", "created_at", "joined_at", "opened_at", "submitted_at", "used_at"];
     match value {
         Value::Object(fields) => {
-            for (name, value) in fields.iter_mut().filter(|(name, _)| *name != "audit") {
+            for (name, value) in
+                fields.iter_mut().filter(|(name, _)| !["audit", "outboxes"].contains(&name.as_str()))
+            {
                 if value.is_u64() && NAMES.contains(&name.as_str()) {
                     found.push(value);
                 } else {
