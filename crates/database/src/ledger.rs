@@ -1,11 +1,24 @@
 //! The ledger: the tables inside a database that record which versions it holds. Each version has a row, and each row a fence of its
 //! own: several versions are executed at once, and none fences out another.
 
+use crate::Error;
 use crate::job::Kind;
 use lockstep_core::{Fence, NodeId, Version};
 
 /// The newest format of the ledger tables that this program reads and writes.
 pub const FORMAT: u32 = 1;
+
+/// Refuses a ledger of another format. The first format has today's number, and is recognised by its missing column `incarnation`.
+pub(crate) fn require_readable(place: &str, stored: u32, has_incarnation: bool) -> Result<(), Error> {
+    let database = place.to_owned();
+    if stored > FORMAT {
+        return Err(Error::NewerLedger { database, stored, supported: FORMAT });
+    }
+    if !has_incarnation {
+        return Err(Error::FirstFormatLedger { database });
+    }
+    Ok(())
+}
 
 /// Who claims a database.
 #[derive(Clone, Debug, PartialEq, Eq)]

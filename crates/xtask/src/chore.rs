@@ -34,8 +34,11 @@ pub(crate) fn fix() -> Result<()> {
     let fix = ["clippy", "--workspace", "--all-targets", "--fix", "--allow-dirty", "--allow-staged"];
     cargo(&fix, &TEST_FEATURES)?;
     cargo(&["fmt", "--all"], &[])?;
-    let pages = ["test", "--workspace", "--lib", "--bins", "the_reference_page_is_up_to_date"];
-    run(command("cargo", &pages, &TEST_FEATURES).env("LOCKSTEP_WRITE_REFERENCE", "1"))
+    for filter in ["the_reference_page_is_up_to_date", "only_grow"] {
+        let tests = ["test", "--workspace", "--lib", "--bins", "--test", "interfaces", filter];
+        run(tools::add_node(&mut command("cargo", &tests, &TEST_FEATURES))?.env("LOCKSTEP_WRITE_REFERENCE", "1"))?;
+    }
+    Ok(())
 }
 
 pub(crate) fn quick() -> Result<()> {

@@ -29,7 +29,7 @@ enum Chore {
     Verify,
     /// Checks format, lints, types, docs, licences and the files of deploy/
     Check,
-    /// The one chore that rewrites: format, what lints can fix, and the generated pages of the reference
+    /// The one chore that rewrites: format, what lints can fix, the generated pages of the reference, and additions to interfaces
     Fix,
     /// Runs the tests that need no servers and no processes: for every save
     Quick,

@@ -38,6 +38,12 @@ const KEYS: [Key; 13] = [
     Key { name: "text", beside: &["process", "holds", "is_certain"], value: lock_holder },
 ];
 
+/// Each key, and the keys beside which it is added.
+#[cfg(test)]
+pub(crate) fn first_keys() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    KEYS.iter().map(|key| (key.name, key.beside))
+}
+
 /// The data with the keys of the first format. Values of the YAML library keep the order of keys; those of the JSON library do not.
 pub(crate) fn with_first_keys(data: &impl Serialize) -> Result<Value, serde_json::Error> {
     let mut value = serde_json::from_slice(&serde_json::to_vec(data)?)?;

@@ -5,6 +5,7 @@ mod released;
 
 use super::errors::{failure, refusals};
 use crate::arguments::Cli;
+use crate::deprecated::first_keys;
 use clap::{Arg, ArgAction, Command, CommandFactory};
 use lockstep_client::Problem;
 use lockstep_core::Engine;
@@ -23,6 +24,12 @@ fn the_command_line_only_grows() {
     let mut facts = Facts::new();
     add_command(&mut facts, "lockstep", &program, None);
     released::check("commands", &facts);
+}
+
+#[test]
+fn json_keys_of_the_first_format_only_grow() {
+    let facts = first_keys().map(|(name, beside)| format!("{name} is beside {}", beside.join(" ")));
+    released::check("output-first-format", &facts.collect());
 }
 
 /// An alias counts like a name, so a command or flag can be renamed if it keeps the old one.

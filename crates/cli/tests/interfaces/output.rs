@@ -35,6 +35,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("cluster audit", &["Vec<lockstep_client::view::AuditRecord>"]),
     ("cluster backup", &["command::cluster::backup::BackedUp"]),
     ("cluster join-token", &["command::cluster::join_token::JoinToken"]),
+    ("cluster migrate", &["lockstep_agent::first_format::Migrated"]),
     ("cluster recover", RECOVERED),
     ("cluster repair-clock", EFFECT),
     ("cluster restore", RECOVERED),
@@ -118,6 +119,7 @@ cluster audit";
 /// Run after the agent has stopped.
 const OFFLINE_EXAMPLES: &str = "\
 cluster backup backup --config agent.toml
+cluster migrate --config agent.toml --data-dir empty --dry-run
 cluster recover --config agent.toml --reason lost";
 
 #[test]
@@ -157,7 +159,8 @@ fn real_output_has_the_shape_of_its_type() {
         let (_, types) = PRINTED.iter().find(|(command, _)| line.starts_with(command)).unwrap();
         let shapes: Vec<(&str, Shape)> =
             types.iter().map(|name| (*name, shape_of(&source, name, Direction::Write))).collect();
-        for value in Deserializer::from_str(&cluster.run(line)).into_iter::<Value>().map(Result::unwrap) {
+        for mut value in Deserializer::from_str(&cluster.run(line)).into_iter::<Value>().map(Result::unwrap) {
+            remove_first_keys(&mut value);
             assert!(value.as_array().is_none_or(|list| !list.is_empty()), "an empty list shows nothing: {line}");
             let fitting = shapes.iter().find(|(_, shape)| shape.fits(&value));
             seen.insert(fitting.unwrap_or_else(|| panic!("`{line}` printed none of {types:?}: {value:#}")).0);
@@ -165,8 +168,26 @@ fn real_output_has_the_shape_of_its_type() {
     };
     EXAMPLES.lines().for_each(|line| check(&cluster, &line.replace("SESSION", &session.id().to_string())));
     cluster.stop();
+    std::fs::create_dir(cluster.folder().join("empty")).unwrap();
     OFFLINE_EXAMPLES.lines().for_each(|line| check(&cluster, line));
 
     let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
     assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());
+}
+
+/// The keys of the first format are in no type: the program adds them as it prints.
+fn remove_first_keys(value: &mut Value) {
+    let facts = include_str!("../../../../tests/released/interfaces/output-first-format.txt");
+    match value {
+        Value::Array(items) => items.iter_mut().for_each(remove_first_keys),
+        Value::Object(object) => {
+            for (name, beside) in facts.lines().filter_map(|fact| fact.split_once(" is beside ")) {
+                if beside.split(' ').all(|other| object.contains_key(other)) {
+                    assert!(object.remove(name).is_some(), "`{name}` is missing beside {beside}");
+                }
+            }
+            object.values_mut().for_each(remove_first_keys);
+        }
+        _ => {}
+    }
 }

@@ -6,7 +6,7 @@ use super::transaction::Here;
 use crate::decision::{self, Found};
 use crate::error::Error;
 use crate::job::{Job, Kind};
-use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
+use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable};
 use crate::ledger_update::OpenLedger;
 use lockstep_core::{Fence, NodeId, Version};
 use mysql_async::Conn;
@@ -137,24 +137,28 @@ pub(super) async fn forget(place: &str, connection: &mut Conn, version: Version)
     connection.query_drop(&sql).await.map_err(|error| meaning(place, &sql, &error))
 }
 
+/// Names no column but `format`: a ledger of another format may lack any other.
+async fn check_format(place: &str, connection: &mut Conn) -> Result<(), Error> {
+    let sql = "SELECT format, lockstep_meta.* FROM lockstep_meta";
+    let row: Option<mysql_async::Row> =
+        connection.query_first(sql).await.map_err(|error| failed(place, sql, &error))?;
+    let Some(row) = row else { return Err(without_row(place, connection).await?) };
+    let has_incarnation = row.columns_ref().iter().any(|column| column.name_ref() == b"incarnation");
+    require_readable(place, cell(place, &row, 0)?, has_incarnation)
+}
+
 /// Head, fence and unfinished row, in one snapshot.
 pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, Error> {
+    check_format(place, connection).await?;
     let sql = "SELECT format, database_id, cluster_id, owner_node_id, owner_name,
             (SELECT COALESCE(MAX(fence), 0) FROM lockstep_ledger),
             (SELECT MAX(version) FROM lockstep_ledger WHERE state = 'executed'),
             (SELECT hash FROM lockstep_ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1),
-            (SELECT MIN(version) FROM lockstep_ledger WHERE state = 'claimed'), lockstep_meta.*
+            (SELECT MIN(version) FROM lockstep_ledger WHERE state = 'claimed'), incarnation
         FROM lockstep_meta";
     let row: Option<mysql_async::Row> =
         connection.query_first(sql).await.map_err(|error| failed(place, sql, &error))?;
     let Some(row) = row else { return Err(without_row(place, connection).await?) };
-    let stored: u32 = cell(place, &row, 0)?;
-    if stored > FORMAT {
-        return Err(Error::NewerLedger { database: place.to_owned(), stored, supported: FORMAT });
-    }
-    let Some(incarnation) = row.columns_ref().iter().position(|column| column.name_ref() == b"incarnation") else {
-        return Err(Error::FirstFormatLedger { database: place.to_owned() });
-    };
     let claimed = match cell::<Option<u64>>(place, &row, 8)? {
         None => None,
         Some(version) => one_row(place, connection, Version(version)).await?,
@@ -167,7 +171,7 @@ pub(super) async fn read(place: &str, connection: &mut Conn) -> Result<Ledger, E
             node_name: cell(place, &row, 4)?,
         },
         fence: Fence(cell(place, &row, 5)?),
-        incarnation: cell(place, &row, incarnation)?,
+        incarnation: cell(place, &row, 9)?,
         head: Version(cell::<Option<u64>>(place, &row, 6)?.unwrap_or(0)),
         head_hash: cell::<Option<String>>(place, &row, 7)?.unwrap_or_default(),
         claimed: claimed.filter(|row| row.state == State::Claimed),

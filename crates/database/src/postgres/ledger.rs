@@ -5,7 +5,7 @@ use super::transaction::Here;
 use crate::decision::Found;
 use crate::error::Error;
 use crate::job::{Job, Kind};
-use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
+use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable};
 use crate::ledger_update::OpenLedger;
 use lockstep_core::{Fence, NodeId, Version};
 use tokio::sync::OnceCell;
@@ -143,26 +143,29 @@ async fn exists(place: &str, client: &impl GenericClient) -> Result<bool, Error>
     Ok(client.query_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0))
 }
 
-/// Head, fence and unfinished row, in one snapshot.
-pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Ledger, Error> {
+/// Names no column but `format`: a ledger of another format may lack any other.
+async fn check_format(place: &str, client: &impl GenericClient) -> Result<(), Error> {
     if !exists(place, client).await? {
         return Err(Error::NoLedger { database: place.to_owned() });
     }
+    let sql = "SELECT format, * FROM lockstep.meta";
+    let row = client.query_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
+    let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
+    let has_incarnation = row.columns().iter().any(|column| column.name() == "incarnation");
+    require_readable(place, row.get::<_, i32>(0).cast_unsigned(), has_incarnation)
+}
+
+/// Head, fence and unfinished row, in one snapshot.
+pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Ledger, Error> {
+    check_format(place, client).await?;
     let sql = "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
                    (SELECT coalesce(max(fence), 0) FROM lockstep.ledger), h.version, h.hash,
-                   (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), (to_jsonb(m) ->> 'incarnation')::bigint
+                   (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), m.incarnation
                FROM lockstep.meta m LEFT JOIN LATERAL (
                    SELECT version, hash FROM lockstep.ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
                ) h ON true";
     let row = client.query_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
     let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
-    let stored = row.get::<_, i32>(0).cast_unsigned();
-    if stored > FORMAT {
-        return Err(Error::NewerLedger { database: place.to_owned(), stored, supported: FORMAT });
-    }
-    let Some(incarnation) = row.get(9) else {
-        return Err(Error::FirstFormatLedger { database: place.to_owned() });
-    };
     let claimed = match row.get::<_, Option<i64>>(8) {
         None => None,
         Some(version) => one_row(place, client, Version(unsigned(version))).await?,
@@ -175,7 +178,7 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
             node_name: row.get(4),
         },
         fence: Fence(unsigned(row.get(5))),
-        incarnation: unsigned(incarnation),
+        incarnation: unsigned(row.get(9)),
         head: Version(row.get::<_, Option<i64>>(6).map_or(0, unsigned)),
         head_hash: row.get::<_, Option<String>>(7).unwrap_or_default(),
         claimed: claimed.filter(|row| row.state == State::Claimed),

@@ -4,7 +4,7 @@ use super::session::Here;
 use crate::decision::{self, Found};
 use crate::error::Error;
 use crate::job::{Job, Kind};
-use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State};
+use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable};
 use lockstep_core::{Fence, NodeId, Version};
 use rusqlite::{OptionalExtension, named_params};
 
@@ -129,13 +129,7 @@ fn check_format(here: &Here<'_>) -> Result<(), Error> {
     }
     let (stored, has_incarnation): (u32, bool) = here
         .row("SELECT * FROM lockstep_meta", |row| Ok((row.get("format")?, row.get_ref("incarnation").is_ok())))?;
-    if stored > FORMAT {
-        return Err(Error::NewerLedger { database: here.place.to_owned(), stored, supported: FORMAT });
-    }
-    if !has_incarnation {
-        return Err(Error::FirstFormatLedger { database: here.place.to_owned() });
-    }
-    Ok(())
+    require_readable(here.place, stored, has_incarnation)
 }
 
 /// What [`decision::decide`] needs to know.

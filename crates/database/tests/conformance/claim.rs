@@ -32,6 +32,9 @@ pub(crate) async fn the_ledger_of_another_cluster_is_refused(stand: Stand) {
 pub(crate) async fn a_newer_ledger_is_refused(stand: Stand) {
     drop(stand.claimed().await);
     stand.agent().await.execute(&format!("UPDATE {} SET format = 99", stand.meta), &[]).await.unwrap();
+    // A newer format need not have today's columns.
+    let rename = format!("ALTER TABLE {} RENAME COLUMN owner_name TO holder", stand.meta);
+    stand.agent().await.execute(&rename, &[]).await.unwrap();
     let error = stand.database().claim(&owner("alpha")).await.unwrap_err();
     assert!(matches!(error, Error::NewerLedger { stored: 99, .. }), "{error}");
 }
