@@ -213,13 +213,14 @@ async fn running_agents_and_unfinished_changes_are_refused_by_name() {
 
     // The peer port of an old agent accepted plain text, as today's client port does on loopback.
     let running = new_cluster().await;
-    for (target, refusal) in [
-        (running.agent(1).client_address, "agents are still running: shard-2;"),
-        (running.agent(1).peer_address, "changes are not finished: 0001_users_email, 0002_orders;"),
+    for (target, connections, words, refusal) in [
+        (running.agent(1).client_address, 1, "cluster migrate --first", "agents are still running: shard-2;"),
+        (running.agent(1).peer_address, 2, "cluster migrate --first", "already migrated and running: shard-2;"),
+        (running.agent(1).peer_address, 1, "cluster migrate", "not finished: 0001_users_email, 0002_orders;"),
     ] {
         let port = port.try_clone().unwrap();
-        std::thread::spawn(move || forward_one_connection(&port, target));
-        fixture.run_at(1, "cluster migrate --first").fails(CONFLICT, refusal);
+        std::thread::spawn(move || (0..connections).for_each(|_| drop(forward_one_connection(&port, target))));
+        fixture.run_at(1, words).fails(CONFLICT, refusal);
     }
     let lock = File::open(fixture.agent(1).data_directory().join("LOCK")).unwrap();
     lock.lock().unwrap();
@@ -233,6 +234,15 @@ fn forward_one_connection(port: &TcpListener, target: SocketAddr) -> io::Result<
         scope.spawn(|| io::copy(&mut &agent, &mut &caller).and_then(|_| caller.shutdown(Shutdown::Write)));
         io::copy(&mut &caller, &mut &agent)
     })
+}
+
+#[tokio::test]
+async fn a_forgotten_first_is_named_and_can_be_added() {
+    let mut fixture = Fixture::unpack("sqlite", Engine::Sqlite).await;
+    fixture.run_at(1, "cluster migrate").succeeds();
+    fixture.run_at(1, "agent --cluster-bootstrap").fails(CONFLICT, "run `lockstep cluster migrate --first`");
+    fixture.migrate_and_start().await;
+    check_history(&fixture);
 }
 
 #[tokio::test]

@@ -89,6 +89,16 @@ pub enum Error {
         /// The directory.
         directory: PathBuf,
     },
+    /// The agent is set to make a new cluster, but was migrated to join its old one.
+    #[error(
+        "data directory {} was migrated without --first, so it cannot start the cluster; if no other agent does, run `lockstep \
+         cluster migrate --first`, otherwise replace `cluster.bootstrap` with `cluster.join`, a join token and `cluster.replace = true`",
+        directory.display()
+    )]
+    MigratedToJoin {
+        /// The directory.
+        directory: PathBuf,
+    },
     /// The data directory was restored from an older copy.
     #[error(
         "data directory {} is an older copy: {evidence}. A node that has forgotten what it acknowledged must not vote. Put the newest \
@@ -305,6 +315,7 @@ impl Error {
             | Self::WrongCluster { .. }
             | Self::EmptyDataDirectory { .. }
             | Self::FirstFormat { .. }
+            | Self::MigratedToJoin { .. }
             | Self::OlderDirectory { .. }
             | Self::DirectoryNotEmpty { .. }
             | Self::ClusterIsLed { .. }

@@ -5,6 +5,9 @@ use std::path::Path;
 /// The file that exists while a migration replaces the store.
 pub(crate) const MARKER: &str = "MIGRATING";
 
+/// The folder that keeps the old files. It appears whole or not at all.
+pub(crate) const KEPT: &str = "format-1";
+
 /// True for a directory of the first format, and for one whose migration was interrupted.
 pub(crate) fn needs_migration(directory: &Path) -> bool {
     is_first_format(directory) || directory.join(MARKER).exists()

@@ -2,16 +2,13 @@
 
 use super::state::State;
 use super::{Error, checkpoint, log};
-use crate::unmigrated::{self, MARKER};
+use crate::unmigrated::{self, KEPT, MARKER};
 use lockstep_core::Schema;
 use lockstep_storage::{Identity, OpenOptions, Store};
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
-
-/// The folder that keeps the old files. It appears whole or not at all.
-const KEPT: &str = "format-1";
 
 /// The folder for copies that are not complete, or not needed for long.
 const SCRATCH: &str = "migration.tmp";

@@ -14,6 +14,11 @@ pub enum Error {
     #[error("agents are still running: {}; stop all agents of the old cluster first", agents.join(", "))]
     Running { agents: Vec<String> },
     #[error(
+        "agents are already migrated and running: {}; a second --first would split the cluster, so migrate this agent without it",
+        agents.join(", ")
+    )]
+    SecondFirst { agents: Vec<String> },
+    #[error(
         "changes are not finished: {}; start the agents with the old program, and finish or cancel these changes",
         changes.join(", ")
     )]

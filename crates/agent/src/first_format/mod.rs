@@ -22,6 +22,7 @@ use lockstep_consensus::Backup;
 use lockstep_core::LogIndex;
 use lockstep_core::node::Role;
 use lockstep_database::first_format::FirstLedger;
+use probe::Program;
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use state::{Node, State, StepRecord};
@@ -90,7 +91,7 @@ pub async fn migrate(config: &Config, options: &Options) -> Result<Migrated, Err
     let mut directory = Directory::lock(&config.data_dir)?.ok_or_else(running)?;
     let (stored, was_migrated) = (directory.read()?, directory.is_migrated());
     match &stored {
-        Some(stored) => check_cluster(config, stored).await?,
+        Some(stored) => check_cluster(config, options, stored).await?,
         None if options.is_first && !was_migrated => {
             return Err(Error::NothingToMigrate { directory: config.data_dir.clone() });
         }
@@ -138,12 +139,19 @@ pub async fn migrate(config: &Config, options: &Options) -> Result<Migrated, Err
     Ok(migrated)
 }
 
-async fn check_cluster(config: &Config, stored: &Stored) -> Result<(), Error> {
+async fn check_cluster(config: &Config, options: &Options, stored: &Stored) -> Result<(), Error> {
     check_identity(config, &stored.identity)?;
     let own = stored.node()?;
-    let agents = probe::running(stored.state.nodes.values().filter(|node| node.id != own.id)).await;
+    let others: Vec<&Node> = stored.state.nodes.values().filter(|node| node.id != own.id).collect();
+    let agents = probe::running(&others, Program::Old).await;
     if !agents.is_empty() {
         return Err(Error::Running { agents });
+    }
+    if options.is_first {
+        let agents = probe::running(&others, Program::Migrated).await;
+        if !agents.is_empty() {
+            return Err(Error::SecondFirst { agents });
+        }
     }
 
     let unfinished =

@@ -2,7 +2,7 @@
 
 use super::incarnation::Incarnation;
 use super::{admin_token, comparison, identity};
-use crate::{Config, Error, config};
+use crate::{Config, Error, config, unmigrated};
 use lockstep_consensus::Consensus;
 use lockstep_core::command::FORMAT;
 use lockstep_core::node::{Addresses, Candidate, Role};
@@ -31,6 +31,9 @@ pub(super) async fn admit(
         incarnation.take_over(&cluster_id).await.map(|()| found)
     };
     match consensus.identity() {
+        None if config.cluster.bootstrap && config.data_dir.join(unmigrated::KEPT).exists() => {
+            return Err(Error::MigratedToJoin { directory: config.data_dir.clone() });
+        }
         None if config.cluster.bootstrap => {
             admin_token::adopt_operator_token(config)?;
             let cluster_id = new_cluster_id(store).await?;

@@ -16,7 +16,7 @@ pub(crate) struct Arguments {
     /// Accept this database's schema as the expected one, even if it has drift
     #[arg(long, requires = "first")]
     accept_schema: bool,
-    /// Run all checks, and change nothing
+    /// Only check, and change nothing. Drift is checked only with --first
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
