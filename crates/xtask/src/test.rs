@@ -1,7 +1,9 @@
 //! Sets up what the tests need, and runs them.
 //!
 //! Tests of clusters mostly wait for elections and leases, and fail when they get no processor in time. Tests of plans compute, and
-//! do not mind. So they run side by side in lanes, and the computing lane has a low priority.
+//! do not mind. So they run side by side in two lanes, and the computing lane has a low priority.
+//!
+//! Deliberately absent: a second lane of clusters. Unoptimised agents under traffic fill two cores, and then miss their heartbeats.
 
 use crate::chore::{TEST_FEATURES, command, run};
 use crate::release::root;
@@ -32,9 +34,6 @@ const COMPUTING: [&str; 12] = [
     "log_model",
 ];
 
-/// Test programs with so many waiting tests that they have a lane of their own.
-const STORIES: [&str; 1] = ["cluster"];
-
 /// Runs all tests, or those that `arguments` select for `cargo test`.
 pub(crate) fn test(arguments: &[String]) -> Result<()> {
     servers::set_up()?;
@@ -62,20 +61,19 @@ pub(crate) fn test(arguments: &[String]) -> Result<()> {
     Ok(())
 }
 
-fn lanes() -> Result<[Vec<Job>; 3]> {
-    let programs = test_programs()?;
-    let program = |name: &str| Ok(Job { name: name.to_owned(), command: cargo_test(&["--test", name])? });
-    let jobs = |names: &[&str]| names.iter().map(|name| program(name)).collect::<Result<Vec<Job>>>();
+fn lanes() -> Result<[Vec<Job>; 2]> {
+    let job = |name: &str, targets: &[&str]| Ok(Job { name: name.to_owned(), command: cargo_test(targets)? });
+    let program = |name: &str| job(name, &["--test", name]);
 
-    let computing = jobs(&COMPUTING)?.into_iter().map(Job::with_low_priority).collect();
-    let others = programs.iter().map(String::as_str);
-    let others: Vec<&str> = others.filter(|name| !COMPUTING.contains(name) && !STORIES.contains(name)).collect();
-    let mut others = jobs(&others)?;
-    others.push(Job { name: "unit tests".to_owned(), command: cargo_test(&["--lib", "--bins"])? });
-    let mut stories = jobs(&STORIES)?;
-    stories.push(Job { name: "clients".to_owned(), command: clients()? });
-    stories.push(Job { name: "examples in docs".to_owned(), command: cargo_test(&["--doc"])? });
-    Ok([computing, stories, others])
+    let computing = COMPUTING.into_iter().map(program).chain([job("examples in docs", &["--doc"])]);
+    let computing = computing.map(|job| job.map(Job::with_low_priority)).collect::<Result<_>>()?;
+
+    let programs = test_programs()?;
+    let waiting = programs.iter().map(String::as_str).filter(|name| !COMPUTING.contains(name)).map(program);
+    let mut waiting = waiting.collect::<Result<Vec<_>>>()?;
+    waiting.push(job("unit tests", &["--lib", "--bins"])?);
+    waiting.push(Job { name: "clients".to_owned(), command: clients()? });
+    Ok([computing, waiting])
 }
 
 /// Programs of one name in several crates run together.
