@@ -364,6 +364,9 @@ async fn old_flags_and_settings_work_with_a_warning() {
         assert!(!ran.stdout.contains(OPERATOR_TOKEN) && !ran.stderr.contains(OPERATOR_TOKEN), "{name}: {ran:#?}");
     }
 
+    let both = [("LOCKSTEP_OPERATOR_TOKEN", OPERATOR_TOKEN), ("LOCKSTEP_TOKEN", OPERATOR_TOKEN)];
+    let unused = Ran::of(list().envs(both)).succeeds();
+    assert!(!unused.stderr.contains("deprecated"), "{unused:#?}");
     let ignored = fixture.run_at(2, "config print --security-operator-token a.token.with.dots.in.it").succeeds();
     assert!(ignored.stderr.contains("it is ignored"), "{ignored:#?}");
     Ran::of(list().args(["--actor", "deploy-bot"])).fails(DENIED, "token");

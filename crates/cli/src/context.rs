@@ -15,7 +15,7 @@ use tokio::time::Instant;
 const PAGE_SIZE: u32 = 1_000;
 
 /// The variables for a token, and for a file that holds it.
-const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
+pub(crate) const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
 
 /// What every command is given.
 #[derive(Debug)]

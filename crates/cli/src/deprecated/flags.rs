@@ -1,5 +1,6 @@
 //! Flags and variables that are accepted, hidden from the help, and answered with a warning.
 
+use crate::context::VARIABLES;
 use std::path::PathBuf;
 
 /// The variable that stands for `LOCKSTEP_TOKEN`.
@@ -25,12 +26,14 @@ impl DeprecatedFlags {
     /// One for each flag or variable that is used.
     pub(crate) fn warnings(&self) -> Vec<String> {
         let is_set = |variable| std::env::var_os(variable).is_some();
+        // Pipelines keep their secret under the old name, and pass it on as LOCKSTEP_TOKEN.
+        let is_read = |variable| is_set(variable) && !VARIABLES.into_iter().any(is_set);
         let all = [
             (self.actor.is_some(), "--actor (LOCKSTEP_ACTOR)", "the audit log has the name of your token instead"),
             (self.operator_token.is_some(), "--operator-token", "use --token"),
             (self.operator_token_file.is_some(), "--operator-token-file", "use --token-file"),
-            (is_set(OPERATOR_TOKEN), OPERATOR_TOKEN, "use LOCKSTEP_TOKEN"),
-            (is_set(OPERATOR_TOKEN_FILE), OPERATOR_TOKEN_FILE, "use LOCKSTEP_TOKEN_FILE"),
+            (is_read(OPERATOR_TOKEN), OPERATOR_TOKEN, "use LOCKSTEP_TOKEN"),
+            (is_read(OPERATOR_TOKEN_FILE), OPERATOR_TOKEN_FILE, "use LOCKSTEP_TOKEN_FILE"),
         ];
         let used = all.into_iter().filter(|(is_used, ..)| *is_used);
         used.map(|(_, name, advice)| format!("warning: {name} is deprecated: {advice}")).collect()
