@@ -62,13 +62,13 @@ pub(crate) fn model() -> Result<()> {
     let seed = fresh_seed().to_string();
     eprintln!("LOCKSTEP_FIRST_SEED={seed} PROPTEST_RNG_SEED={seed}");
     let with_seed = |arguments: &[&str], rest: &[&str]| {
-        let mut cargo =
-            command("cargo", &[&["test", "--release", "--workspace"], arguments, &["--"]].concat(), rest);
+        let mut cargo = command("cargo", &[&["test", "--release"], arguments, &["--"]].concat(), rest);
         run(cargo.env("LOCKSTEP_SEEDS", "10000").env("LOCKSTEP_FIRST_SEED", &seed).env("PROPTEST_RNG_SEED", &seed))
     };
     let histories = ["model::", "simulation::", "script::cut::", "--include-ignored", "--nocapture"];
-    with_seed(&["--test", "executor", "--lib"], &histories)?;
-    with_seed(&["--test", "rules", "--test", "log_model", "--test", "kill", "--test", "hostile"], &[])
+    with_seed(&["--workspace", "--test", "executor", "--lib"], &histories)?;
+    with_seed(&["--workspace", "--test", "rules", "--test", "log_model", "--test", "kill"], &[])?;
+    with_seed(&["--package", "lockstep-planner", "--test", "hostile"], &[])
 }
 
 fn fresh_seed() -> u64 {

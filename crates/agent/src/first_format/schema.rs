@@ -1,5 +1,5 @@
 //! Whether a database has the schema that its old cluster expects. Today's program reads and hashes a schema in another way, so the
-//! expected schema has to be read anew from a database, and drift in that database would become a part of it.
+//! expected schema has to be read from a database again, and drift in that database would become a part of it.
 
 use super::state::State;
 use super::{Error, sha256};

@@ -3,6 +3,7 @@
 use super::agent::Agent;
 use super::{Release, VERSION, command_in};
 use crate::chore::run;
+use crate::tools;
 use anyhow::Result;
 use std::fs;
 use std::path::Path;
@@ -53,18 +54,19 @@ pub(super) fn make_and_try_typescript(release: &Release<'_>, agent: &Agent) -> R
     let npm = |folder: &Path| {
         let mut npm = command_in(folder, "npm");
         npm.args(["--no-audit", "--no-fund", "--loglevel=warn"]);
-        npm
+        tools::add_node(&mut npm)?;
+        anyhow::Ok(npm)
     };
     let package = release.source.clone.join("clients/typescript");
-    run(npm(&package).args(["ci", "--ignore-scripts"]))?;
-    run(npm(&package).args(["pack", "--pack-destination"]).arg(&release.files))?;
+    run(npm(&package)?.args(["ci", "--ignore-scripts"]))?;
+    run(npm(&package)?.args(["pack", "--pack-destination"]).arg(&release.files))?;
 
     let folder = release.scratch.join("node");
     fs::create_dir(&folder)?;
     fs::write(folder.join("package.json"), r#"{ "type": "module" }"#)?;
     fs::write(folder.join("application.js"), NODE_APPLICATION)?;
-    run(npm(&folder).arg("install").arg(release.files.join(format!("lockstep-client-{VERSION}.tgz"))))?;
-    open_session(command_in(&folder, "node").arg("application.js"), agent)
+    run(npm(&folder)?.arg("install").arg(release.files.join(format!("lockstep-client-{VERSION}.tgz"))))?;
+    open_session(tools::add_node(command_in(&folder, "node").arg("application.js"))?, agent)
 }
 
 fn open_session(application: &mut Command, agent: &Agent) -> Result<()> {
