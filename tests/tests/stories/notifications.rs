@@ -129,6 +129,13 @@ pub(crate) async fn a_change_and_its_rollback_are_one_trace(engine: Engine) {
         assert!(time("startTimeUnixNano") <= time("endTimeUnixNano"), "{span}");
     }
 
+    let proxy = Receiver::start().await;
+    cluster.kill(&node(1));
+    cluster.start_agent(&node(1), &[("HTTP_PROXY", &proxy.url), ("NO_PROXY", "")]);
+    cluster.wait_back().await;
+    cluster.submit(add_column("telex", engine, "telex")).await;
+    proxy.wait(200, &["change telex"]).await;
+
     // Without a receiver on any agent, the cluster stops keeping events.
     let file = cluster.agent(&node(1)).configuration();
     let mut settings: toml::Table = std::fs::read_to_string(&file).unwrap().parse().unwrap();

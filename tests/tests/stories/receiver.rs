@@ -67,7 +67,12 @@ impl Receiver {
 
 async fn serve(mut stream: BufReader<TcpStream>, shared: &Mutex<(u16, Vec<Request>)>) -> Option<()> {
     let mut lines = (&mut stream).lines();
-    assert_eq!(lines.next_line().await.ok()??, format!("POST /{SECRET_PATH}?a=b HTTP/1.1"));
+    // A proxy is sent the whole URL.
+    let request = lines.next_line().await.ok()??;
+    assert!(
+        request.starts_with("POST ") && request.ends_with(&format!("/{SECRET_PATH}?a=b HTTP/1.1")),
+        "{request}"
+    );
     let mut headers = BTreeMap::new();
     while let Some((name, value)) = lines.next_line().await.ok()??.split_once(": ") {
         headers.insert(name.to_owned(), value.to_owned());

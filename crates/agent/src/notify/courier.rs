@@ -17,7 +17,7 @@ const RETRY_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// The longest `Retry-After` that is obeyed.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(600);
 
-/// After so many failures in a row operators are warned, and a notice whose content the receiver rejects is skipped.
+/// After so many failures in a row operators are warned, and an event that the receiver rejects is skipped.
 const FAILURES_TOLERATED: u32 = 3;
 
 /// Before consensus is asked again.
@@ -94,8 +94,10 @@ impl<'a> Courier<'a> {
                 return self.teller.tell_delivery(self.channel, None);
             };
             failures = failures.saturating_add(1);
-            if failures >= FAILURES_TOLERATED {
-                if error.rejects_content() {
+            let is_rejected = !error.retryable(self.channel);
+            // OTLP forbids repeating a rejected request.
+            if failures >= FAILURES_TOLERATED || (is_rejected && self.channel == Channel::Traces) {
+                if is_rejected {
                     let of = self.leader.consensus.with_state(|state| match &notice.topic {
                         Topic::Change { change, .. } => format!("change {}", state.changes()[change].name),
                         Topic::Node { node, .. } => format!("node {node}"),

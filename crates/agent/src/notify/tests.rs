@@ -185,11 +185,36 @@ async fn redirects_silence_and_a_receiver_without_tls_are_failures() {
     let patience = Duration::from_secs(60);
     let moved = error_of("http", "HTTP/1.1 307 x\r\nlocation: /other\r\nretry-after: 7\r\n\r\n", patience).await;
     assert_eq!(moved.to_string(), "the receiver answered 307 Temporary Redirect");
-    assert_eq!((moved.retry_after(), moved.rejects_content()), (Some(Duration::from_secs(7)), false));
+    assert_eq!((moved.retry_after(), moved.retryable(Channel::Webhook)), (Some(Duration::from_secs(7)), true));
 
     let silent = error_of("http", "", Duration::from_millis(50)).await;
     assert_eq!(silent.to_string(), "there was no answer within 50 ms");
 
     let plain = error_of("https", "HTTP/1.1 200 OK\r\n\r\n", patience).await;
     assert!(matches!(plain, http::Error::Connection(_)), "{plain}");
+}
+
+#[tokio::test]
+async fn retry_after_may_be_a_date() {
+    let patience = Duration::from_secs(60);
+    let later =
+        error_of("http", "HTTP/1.1 503 x\r\nretry-after: Fri, 01 Jan 2100 00:00:00 GMT\r\n\r\n", patience).await;
+    assert!(later.retry_after() > Some(Duration::from_secs(3_600)), "{later:?}");
+    let past =
+        error_of("http", "HTTP/1.1 503 x\r\nretry-after: Sat, 01 Jan 2000 00:00:00 GMT\r\n\r\n", patience).await;
+    assert_eq!(past.retry_after(), Some(Duration::ZERO));
+}
+
+#[test]
+fn traces_are_sent_again_only_where_otlp_allows_it() {
+    let retried = |channel| {
+        let error = |status: u16| http::Error::Status { status: status.try_into().unwrap(), retry_after: None };
+        Vec::from_iter(
+            [400, 401, 404, 429, 500, 502, 503, 504]
+                .into_iter()
+                .filter(|status| error(*status).retryable(channel)),
+        )
+    };
+    assert_eq!(retried(Channel::Traces), [429, 502, 503, 504]);
+    assert_eq!(retried(Channel::Webhook), [401, 404, 429, 500, 502, 503, 504]);
 }
