@@ -182,9 +182,12 @@ pub(crate) struct Running {
 }
 
 /// Runs the server and stops it when its standard input ends, which it does when whoever started it drops it or dies. What
-/// comes first is the directory to remove, if any, and the signal that makes the server end its sessions and stop.
+/// comes first is the directory to remove, if any, and the signal that makes the server end its sessions and stop. A server that
+/// is paused or still starting misses that signal, so it is repeated; after ten seconds the server is killed.
 const KEEPER: &str = r#"temporary=$1; signal=$2; shift 2; "$@" & server=$!
-    (wait_for_end() { while read -r _; do :; done; }; wait_for_end; kill "-$signal" "$server" 2>/dev/null) <&3 3<&- >/dev/null 2>&1 &
+    (while read -r _; do :; done
+     for _ in 1 2 3 4 5 6 7 8 9 10; do kill "-$signal" "$server" || exit; kill -CONT "$server"; sleep 1; done
+     kill -KILL "$server") <&3 3<&- >/dev/null 2>&1 &
     exec 3<&-; wait "$server"; [ -z "$temporary" ] || rm -rf -- "$temporary""#;
 
 /// How a server is launched.
@@ -404,4 +407,37 @@ pub fn free_port() -> Result<u16, Error> {
 
 pub(crate) fn system(what: &str, path: &Path, source: std::io::Error) -> Error {
     Error::System { what: format!("{what} {}", path.display()), source }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Account, Launch, Settings};
+
+    /// True when a server that runs `script` ends once its owner is gone, without any help of the owner.
+    fn ends_without_its_owner(script: &str) -> bool {
+        let directory = tempfile::tempdir().unwrap();
+        let (pid_file, ended) = (directory.path().join("pid"), directory.path().join("ended"));
+        let launch = Launch {
+            server: "test",
+            account: &Account { user: "nobody", ids: None, niceness: 0 },
+            directory: directory.path(),
+            settings: &Settings::default(),
+            signal: "TERM",
+            program: "/bin/sh".into(),
+            arguments: vec!["-c".into(), script.into(), pid_file.clone().into(), ended.clone().into()],
+            pid_file: pid_file.clone(),
+        };
+        let mut running = launch.start().unwrap();
+        running.wait_until(|| pid_file.exists()).unwrap();
+        drop(running.keeper.stdin.take());
+        running.wait_until(|| ended.exists()).is_ok() || ended.exists()
+    }
+
+    #[test]
+    fn a_server_that_misses_the_first_signal_does_not_outlive_its_owner() {
+        let on_second = r#"trap 'trap ": > $1; exit" TERM' TERM; echo $$ > "$0"; while :; do sleep 0.1; done"#;
+        assert!(ends_without_its_owner(on_second));
+        let paused = r#"trap ': > "$1"; exit' TERM; (sleep 0.1; echo $$ > "$0") & kill -STOP $$; while :; do sleep 0.1; done"#;
+        assert!(ends_without_its_owner(paused));
+    }
 }

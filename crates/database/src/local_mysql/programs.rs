@@ -4,6 +4,7 @@ use crate::local_server::{Account, Error, Settings};
 use lockstep_core::Engine;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// The programs of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +23,7 @@ pub enum Programs {
     },
 }
 
-/// The folder of MySQL's programs. Other folders are not looked at: what is called `mysqld` there is MariaDB on many machines.
+/// The folder of MySQL's programs.
 const MYSQL_BINDIR: &str = "MYSQL_BINDIR";
 
 /// What suites for both servers run on: MySQL where somebody chose its programs with `MYSQL_BINDIR`, otherwise MariaDB.
@@ -34,26 +35,39 @@ pub fn chosen() -> Engine {
 /// The server programs on this machine, of MariaDB or MySQL.
 #[must_use]
 pub fn find_programs(engine: Engine) -> Option<Programs> {
-    if engine == Engine::Mysql {
-        let mysqld = PathBuf::from(std::env::var_os(MYSQL_BINDIR)?).join("mysqld");
-        return mysqld.is_file().then_some(Programs::Mysql { mysqld });
-    }
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders: Vec<PathBuf> = match std::env::var_os("MARIADB_BINDIR") {
+    let variable = if engine == Engine::Mysql { MYSQL_BINDIR } else { "MARIADB_BINDIR" };
+    let folders: Vec<PathBuf> = match std::env::var_os(variable) {
         Some(folder) => vec![folder.into()],
         // Servers are in sbin, which is on the path of administrators only.
         None => std::env::split_paths(&path).chain(["/usr/sbin".into(), "/usr/bin".into()]).collect(),
     };
-    let find = |name: &str| folders.iter().map(|folder| folder.join(name)).find(|program| program.is_file());
-    Some(Programs::Mariadb { mariadbd: find("mariadbd")?, install: find("mariadb-install-db")? })
+    find_in(engine, &folders)
+}
+
+fn find_in(engine: Engine, folders: &[PathBuf]) -> Option<Programs> {
+    let all =
+        |name: &'static str| folders.iter().map(move |folder| folder.join(name)).filter(|file| file.is_file());
+    if engine == Engine::Mysql {
+        return Some(Programs::Mysql { mysqld: all("mysqld").find(|mysqld| is_mysql(mysqld))? });
+    }
+    Some(Programs::Mariadb { mariadbd: all("mariadbd").next()?, install: all("mariadb-install-db").next()? })
+}
+
+/// MariaDB installs a `mysqld` too.
+fn is_mysql(mysqld: &Path) -> bool {
+    let version = Command::new(mysqld).args(["--no-defaults", "--version"]).output();
+    version.is_ok_and(|version| {
+        version.status.success() && !String::from_utf8_lossy(&version.stdout).contains("MariaDB")
+    })
 }
 
 pub(super) fn programs(engine: Engine) -> Result<Programs, Error> {
     find_programs(engine).ok_or(match engine {
         Engine::Mysql => Error::NotFound {
             server: "MySQL",
-            looked_at: "looked for mysqld in MYSQL_BINDIR",
-            remedy: "set MYSQL_BINDIR to the directory of MySQL's mysqld",
+            looked_at: "looked for mysqld in MYSQL_BINDIR, PATH, /usr/sbin and /usr/bin",
+            remedy: "install MySQL's server, or set MYSQL_BINDIR to the directory of its mysqld",
         },
         _ => Error::NotFound {
             server: "MariaDB",
@@ -193,4 +207,26 @@ fn option(name: &str, value: impl Into<OsString>) -> OsString {
     let mut text = OsString::from(format!("--{name}="));
     text.push(value.into());
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Programs, find_in};
+    use lockstep_core::Engine;
+    use std::os::unix::fs::PermissionsExt as _;
+
+    #[test]
+    fn the_mysqld_of_mariadb_is_passed_over() {
+        let root = tempfile::tempdir().unwrap();
+        let folders = ["10.11.14-MariaDB-0+deb12u2", "8.4.6"].map(|version| {
+            let folder = root.path().join(version);
+            std::fs::create_dir(&folder).unwrap();
+            std::fs::write(folder.join("mysqld"), format!("#!/bin/sh\necho 'mysqld  Ver {version} for Linux'\n"))
+                .unwrap();
+            std::fs::set_permissions(folder.join("mysqld"), std::fs::Permissions::from_mode(0o755)).unwrap();
+            folder
+        });
+        assert_eq!(find_in(Engine::Mysql, &folders), Some(Programs::Mysql { mysqld: folders[1].join("mysqld") }));
+        assert_eq!(find_in(Engine::Mysql, &folders[..1]), None);
+    }
 }
