@@ -3,7 +3,8 @@ groups:
   - name: lockstep
     rules:
       - alert: LockstepSilent
-        expr: up{job=~".*lockstep.*"} == 0
+        # By the job's name, or by the label of the chart's pods.
+        expr: up{job=~".*lockstep.*"} == 0 or up{app_kubernetes_io_name="lockstep"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:

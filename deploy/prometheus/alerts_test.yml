@@ -61,3 +61,14 @@ tests:
       - {series: 'lockstep_throttled{job="lockstep", instance="a", reading="replication_lag"}', values: 0x70}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 65m}
+
+  - name: a pod of the chart is silent, in a job for all pods
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kubernetes-pods", instance="a", app_kubernetes_io_name="lockstep"}', values: 0x10}
+      - {series: 'up{job="kubernetes-pods", instance="b", app_kubernetes_io_name="shop"}', values: 0x10}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="LockstepSilent", instance="a"}', value: 1}

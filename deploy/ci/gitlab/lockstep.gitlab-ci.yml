@@ -37,6 +37,7 @@ lockstep-deploy:
     - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
   # The operator's token is a protected variable of this environment.
   environment: production
+  # Set this group's process mode to `oldest_first`, or an older commit can deploy last: see the guide.
   resource_group: production
   timeout: 6h
   variables:
