@@ -144,6 +144,8 @@ async fn look(
 ) -> Result<Planned, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
+    // There is a cluster: from here on it gets as much time as for any other command.
+    let client = &context.client().await?;
     let mut plans = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?.plan(&sorted.pending)?;
     if (arguments.rehearse || arguments.sample > 0) && !plans.is_empty() {
         rehearse(context, client, &mut plans, arguments.sample).await?;
