@@ -22,6 +22,8 @@ x-agent: &agent
   pull_policy: never
   restart: unless-stopped
   read_only: true
+  # For the server of a rehearsal.
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 

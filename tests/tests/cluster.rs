@@ -130,6 +130,7 @@ stories_of_agents! {
     two_pipelines_apply_one_folder in migrations,
     a_sampled_change_shows_predicted_beside_observed in migrations,
     a_folder_is_planned_again_when_a_colleague_comes_between in migrations,
+    a_required_rehearsal_cannot_be_left_out in rehearsal,
     client_paused_past_its_lease_stops in client,
     client_that_never_acknowledges_blocks_until_evicted in client,
     incompatible_client_is_refused in client,

@@ -15,7 +15,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
-const ORDINARY_USER: u32 = 10_001;
+/// `nobody`: the server of a rehearsal needs a user with a name.
+const ORDINARY_USER: u32 = 65_534;
 
 /// A machine, or what a pod sees of it.
 struct Machine {

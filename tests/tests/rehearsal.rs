@@ -86,6 +86,17 @@ async fn what_is_wrong_shows_before_anything_is_touched() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_lost_connection_is_an_interruption() {
+    let (_ground, stand, plan) =
+        planned("CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);").await;
+    let statements = vec!["SELECT pg_terminate_backend(pg_backend_pid())".to_owned()];
+    let forward = Action::Statements { statements, transactional: true };
+    let steps = vec![Step { forward, ..plan.change.steps[0].clone() }];
+    let outcome = rehearse(stand.database(), &[change(steps, &[])], REHEARSAL).await;
+    assert!(matches!(outcome, Err(Impossible::Interrupted(_))), "{outcome:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_syntax_error_is_a_failure_on_an_incomplete_copy_too() {
     let (ground, stand, plan) =
         planned("CREATE TABLE users (id int PRIMARY KEY);", "CREATE TABLE other (id int);").await;

@@ -1,6 +1,6 @@
 //! One copy, and what is done with it.
 
-use crate::Impossible;
+use crate::{Impossible, is_interruption};
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Step};
@@ -128,6 +128,7 @@ impl Copy {
                 Ok(Err(format!("{message}; statement: {statement}")))
             }
             Err(Error::Violations { problem, .. }) => Ok(Err(problem)),
+            Err(error) if is_interruption(&error) => Err(Impossible::Interrupted(error)),
             Err(error) => Ok(Err(error.to_string())),
         }
     }

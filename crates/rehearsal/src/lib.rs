@@ -48,12 +48,19 @@ pub enum Impossible {
     /// It took too long.
     #[error("it had not finished after {} s", .0.as_secs())]
     Slow(Duration),
+    /// A server crashed or went away. Unlike the other causes, this one may be the fault of a change.
+    #[error("the rehearsal was interrupted: {0}")]
+    Interrupted(Error),
 }
 
 impl From<Error> for Impossible {
     fn from(error: Error) -> Self {
-        Self::NoCopy(error.into())
+        if is_interruption(&error) { Self::Interrupted(error) } else { Self::NoCopy(error.into()) }
     }
+}
+
+fn is_interruption(error: &Error) -> bool {
+    matches!(error, Error::Unreachable { .. } | Error::ConnectionLost { .. } | Error::Unknown { .. })
 }
 
 /// How changes are rehearsed.

@@ -16,6 +16,7 @@ pub(crate) mod older_directory;
 pub(crate) mod partition;
 mod receiver;
 pub(crate) mod recovery;
+pub(crate) mod rehearsal;
 pub(crate) mod replica;
 pub(crate) mod restored;
 pub(crate) mod secrets;

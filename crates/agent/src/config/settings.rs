@@ -34,6 +34,7 @@ settings! {
         change: Change,
         clients: Clients,
         drift: Drift,
+        rehearsal: Rehearsal,
         shadow: Shadow,
         raft: Raft,
         locks: Locks,
@@ -145,7 +146,15 @@ settings! {
 }
 
 settings! {
-    /// Where changes are rehearsed; see [operating.md](operating.md#before-a-change-is-submitted). Not used with SQLite.
+    /// Trying a change on an empty copy of the schema; see [rehearsal.md](rehearsal.md).
+    struct Rehearsal in "rehearsal." {
+        /// Refuse every change that has not passed a rehearsal on this agent.
+        required: bool = "false",
+    }
+}
+
+settings! {
+    /// Where changes are rehearsed; see [rehearsal.md](rehearsal.md#where-it-runs). Not used with SQLite.
     struct Shadow in "shadow." {
         /// Data source name of a server that is for rehearsals only, as its superuser. Default: the agent starts one for each rehearsal, which
         /// takes the server's programs on the agent's machine.

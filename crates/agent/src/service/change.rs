@@ -1,6 +1,7 @@
 //! ChangeService.
 
 use super::caller::Caller;
+use super::rehearsed::ActionsHash;
 use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, pages, unexpected};
 use crate::config::Secret;
@@ -12,6 +13,7 @@ use lockstep_core::{Command, LogIndex, Refusal, Reply, State, Version};
 use lockstep_proto::v1::change_service_server::ChangeService;
 use lockstep_proto::view::Unchanged;
 use lockstep_proto::{convert, limits, status, v1};
+use lockstep_rehearsal::Impossible;
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -42,6 +44,26 @@ impl Changes {
         };
         Ok((committed.index.0, unchanged))
     }
+
+    /// Enforces `rehearsal.required`.
+    async fn check_rehearsed(&self, spec: &Spec) -> Result<(), Status> {
+        if !self.context.own.requires_rehearsal || self.context.rehearsed.covers(spec) {
+            return Ok(());
+        }
+        // A repeated request must get the answer of the first one, which another agent may have accepted.
+        self.context.read().await?;
+        let is_repeated = self.context.consensus.with_state(|state| {
+            let submitted = state.change_named(&spec.name).map(|change| change.steps.iter().map(|run| &run.step));
+            submitted.is_some_and(|steps| ActionsHash::of(steps) == ActionsHash::of(&spec.steps))
+        });
+        if is_repeated {
+            return Ok(());
+        }
+        Err(status::not_rehearsed(&format!(
+            "change {} has not passed a rehearsal on agent {}, which has `rehearsal.required` on",
+            spec.name, self.context.own.agent_name
+        )))
+    }
 }
 
 fn unknown_change(name: &str) -> Status {
@@ -58,6 +80,7 @@ impl ChangeService for Changes {
         let caller = Caller::of(&request)?;
         let v1::SubmitChangeRequest { request_id, spec } = request.into_inner();
         let spec: Spec = convert::required("spec", spec).map_err(|error| status::invalid(&error))?;
+        self.check_rehearsed(&spec).await?;
         let command = Command::SubmitChange { spec, defaults: self.context.own.defaults.clone() };
         let committed = self.context.propose(request_id, caller, command).await?;
         match committed.result {
@@ -96,9 +119,14 @@ impl ChangeService for Changes {
         };
         let rehearse = async {
             let outcome = lockstep_rehearsal::rehearse(&**database, &changes, options).await;
-            outcome.map_err(|error| status::not_rehearsed(&error.to_string()))
+            outcome.map_err(|error| match error {
+                Impossible::Interrupted(_) => status::database_unavailable(&error.to_string()),
+                _ => status::not_rehearsed(&error.to_string()),
+            })
         };
-        Ok(Response::new(self.context.until_stopping(rehearse).await?.into()))
+        let outcome = self.context.until_stopping(rehearse).await?;
+        self.context.rehearsed.record(&changes, &outcome);
+        Ok(Response::new(outcome.into()))
     }
 
     async fn get_change(

@@ -7,7 +7,7 @@ use crate::view;
 use lockstep_consensus::JoinToken;
 use lockstep_core::{Command, LogIndex, Refusal, State, Timestamp};
 use lockstep_proto::v1::cluster_service_server::ClusterService;
-use lockstep_proto::view::{ClusterStatus, Member};
+use lockstep_proto::view::{ClusterStatus, Member, Warning};
 use lockstep_proto::{status, v1};
 use std::sync::Arc;
 use tonic::{Request, Response, Status};
@@ -28,8 +28,15 @@ impl ClusterService for Clusters {
         _request: Request<v1::GetStatusRequest>,
     ) -> Result<Response<v1::GetStatusResponse>, Status> {
         let _permit = self.context.admit_call()?;
-        let status = self.context.look(view::cluster::status);
-        Ok(Response::new(v1::GetStatusResponse { status: Some(status.ok_or_else(no_cluster)?.into()) }))
+        let mut status = self.context.look(view::cluster::status).ok_or_else(no_cluster)?;
+        let own = &self.context.own;
+        // Not in the metrics: it is the default, and must not start an alert after an upgrade.
+        status.warnings.extend((!own.requires_rehearsal).then(|| Warning {
+            kind: "rehearsal".to_owned(),
+            message: format!("agent {} accepts changes that were not rehearsed", own.agent_name),
+            remedy: "set `rehearsal.required = true` on every agent".to_owned(),
+        }));
+        Ok(Response::new(v1::GetStatusResponse { status: Some(status.into()) }))
     }
 
     type WatchStatusStream = Streamed<v1::WatchStatusResponse>;

@@ -18,6 +18,7 @@ mod intake;
 mod pages;
 #[cfg(test)]
 mod reference;
+mod rehearsed;
 mod release;
 mod revocation;
 mod rights;
@@ -48,6 +49,8 @@ pub(crate) struct Own {
     databases: Vec<(String, Arc<dyn Database>)>,
     /// Data source name of a server for rehearsals.
     pub(crate) shadow: Option<Secret>,
+    /// The setting `rehearsal.required`.
+    requires_rehearsal: bool,
     /// The patterns of `drift.ignore`.
     ignored: Vec<String>,
     /// For the changes that this agent receives.
@@ -64,6 +67,7 @@ impl Own {
             agent_name: config.name.clone(),
             databases: databases.collect::<Result<_, _>>()?,
             shadow: config.shadow.dsn.clone(),
+            requires_rehearsal: config.rehearsal.required,
             ignored: config.drift.ignore.clone(),
             defaults: config.change_defaults(),
         })
@@ -83,6 +87,7 @@ pub(crate) struct Context {
     uses: caller::Uses,
     shown: revocation::Shown,
     intake: intake::Intake,
+    rehearsed: rehearsed::Rehearsed,
     /// Cancelled when the agent stops: watches end.
     pub(crate) stop: CancellationToken,
     calls: Arc<Semaphore>,
@@ -110,6 +115,7 @@ impl Context {
             uses: caller::Uses::default(),
             shown: revocation::Shown::default(),
             intake: intake::Intake::default(),
+            rehearsed: rehearsed::Rehearsed::default(),
             stop,
             calls: Arc::new(Semaphore::new(limits::CALLS_IN_FLIGHT_MAX)),
             renewals: Arc::new(Semaphore::new(limits::RENEWALS_IN_FLIGHT_MAX)),

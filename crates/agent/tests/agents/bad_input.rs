@@ -268,8 +268,8 @@ async fn a_clock_that_was_set_back_is_a_warning_and_stamps_go_on_evenly() {
     let agent = Agent::start_with_clock(node.config.clone(), Arc::clone(&clock) as Arc<dyn Clock>).await.unwrap();
     clock.moved_ms.store(3_600_000, Ordering::SeqCst);
     submit_and_settle(&agent, "0001_users").await;
-    let status = until_status(&agent, |status| !status.warnings.is_empty()).await;
-    assert_eq!(status.warnings[0].kind, "clock");
+    let status =
+        until_status(&agent, |status| status.warnings.first().is_some_and(|first| first.kind == "clock")).await;
     check(&status.warnings[0].message, &["ahead of the clocks of most agents"]);
     check(&status.warnings[0].remedy, &["repair-clock"]);
     let request = v1::GetChangeRequest { name: "0001_users".to_owned() };

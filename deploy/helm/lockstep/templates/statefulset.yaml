@@ -64,6 +64,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: agent, mountPath: /var/lib/lockstep}
+            - {name: rehearsals, mountPath: /tmp}
             - {name: files, mountPath: /etc/lockstep}
             - {name: admin, mountPath: /run/admin}
             - {name: dsn, mountPath: /run/lockstep/dsn, subPathExpr: $(LOCKSTEP_NAME)}
@@ -94,6 +95,8 @@ spec:
             - {name: dsn, mountPath: /run/lockstep/dsn, subPathExpr: $(POD)}
         {{- end }}
       volumes:
+        - name: rehearsals
+          emptyDir: {}
         - name: files
           configMap: {name: {{ .Release.Name }}-files}
         - name: admin

@@ -4,7 +4,7 @@ use super::ground::Ground;
 use super::known::{self, Known};
 use super::obstacles::{postpone, refuse_conflicts, refuse_gap};
 use super::others::Others;
-use super::rehearse::rehearse;
+use super::rehearse::{rehearse, submit};
 use super::{confirm, files, housekeeping, missing, plan};
 use crate::context::Context;
 use crate::exit::Exit;
@@ -261,7 +261,7 @@ async fn submit_all(
         if plan.basis != Basis::ByHand {
             others.check(client, &mut plan.planned.change).await?;
         }
-        let submitted = client.submit(plan.planned.change).await?;
+        let submitted = submit(context, client, plan).await?;
         others.add_own(submitted.change, footprint.clone());
         let accepted = Accepted { name: name.clone(), id: submitted.change, revision: submitted.revision };
         context.output.print_next(&accepted, |_| name.clone())?;
