@@ -1,7 +1,7 @@
 //! Sets up what the tests need, and runs them.
 //!
-//! Deliberately absent: running test programs side by side. Unoptimised agents fill two cores by themselves, and miss their
-//! heartbeats when they get less.
+//! Deliberately absent: running test programs side by side. The agents of one program fill two cores, and miss their heartbeats
+//! when they get less.
 
 use crate::chore::{TEST_FEATURES, command, run};
 use crate::{servers, tools};
@@ -10,6 +10,9 @@ use anyhow::Result;
 /// Reads what is planned for PostgreSQL.
 const SQUAWK: &str = "squawk-cli==2.70.0";
 
+/// How many tests of one program run at once.
+const THREADS: &str = "RUST_TEST_THREADS";
+
 /// Runs all tests, or those that `arguments` select for `cargo test`.
 pub(crate) fn test(arguments: &[String]) -> Result<()> {
     servers::set_up()?;
@@ -17,6 +20,10 @@ pub(crate) fn test(arguments: &[String]) -> Result<()> {
     // The cluster tests start agents as processes of their own: the program must be there before they run.
     run(&mut command("cargo", &["build", "--workspace", "--bins", "--tests", "--examples"], &TEST_FEATURES))?;
     let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
+    if std::env::var_os(THREADS).is_none() {
+        // Most tests wait for part of their time.
+        tests.env(THREADS, (std::thread::available_parallelism()?.get() + 1).to_string());
+    }
     run(tools::add_node(tests.args(arguments))?)?;
     if arguments.is_empty() { clients() } else { Ok(()) }
 }
