@@ -76,6 +76,8 @@ pub(crate) enum Role {
     Validation,
     /// It only changes how applications see its own column or table, so the housekeeping of other statements can follow it.
     Hiding,
+    /// It changes a column that only the node can name.
+    AnyColumn,
 }
 
 /// Stands for every table, when it is unknown which ones a statement touches.

@@ -13,7 +13,7 @@ use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Schema};
-use lockstep_sql::Kind;
+use lockstep_sql::{Kind, postgres};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The footprint of the change that moves the catalog from `before` to `after`; `None` if it may touch anything.
@@ -138,14 +138,13 @@ impl Claims<'_> {
         // That includes the triggers by which other changes keep their copies in sync.
         let switches_all_triggers = words.has("trigger") && (words.has("user") || words.has("all"));
         // A copy holds the columns that the table had when it was planned.
-        let needs_whole = verb == "alter" && (makes_table || switches_all_triggers);
-        // A statement is about the first table that it names.
-        let table_named = |word: &str| tables.keys().find(|name| bare(name).to_lowercase() == word);
-        let subject = statement.sql.to_lowercase().split(is_between).find_map(table_named).cloned();
+        let alters_any_column = drafts.steps.iter().any(|draft| draft.role == Some(Role::AnyColumn));
+        let needs_whole = alters_any_column || (verb == "alter" && (makes_table || switches_all_triggers));
+        let subject = subject(statement, &tables);
         if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
             self.add_consequences(table, verb == "update" || verb == "insert");
         }
-        let assigned = assigned(self.engine, &statement.sql);
+        let assigned = assigned(self.engine, statement);
         for (name, columns) in &tables {
             let is_subject = subject.as_ref() == Some(name);
             if needs_whole && is_subject {
@@ -295,7 +294,9 @@ impl Claims<'_> {
         }
         self.reads.extend(known);
         let mut mentioned: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for (name, table) in before.tables.iter().chain(&after.tables).filter(|(name, _)| words.mentions(name)) {
+        for (name, table) in
+            before.tables.iter().chain(&after.tables).filter(|(name, _)| words.mentions_table(name))
+        {
             let columns = table.columns.iter().map(|column| column.name.clone());
             mentioned.entry(name.clone()).or_default().extend(columns);
         }
@@ -417,6 +418,8 @@ fn others(schema: &Schema) -> impl Iterator<Item = (Object, &String)> {
 struct Words {
     words: BTreeSet<String>,
     text: String,
+    /// Each word with the word before it, where only a dot stands between them, and otherwise with an empty one.
+    qualified: BTreeSet<(String, String)>,
     /// True when all columns of a table are meant.
     has_star: bool,
 }
@@ -429,15 +432,37 @@ impl Words {
     }
 
     fn add(&mut self, sql: &str) {
-        let sql = sql.to_lowercase();
-        self.words.extend(sql.split(is_between).filter(|word| !word.is_empty()).map(str::to_owned));
-        self.text.push_str(&sql);
+        let (mut previous, mut gap) = ("", String::new());
+        for piece in sql.split_inclusive(is_between) {
+            let word = piece.trim_end_matches(is_between);
+            if !word.is_empty() {
+                self.add_word(if gap == "." { previous } else { "" }, word);
+                (previous, gap) = (word, String::new());
+            }
+            gap.push_str(piece[word.len()..].trim_matches('"'));
+        }
+        self.text.push_str(&sql.to_lowercase());
+    }
+
+    fn add_word(&mut self, qualifier: &str, word: &str) {
+        // PostgreSQL cuts a long name, and the catalog has what is left.
+        let qualifier = postgres::truncate(qualifier).to_lowercase();
+        for word in [word, postgres::truncate(word)].map(str::to_lowercase) {
+            self.qualified.insert((word.clone(), qualifier.clone()));
+            self.words.insert(word);
+        }
     }
 
     /// Adds the names of a statement that Lockstep has written: it quotes them all.
     fn add_names(&mut self, engine: Engine, sql: &str) {
-        let names = opened(engine, sql).into_iter().filter(|token| token.kind == Kind::Name);
-        self.words.extend(names.map(|name| name.value.to_lowercase()));
+        let tokens = opened(engine, sql);
+        for (at, name) in tokens.iter().enumerate().filter(|(_, token)| token.kind == Kind::Name) {
+            let qualifier = match &tokens[..at] {
+                [.., qualifier, dot] if dot.is_symbol(".") && qualifier.is_name() => &qualifier.value,
+                _ => "",
+            };
+            self.add_word(qualifier, &name.value);
+        }
     }
 
     /// Adds what a person has written.
@@ -464,15 +489,37 @@ impl Words {
         self.has(bare(name))
     }
 
+    /// As [`Self::mentions`], unless the name always stands behind another schema than the table's.
+    fn mentions_table(&self, table: &str) -> bool {
+        let (schema, name) = (prefix(table).trim_matches(['.', '"']).to_lowercase(), bare(table).to_lowercase());
+        if schema.is_empty() || schema.contains(is_between) || name.contains(is_between) {
+            return self.has(&name);
+        }
+        [schema, String::new()].into_iter().any(|qualifier| self.qualified.contains(&(name.clone(), qualifier)))
+    }
+
     /// The views, functions and the like that are mentioned.
     fn objects_of(&self, schema: &Schema) -> impl Iterator<Item = Object> {
         others(schema).map(|(object, _)| object).filter(|object| self.mentions(&object.name))
     }
 }
 
+/// The table that a statement is about, among those that it mentions. Without a typed form, that is the first one that it names.
+fn subject(statement: &Statement, tables: &BTreeMap<String, BTreeSet<String>>) -> Option<String> {
+    let typed = statement.parsed().and_then(postgres::Statement::table).map(postgres::QualifiedName::printed);
+    let table_named = |word: &str| tables.keys().find(|name| bare(name).to_lowercase() == word);
+    let first = || statement.sql.to_lowercase().split(is_between).find_map(table_named).cloned();
+    typed.filter(|table| tables.contains_key(table)).or_else(first)
+}
+
 /// The columns to which an UPDATE gives values; `None` for another statement.
-fn assigned(engine: Engine, sql: &str) -> Option<BTreeSet<String>> {
-    let tokens = tokens(engine, sql);
+fn assigned(engine: Engine, statement: &Statement) -> Option<BTreeSet<String>> {
+    if let Some(postgres::Statement::Update(update)) = statement.parsed() {
+        let columns = update.assignments.iter().flat_map(|assignment| &assignment.columns);
+        return Some(columns.map(|column| column.to_lowercase()).collect());
+    }
+
+    let tokens = tokens(engine, &statement.sql);
     let mut reader = Reader::new(&tokens).after("update")?;
     reader.skip_past("set").then_some(())?;
     let items = reader.take_until(&["where", "returning"]).items().into_iter();

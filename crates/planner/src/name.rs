@@ -1,11 +1,11 @@
 //! Names in SQL: quoting, folding, and names of our own that fit the engine.
 
 use lockstep_core::Engine;
+use lockstep_sql::postgres;
 use sha2::{Digest, Sha256};
-use sqlparser::ast::{Ident, ObjectName};
 
 /// The longest name that every engine takes as it is, in bytes (PostgreSQL: NAMEDATALEN - 1).
-pub(crate) const BYTES_MAX: usize = 63;
+pub(crate) const BYTES_MAX: usize = postgres::NAME_BYTES_MAX;
 
 /// The name, quoted so that it is taken as it is. PostgreSQL and SQLite.
 #[must_use]
@@ -23,14 +23,9 @@ pub(crate) fn backquote(name: &str) -> String {
     lockstep_sql::quote(Engine::Mysql, name)
 }
 
-/// What a written name means: quoted names as they are, others folded to lower case.
-pub(crate) fn meant(ident: &Ident) -> String {
-    if ident.quote_style.is_some() { ident.value.clone() } else { ident.value.to_lowercase() }
-}
-
 /// True when `written`, with or without quotes, means `name`.
 pub(crate) fn same(written: &str, name: &str) -> bool {
-    folded(written) == name
+    postgres::fold(written) == name
 }
 
 /// True when the engine takes two names of columns for the same.
@@ -40,12 +35,6 @@ pub(crate) fn is_same(engine: Engine, one: &str, other: &str) -> bool {
         Engine::Sqlite => one.eq_ignore_ascii_case(other),
         Engine::Mariadb | Engine::Mysql => one == other || one.to_lowercase() == other.to_lowercase(),
     }
-}
-
-/// As [`meant`], for a name that still has its quotes.
-pub(crate) fn folded(written: &str) -> String {
-    let inner = written.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
-    inner.map_or_else(|| written.to_lowercase(), |quoted| quoted.replace("\"\"", "\""))
 }
 
 /// True for a bare word that belongs to the grammar where it stands, though a column may be called so: `AT TIME ZONE`, `NULLS FIRST`,
@@ -66,11 +55,6 @@ pub(crate) fn is_grammar(before: [&str; 2], word: &str, after: &str) -> bool {
         () if is(word, &["first", "last"]) => is(near, &["nulls"]),
         () => is_unit || after.starts_with('\''),
     }
-}
-
-/// The parts of a written name, as they are meant.
-pub(crate) fn parts(name: &ObjectName) -> Vec<String> {
-    name.0.iter().filter_map(|part| part.as_ident()).map(meant).collect()
 }
 
 /// A name of our own for something that belongs to `parts`: readable as far as it fits, and never the same for two.

@@ -6,6 +6,7 @@ use crate::script::Statement;
 use crate::source::File;
 use crate::tokens::{Reader, opened};
 use crate::{name, rules};
+use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction};
 
 /// Moves the catalog on by a file that a database already has: a schema, such as a dump without its data, or an earlier change.
 /// What no table depends on (owners, grants, comments, functions, sequences, ...) is passed over where it has no rule.
@@ -63,7 +64,29 @@ const KINDS: &str = "aggregate cast collation default domain extension function 
 
 /// True when the statement leaves every table as it is, with what belongs to it, as far as the planner can see.
 fn is_of_no_table(statement: &Statement) -> bool {
-    let sql = statement.sql.to_lowercase();
+    let is_relation = |kind| {
+        matches!(
+            kind,
+            ObjectKind::ForeignTable | ObjectKind::Index | ObjectKind::MaterializedView | ObjectKind::View
+        )
+    };
+    match statement.parsed() {
+        Some(postgres::Statement::AlterTable(alter)) => {
+            matches!(alter.actions.as_slice(), [TableAction::SetOwner(_)])
+        }
+        // Dumps attach the index of each partition to that of the parent.
+        Some(postgres::Statement::AlterObject(alter)) => {
+            !is_relation(alter.object.kind)
+                || matches!(alter.change, ObjectChange::SetOwner(_) | ObjectChange::AttachIndex(_))
+        }
+        Some(postgres::Statement::Query(Query::Insert(_) | Query::Update(_) | Query::Delete(_))) => true,
+        _ => begins_as_of_no_table(&statement.sql),
+    }
+}
+
+/// The same by its first words, which is all that is known of a statement without a typed form.
+fn begins_as_of_no_table(sql: &str) -> bool {
+    let sql = sql.to_lowercase();
     let words = name::words_in(&sql);
     let kind = words.get(1).filter(|word| **word != "or").or(words.get(3));
     let has = |wanted: [&str; 2]| words.windows(2).any(|pair| pair == wanted);
@@ -72,8 +95,7 @@ fn is_of_no_table(statement: &Statement) -> bool {
             &("comment" | "do" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate"),
         ) => true,
         Some(&("create" | "alter")) if kind.is_some_and(|kind| name::is_listed(KINDS, kind)) => true,
-        // Dumps attach the index of each partition to that of the parent.
-        Some(&"alter") if words.get(1) == Some(&"index") => has(["attach", "partition"]),
+
         Some(&"alter") => has(["owner", "to"]) && !sql.contains(','),
         _ => false,
     }

@@ -1,4 +1,4 @@
-//! SQL as tokens, and a cursor over them: how the rules of all engines read what `sqlparser` does not.
+//! SQL as tokens, and a cursor over them: how statements of MariaDB, MySQL and SQLite are read, and the bodies and definitions that PostgreSQL keeps as text.
 
 use crate::name::{self, joined};
 use crate::wording::Refused::{self, Unreadable};
@@ -34,8 +34,8 @@ impl Token {
     /// A token with a space before it.
     pub(crate) fn new(engine: Engine, kind: Kind, text: &str) -> Self {
         let value = match kind {
+            Kind::Name | Kind::Word if engine == Engine::Postgres => lockstep_sql::postgres::fold(text),
             Kind::Name => lockstep_sql::unquoted(text),
-            Kind::Word if engine == Engine::Postgres => text.to_lowercase(),
             _ => text.to_owned(),
         };
         Self { kind, text: text.to_owned(), value, gap: " ".to_owned(), engine }

@@ -1,6 +1,6 @@
 //! Which changes have nothing to do with each other, so that neither waits for the other.
 
-use lockstep_core::footprint::{Footprint, Seen};
+use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::{Catalog, Target, plan, replay};
 use std::sync::Arc;
@@ -238,4 +238,22 @@ fn a_type_is_not_dropped_before_its_hidden_column() {
     let [column, kind] =
         ["ALTER TABLE carts DROP feeling", "DROP TYPE mood"].map(|text| applied(target, &mut catalog, text));
     assert!(column.meets(&kind).is_some());
+}
+
+#[test]
+fn a_table_is_told_from_its_namesake_in_another_schema() {
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let schema = "CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.c (id int PRIMARY KEY, v int); CREATE TABLE b.c (id int PRIMARY KEY, v int)";
+    for (change, written) in [
+        ("UPDATE b.c SET v = 2 WHERE id = 1", Object::part("data", "b.c", "v")),
+        ("DELETE FROM \"b\".\"c\" WHERE id = 1", Object::part("rows", "b.c", "")),
+        ("ALTER TABLE b.c SET (fillfactor = 70)", Object::part("options", "b.c", "")),
+    ] {
+        let mut catalog = Catalog::of(Schema::default(), [].into());
+        replay(target, "schema.sql", schema, &mut catalog).unwrap();
+        let footprint =
+            plan(target, "change.sql", "change", change, &mut catalog).unwrap().change.footprint.unwrap();
+        assert!(footprint.meets(&Footprint::of([].into(), [written].into())).is_some(), "{change}: {footprint:?}");
+        assert!(footprint.claims.iter().all(|claim| claim.object.owner() != "a.c"), "{change}: {footprint:?}");
+    }
 }

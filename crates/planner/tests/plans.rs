@@ -1,5 +1,6 @@
 //! Beside each golden lies the plan of its change. `lockstep-tests` runs every one of these plans on the real engine. `docs/rules/` shows them to people.
 
+mod clauses;
 mod golden;
 mod rule_book;
 
@@ -20,6 +21,7 @@ fn check(engine: Engine, version: u32) {
             Ok(plan) => text_of(&plan),
             Err(error) => format!("refused: {error}"),
         };
+        assert!(!shown.contains("syntax error"), "{stem} is valid SQL, but: {shown}");
         settings.bind(|| insta::assert_snapshot!(stem.as_str(), shown));
     }
     rule_book::check(target, &goldens);

@@ -1,6 +1,8 @@
 //! How each engine reads SQL: where a piece of it ends, and how names and texts are quoted. The one place that knows.
 //!
-//! Deliberately absent: grammar. What pieces mean together, the planner and the adapters say.
+//! [`postgres`] also knows that grammar. What the pieces of the other engines mean together, the planner and the adapters say.
+
+pub mod postgres;
 
 use lockstep_core::Engine;
 

@@ -69,7 +69,7 @@ const OWNERS: [(&str, &str); 9] = [
     ("rusqlite", "lockstep-database"),
     ("tokio-postgres", "lockstep-database"),
     ("tonic-prost", "lockstep-proto"),
-    ("sqlparser", "lockstep-planner"),
+    ("squawk-syntax", "lockstep-sql"),
     ("rcgen", "lockstep-tls"),
 ];
 

@@ -53,6 +53,10 @@ pub(crate) enum Generation {
 }
 
 impl Generation {
+    pub(crate) fn of(is_always: bool) -> Self {
+        if is_always { Self::Always } else { Self::ByDefault }
+    }
+
     pub(crate) fn read(text: &str) -> Option<Self> {
         [Self::Always, Self::ByDefault].into_iter().find(|known| text.eq_ignore_ascii_case(known.words()))
     }

@@ -6,6 +6,7 @@
 //! A schema keeps definitions as text, because fingerprints are taken of it. The modules below read that text into types.
 
 pub(crate) mod column;
+mod domain;
 pub(crate) mod postgres;
 pub(crate) mod table;
 pub(crate) mod trigger;
@@ -47,6 +48,8 @@ pub struct Catalog {
     pub(crate) kept: BTreeSet<(String, String)>,
     /// The DROP statements of this change whose objects it has not created again, and whose owners are noted.
     pub(crate) dropped: BTreeSet<String>,
+    /// The columns of PostgreSQL's NOT NULL constraints, by table and name, as far as statements have named them. A schema has no such names.
+    pub(crate) not_null_names: BTreeMap<(String, String), String>,
 }
 
 /// What is known of a table.

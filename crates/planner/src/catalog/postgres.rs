@@ -1,13 +1,22 @@
 //! Indexes, constraints, types and sequences as PostgreSQL's introspection writes them.
 
 use crate::catalog::Catalog;
+use crate::tokens::tokens;
+use lockstep_core::Engine;
 use lockstep_core::schema::Index;
+use lockstep_sql::postgres::{BaseType, Deferral, SequenceOption};
 use std::fmt::{self, Display};
 
 /// Where a text begins that is no part of a quoted name.
 pub(crate) fn outside_quotes(text: &str, wanted: &str) -> Option<usize> {
     let is_outside = |at: &usize| text[..*at].matches('"').count().is_multiple_of(2);
     text.match_indices(wanted).map(|(at, _)| at).find(is_outside)
+}
+
+/// True when two definitions differ at most in white space, in the case of keywords, and in quotes that are not needed.
+pub(crate) fn is_same_sql(one: &str, other: &str) -> bool {
+    let values = |text| tokens(Engine::Postgres, text).into_iter().map(|token| token.value);
+    values(one).eq(values(other))
 }
 
 /// An index. It displays as its CREATE INDEX; names are quoted as they are there.
@@ -42,7 +51,8 @@ impl IndexDefinition {
 
     /// True when two differ in their names and tables only.
     pub(crate) fn are_alike(one: &Index, other: &Index) -> bool {
-        one.unique == other.unique && Self::of(one).map(|read| read.body) == Self::of(other).map(|read| read.body)
+        let both = Self::of(one).zip(Self::of(other));
+        one.unique == other.unique && both.is_some_and(|(one, other)| is_same_sql(&one.body, &other.body))
     }
 
     /// The names of its keys, up to the first that has brackets.
@@ -63,39 +73,34 @@ impl Display for IndexDefinition {
 pub(crate) struct Checking<'a> {
     /// The definition without NOT VALID.
     pub(crate) validated: &'a str,
+    /// The definition without NOT VALID, NOT ENFORCED and its deferral.
+    pub(crate) bare: &'a str,
     /// False: rows that were there before it have not been checked.
     pub(crate) is_valid: bool,
-    /// The definition from ` DEFERRABLE` on.
+    /// False: it checks no row.
+    pub(crate) is_enforced: bool,
+    /// ` DEFERRABLE` or ` DEFERRABLE INITIALLY DEFERRED`.
     pub(crate) deferral: Option<&'a str>,
 }
 
 impl<'a> Checking<'a> {
+    /// The server prints these clauses last, and in this order.
     pub(crate) fn of(definition: &'a str) -> Self {
         let validated = definition.trim_end_matches(" NOT VALID");
-        let deferral = definition.find(" DEFERRABLE").map(|at| &definition[at..]);
-        Self { validated, is_valid: validated == definition, deferral }
+        let enforced = validated.trim_end_matches(" NOT ENFORCED");
+        let deferrals = [Deferral::InitiallyDeferred, Deferral::InitiallyImmediate].map(Deferral::sql);
+        let deferral = deferrals.into_iter().find(|deferral| enforced.ends_with(deferral));
+        let bare = &enforced[..enforced.len() - deferral.map_or(0, str::len)];
+        Self { validated, bare, is_valid: enforced == definition, is_enforced: enforced == validated, deferral }
     }
 }
 
-/// What a domain adds to its base type.
-pub(crate) struct Domain<'a> {
-    pub(crate) base: &'a str,
-    pub(crate) not_null: bool,
-    /// By NOT NULL or a CHECK.
-    pub(crate) is_checked: bool,
-    pub(crate) has_default: bool,
+/// True for a key `WITHOUT OVERLAPS`. Its index is no unique B-tree, and cannot be built online.
+pub(crate) fn is_temporal_key(definition: &str) -> bool {
+    !definition.starts_with("CHECK") && outside_quotes(definition, " WITHOUT OVERLAPS)").is_some()
 }
 
 impl Catalog {
-    /// `None` for any other type.
-    pub(crate) fn domain(&self, name: &str) -> Option<Domain<'_>> {
-        let text = self.object("type", name)?.strip_prefix("domain ")?;
-        let base = &text[..outside_quotes(text, " ").unwrap_or(text.len())];
-        let not_null = text.to_lowercase().contains(" not null");
-        let is_checked = not_null || text.contains(" CHECK ");
-        Some(Domain { base, not_null, is_checked, has_default: text.contains(" default ") })
-    }
-
     /// True for a composite type, and for that of a table's rows.
     pub(crate) fn is_composite(&self, name: &str) -> bool {
         self.object("type", name).is_some_and(|text| text.starts_with("composite "))
@@ -142,40 +147,34 @@ impl<'a> Sequence<'a> {
         format!("START WITH {start} INCREMENT BY {by} MINVALUE {min} MAXVALUE {max} CACHE {cache} {cycle}")
     }
 
-    /// Its definition after ALTER SEQUENCE with these words; `None` when they say something else.
-    pub(crate) fn altered(self, change: &str) -> Option<String> {
-        let change = change.to_lowercase();
-        let mut after = self;
-        let mut words = change.split_whitespace().filter(|word| *word != "with" && *word != "by");
-        while let Some(word) = words.next() {
-            match (word, if word == "cycle" { "" } else { words.next()? }) {
-                ("as", "int" | "int4") => after.retype("integer"),
-                ("as", "int8") => after.retype("bigint"),
-                ("as", "int2") => after.retype("smallint"),
-                ("as", data_type) => after.retype(data_type),
-                // Below zero, other bounds are the usual ones.
-                (_, value) if value.starts_with('-') => return None,
-                ("start", value) => after.start = value,
-                ("increment", value) => after.by = value,
-                ("minvalue", value) => after.min = value,
-                ("maxvalue", value) => after.max = value,
-                ("cache", value) => after.cache = value,
-                ("cycle", _) => after.cycles = true,
-                ("no", "cycle") => after.cycles = false,
-                ("no", "minvalue") => after.min = "1",
-                ("no", "maxvalue") => after.max = bounds(after.data_type)[1],
-                _ => return None,
+    /// Its definition with these options; `None` when that is not known.
+    pub(crate) fn altered(mut self, options: &'a [SequenceOption]) -> Option<String> {
+        // Below zero, other bounds are the usual ones.
+        let positive = |number: &'a String| Some(number.as_str()).filter(|number| !number.starts_with('-'));
+        for option in options {
+            match option {
+                SequenceOption::Type(data_type) => {
+                    let BaseType::BuiltIn(integer) = &data_type.base else { return None };
+                    self = self.retyped(integer);
+                }
+                SequenceOption::Start(start) => self.start = positive(start)?,
+                SequenceOption::Increment(by) => self.by = positive(by)?,
+                SequenceOption::Minimum(Some(min)) => self.min = positive(min)?,
+                SequenceOption::Minimum(None) => self.min = "1",
+                SequenceOption::Maximum(Some(max)) => self.max = positive(max)?,
+                SequenceOption::Maximum(None) => self.max = bounds(self.data_type)[1],
+                SequenceOption::Cache(cache) => self.cache = positive(cache)?,
+                SequenceOption::Cycle(cycles) => self.cycles = *cycles,
+                SequenceOption::Restart | SequenceOption::Other => return None,
             }
         }
-        Some(after.to_string())
+        Some(self.to_string())
     }
 
     /// A bound that was the old type's becomes the new one's.
-    fn retype(&mut self, data_type: &'a str) {
-        if self.max == bounds(self.data_type)[1] {
-            self.max = bounds(data_type)[1];
-        }
-        self.data_type = data_type;
+    pub(crate) fn retyped(self, data_type: &'a str) -> Self {
+        let max = if self.max == bounds(self.data_type)[1] { bounds(data_type)[1] } else { self.max };
+        Self { data_type, max, ..self }
     }
 }
 

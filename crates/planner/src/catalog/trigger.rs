@@ -1,5 +1,7 @@
 //! When a trigger fires, on any engine.
 
+use lockstep_sql::postgres::TriggerState;
+
 /// What happens to a row.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Event {
@@ -30,6 +32,17 @@ pub(crate) enum State {
     Replica,
     /// For those too.
     Always,
+}
+
+impl From<TriggerState> for State {
+    fn from(state: TriggerState) -> Self {
+        match state {
+            TriggerState::Enabled => Self::Enabled,
+            TriggerState::Disabled => Self::Disabled,
+            TriggerState::Replica => Self::Replica,
+            TriggerState::Always => Self::Always,
+        }
+    }
 }
 
 impl State {

@@ -45,6 +45,7 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
     let_releases_overlap(&mut done);
     keep_needed_steps_first(&mut done);
+    done.iter_mut().for_each(|draft| shorten(&mut draft.step.name));
     number_equal_names(&mut done);
     Ok(done)
 }
@@ -131,15 +132,23 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     is_alike && fit
 }
 
-/// The name and the approval reason of a merged step must each fit in one line.
-const JOINED_BYTES_MAX: usize = 250;
+/// The name of a step must fit into the command that approves it, with the number that [`number_equal_names`] may add.
+const NAME_BYTES_MAX: usize = lockstep_core::change::NAME_BYTES_MAX - " (99999)".len();
 
-fn join_in_line(into: &mut String, separator: &str, more: &str) {
-    const AND_MORE: &str = " and more";
-    if into.len() + more.len() <= JOINED_BYTES_MAX {
+/// The approval reason of a merged step must fit in one line.
+const REASON_BYTES_MAX: usize = 250;
+
+const AND_MORE: &str = " and more";
+
+/// Appends `more` if the two fit into `bytes_max`, and otherwise says that there is more.
+fn join_in_line(into: &mut String, separator: &str, more: &str, bytes_max: usize) {
+    if into.ends_with(AND_MORE) {
+        return;
+    }
+    if into.len() + more.len() <= bytes_max {
         into.push_str(if into.is_empty() { "" } else { separator });
         into.push_str(more);
-    } else if !into.ends_with(AND_MORE) {
+    } else {
         into.push_str(AND_MORE);
     }
 }
@@ -153,7 +162,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
         statements.extend_from_slice(statements_of(&step.forward));
     }
     if !into.approval_reason.contains(&step.approval_reason) {
-        join_in_line(&mut into.approval_reason, "; ", &step.approval_reason);
+        join_in_line(&mut into.approval_reason, "; ", &step.approval_reason, REASON_BYTES_MAX);
     }
     // What was done last is undone first.
     match (&mut into.revert, step.revert) {
@@ -166,7 +175,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     into.can_follow_release &= step.can_follow_release;
     if !keeps_name {
-        join_in_line(&mut into.name, ", ", &step.name);
+        join_in_line(&mut into.name, ", ", &step.name, NAME_BYTES_MAX - ", ".len() - AND_MORE.len());
     }
     add_missing(&mut into.preconditions, step.preconditions);
     before.add_targets(&step.targets);
@@ -203,6 +212,15 @@ fn keep_needed_steps_first(steps: &mut [Draft]) {
     }
 }
 
+/// Long names of a schema, a table and a column are too much for the name of a single step, too.
+fn shorten(name: &mut String) {
+    const CUT: &str = "...";
+    if name.len() > NAME_BYTES_MAX {
+        name.truncate(name.floor_char_boundary(NAME_BYTES_MAX - CUT.len()));
+        name.push_str(CUT);
+    }
+}
+
 /// The steps of a change need distinct names.
 fn number_equal_names(steps: &mut [Draft]) {
     let mut taken = BTreeSet::new();
@@ -211,6 +229,32 @@ fn number_equal_names(steps: &mut [Draft]) {
         while !taken.insert(step.name.clone()) {
             number += 1;
             step.name = format!("{plain} ({number})");
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::name::joined;
+    use crate::plan::postgres_steps;
+    use lockstep_core::change::NAME_BYTES_MAX;
+
+    #[test]
+    fn every_step_can_be_approved_by_its_name() {
+        let columns = || (0..14).map(|number| format!("a_column_with_a_rather_long_name_{number}"));
+        let many = format!(
+            "CREATE TABLE t (id int PRIMARY KEY{})",
+            joined(columns(), "", |name| format!(", {name} int"))
+        );
+        let drop_many = joined(columns(), "; ", |name| format!("ALTER TABLE t DROP {name}"));
+        let long = "ü".repeat(31);
+        let one = format!("CREATE SCHEMA {long}; CREATE TABLE {long}.{long} (id int PRIMARY KEY, {long} int)");
+        let drop_one = format!("ALTER TABLE {long}.{long} DROP {long}");
+
+        for (schema, change) in [(many, drop_many), (one, drop_one)] {
+            for step in postgres_steps(&schema, &change).unwrap() {
+                assert!(step.name.len() <= NAME_BYTES_MAX, "{}", step.name);
+            }
         }
     }
 }

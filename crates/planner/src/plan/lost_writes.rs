@@ -7,6 +7,7 @@ use crate::script::Statement;
 use crate::tokens::plain_words;
 use crate::wording::hazard;
 use lockstep_core::Engine;
+use lockstep_sql::postgres;
 use std::collections::BTreeSet;
 
 /// Pairs of a table and a column; an empty column stands for the table itself.
@@ -26,8 +27,14 @@ impl Copies {
         let says = |word: &str| words.iter().any(|said| said == word);
         let first = words.first().map(String::as_str);
         let is_update = first == Some("update");
-        let is_copy = match first {
-            Some("insert" | "replace" | "create" | "with") => says("select") && !says("view") && !says("function"),
+        let is_copy = match (statement.parsed(), first) {
+            (Some(postgres::Statement::CreateTableAs(_) | postgres::Statement::Update(_)), _) => true,
+            (Some(postgres::Statement::Insert(insert)), _) => insert.rows.is_none() || says("select"),
+            (Some(postgres::Statement::Query(_)), Some("with")) => says("select"),
+            (Some(_), _) => false,
+            (None, Some("insert" | "replace" | "create" | "with")) => {
+                says("select") && !says("view") && !says("function")
+            }
             _ => is_update,
         };
         if !is_copy {

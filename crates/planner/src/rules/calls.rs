@@ -3,6 +3,7 @@
 use crate::name::is_listed;
 use crate::rules::prelude::*;
 use crate::tokens::{opened, plain_words as words};
+use lockstep_sql::postgres::{self, ObjectKind};
 use lockstep_sql::{tokens, unquoted};
 use std::collections::BTreeSet;
 
@@ -14,8 +15,8 @@ const WRITES: &str = "alter call copy create dblink dblink_exec delete drop exec
 const OF_THE_SERVER: &str = "connectby crosstab dblink dblink_exec dblink_open dblink_send_query lo_export lo_put lo_unlink \
      pg_cancel_backend pg_promote pg_terminate_backend query_to_xml query_to_xml_and_xmlschema ts_rewrite ts_stat xpath_table";
 
-/// Statements about these only store or name a call. A materialized view runs its query.
-const STORED: &str = "aggregate event function policy procedure routine rule trigger view";
+/// Statements about these only store or name a call.
+const STORED: &str = "event function procedure trigger view";
 
 /// Adds a hazard and an approval if the statements or their directives call a function that may write.
 pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statement], drafts: &mut Drafts) {
@@ -31,12 +32,7 @@ pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statem
 /// The words of a statement and its directives, unless it evaluates nothing. An opaque one has its own hazard.
 fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
     let mut all = words(engine, &statement.sql);
-    let kind =
-        all.iter().find(|word| is_listed(STORED, word) || is_listed("domain index materialized table", word));
-    let is_inert = match all.first().map_or("", String::as_str) {
-        "create" | "alter" => kind.is_some_and(|kind| is_listed(STORED, kind)),
-        verb => is_listed("comment drop grant revoke", verb),
-    };
+    let is_inert = statement.parsed().map_or_else(|| begins_as_inert(&all), is_inert);
     if is_inert || statement.says(&Directive::Opaque) {
         return Vec::new();
     }
@@ -44,6 +40,47 @@ fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
         statement.directives.iter().flat_map(|directive| words(engine, &directive.expressions().join(", "))),
     );
     all
+}
+
+/// True when a statement of PostgreSQL only stores or names the calls in it.
+fn is_inert(statement: &postgres::Statement) -> bool {
+    let stores = |kind| {
+        matches!(
+            kind,
+            ObjectKind::Aggregate
+                | ObjectKind::Function
+                | ObjectKind::Procedure
+                | ObjectKind::Routine
+                | ObjectKind::View
+        )
+    };
+    match statement {
+        postgres::Statement::CreateObject(create) => stores(create.object.kind),
+        postgres::Statement::AlterObject(alter) => stores(alter.object.kind),
+        postgres::Statement::AlterPolicy(_)
+        | postgres::Statement::Comment(_)
+        | postgres::Statement::CreateCast { .. }
+        | postgres::Statement::CreatePolicy(_)
+        | postgres::Statement::CreateRule(_)
+        | postgres::Statement::CreateTrigger(_)
+        | postgres::Statement::DropObjects(_)
+        | postgres::Statement::DropPolicy { .. }
+        | postgres::Statement::DropPublication { .. }
+        | postgres::Statement::DropRule { .. }
+        | postgres::Statement::DropTrigger { .. }
+        | postgres::Statement::Privileges(_)
+        | postgres::Statement::RenameTrigger { .. } => true,
+        _ => false,
+    }
+}
+
+/// The same for a statement of another engine, by its words.
+fn begins_as_inert(words: &[String]) -> bool {
+    let kind = words.iter().find(|word| is_listed(STORED, word) || is_listed("index table", word));
+    match words.first().map_or("", String::as_str) {
+        "create" | "alter" => kind.is_some_and(|kind| is_listed(STORED, kind)),
+        verb => is_listed("drop grant revoke", verb),
+    }
 }
 
 /// A function that may write, and that the words reach: directly, or through views and other functions.

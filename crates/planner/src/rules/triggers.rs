@@ -119,7 +119,7 @@ fn is_set(sets: &str, column: &str) -> bool {
     let quotes = ['"', '`', '(', ')', ','];
     let left = sets.split('=').rev().skip(1);
     left.filter_map(|text| text.rsplit([' ', '.', ',', '\n']).find(|word| !word.is_empty()))
-        .any(|word| name::same(word.trim_matches(quotes), column))
+        .any(|word| word.trim_matches(quotes).to_lowercase() == column.to_lowercase())
 }
 
 #[cfg(test)]

@@ -5,18 +5,7 @@ use super::{Directive, Error};
 use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
-use sqlparser::ast;
-use sqlparser::dialect::PostgreSqlDialect;
-use sqlparser::keywords::Keyword::{EXCEPT, INTERSECT, MINUS, NoKeyword, THEN, UNION, WHEN};
-use sqlparser::parser::{Parser, ParserError};
-use sqlparser::tokenizer::{Token, Tokenizer};
-use std::mem::take;
-
-/// Nesting that the parser follows before it gives up.
-const NESTING_MAX: usize = 100;
-
-/// Levels of a syntax tree. A chain such as `a OR b OR ...` or of UNIONs is no nesting to the parser, but has a level for each link.
-const DEPTH_MAX: usize = 2_000;
+use lockstep_sql::postgres;
 
 /// A statement of a file.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,7 +24,7 @@ pub struct Statement {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Kind {
     /// It knows it.
-    Parsed(Box<ast::Statement>),
+    Parsed(Box<postgres::Statement>),
     /// It does not, and says this. Never planned by guess.
     Opaque(String),
 }
@@ -66,8 +55,8 @@ impl Statement {
         })
     }
 
-    /// Its syntax tree, if the parser knows it.
-    pub(crate) fn parsed(&self) -> Option<&ast::Statement> {
+    /// Its typed form, if it is a statement of PostgreSQL that could be read.
+    pub(crate) fn parsed(&self) -> Option<&postgres::Statement> {
         if let Kind::Parsed(parsed) = &self.kind { Some(parsed) } else { None }
     }
 
@@ -136,37 +125,8 @@ fn parse(engine: Engine, sql: &str) -> Kind {
     if engine != Engine::Postgres {
         return Kind::Opaque(String::new());
     }
-    match parser(sql).and_then(|mut parser| parser.parse_statements()) {
-        Ok(mut statements) if statements.len() == 1 => Kind::Parsed(Box::new(statements.remove(0))),
-        Ok(statements) => Kind::Opaque(format!("the parser finds {} statements in it", statements.len())),
+    match postgres::parse(sql) {
+        Ok(statement) => Kind::Parsed(Box::new(statement)),
         Err(error) => Kind::Opaque(error.to_string()),
     }
-}
-
-/// A parser of the text, unless its tree could be too deep: trees are copied, compared and dropped by recursion.
-pub(crate) fn parser(sql: &str) -> Result<Parser<'static>, ParserError> {
-    let tokens = Tokenizer::new(&PostgreSqlDialect {}, sql).tokenize_with_location()?;
-    // The depths of the deepest and of the current item of a list, and those of the lists around it.
-    let (mut deepest, mut item, mut around) = (0, 0, Vec::new());
-    for token in &tokens {
-        match &token.token {
-            Token::LParen | Token::LBracket => around.push((take(&mut deepest), take(&mut item))),
-            Token::RParen | Token::RBracket => {
-                let (outer_deepest, outer_item) = around.pop().unwrap_or_default();
-                (deepest, item) = (outer_deepest, deepest.max(outer_item) + 1);
-            }
-            Token::Comma => item = 0,
-            Token::Word(word) if matches!(word.keyword, UNION | EXCEPT | INTERSECT | MINUS) => {
-                (deepest, item) = (deepest + 1, 0);
-            }
-            Token::Word(word) if matches!(word.keyword, NoKeyword | WHEN | THEN) => {}
-            Token::Whitespace(_) | Token::Number(..) | Token::SingleQuotedString(_) => {}
-            _ => item += 1,
-        }
-        deepest = deepest.max(item);
-        if deepest > DEPTH_MAX {
-            return Err(ParserError::RecursionLimitExceeded);
-        }
-    }
-    Ok(Parser::new(&PostgreSqlDialect {}).with_recursion_limit(NESTING_MAX).with_tokens_with_locations(tokens))
 }

@@ -1,11 +1,22 @@
 //! PostgreSQL as the shared strategies see it, its locks (manual, section 13.3.1), and how its rules look a table up.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::Stall;
+use crate::catalog::table::Options;
+use crate::catalog::{Catalog, Known};
+use crate::draft::{Draft, Mode, Stall, assertion};
+use crate::plan::Target;
+use crate::rules::dialect::Dialect;
 use crate::rules::postgres::syntax;
-use crate::rules::postgres::table_name::{Name, as_printed};
-use crate::rules::prelude::*;
-use crate::rules::rule;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{self, Planned};
+use crate::script::Statement;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
+use lockstep_core::Engine;
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_core::step::Assertion;
+use lockstep_sql::postgres::{TableObject, quote_if_needed};
+use std::fmt::Display;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =
@@ -44,7 +55,7 @@ impl Dialect for Postgres {
     }
 
     fn shown(column: &str) -> String {
-        as_printed(column)
+        quote_if_needed(column)
     }
 }
 
@@ -104,15 +115,9 @@ impl Rule<'_> {
         }
     }
 
-    /// Takes the name of a trigger, policy or rule, and its table behind `keyword`.
-    pub(crate) fn name_and_table(
-        &self,
-        words: &mut Reader<'_>,
-        keyword: &str,
-    ) -> Result<(String, Found), Refused> {
-        let name = words.bare_name()?;
-        words.skip_past(keyword).then_some(()).ok_or_else(|| refusal!(TableOmitted(name, keyword)))?;
-        Ok((name, self.found(words.full_name()?)?))
+    /// The table of a trigger, a policy or a rule.
+    pub(crate) fn table_of(&self, object: &TableObject) -> Result<Found, Refused> {
+        self.found(Name::of(&object.table))
     }
 
     /// The table that has an index or a constraint of this name.
@@ -130,7 +135,7 @@ impl Rule<'_> {
         if let Some(constraint) = table.constraints.remove(from) {
             table.constraints.insert(to.to_owned(), constraint);
         } else if let Some(index) = table.indexes.remove(from) {
-            let renamed = IndexDefinition::edited(&index, |index| index.name = as_printed(to));
+            let renamed = IndexDefinition::edited(&index, |index| index.name = quote_if_needed(to));
             table.indexes.insert(to.to_owned(), renamed);
         }
     }

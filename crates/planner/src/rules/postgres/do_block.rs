@@ -4,11 +4,22 @@
 //! behind `IF [NOT] EXISTS (...) THEN` whose query asks the server's catalog for something that they name. `EXECUTE 'statement'`
 //! counts as the statement. Everything else, such as loops and variables, is [`procedural`].
 
+use crate::catalog::Catalog;
+use crate::draft::Drafts;
+use crate::name::{self, joined};
 use crate::plan::Finding;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::constraint::not_null_constraint;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::procedural;
-use crate::tokens::verbatim;
+use crate::rules::postgres::syntax::{self, lex};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::script::{Kind, Statement};
+use crate::tokens::{Reader, Token, verbatim};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::hazard;
 use lockstep_core::footprint::Object;
+use lockstep_sql::postgres::{self as sql, ObjectKind, TableAction};
 
 /// The failures that a block ignores.
 #[derive(Clone)]
@@ -21,6 +32,18 @@ enum Guard {
 }
 
 impl Guard {
+    /// Plans a statement behind the guard. To ask whether a constraint exists before dropping it is to say IF EXISTS.
+    fn plan(&self, rule: &mut Rule<'_>, text: &str) -> Planned {
+        let Statement { sql, mut kind, .. } = syntax::statement(text).ok_or(Unreadable)?;
+        if let (Self::Asked(names, false), Kind::Parsed(parsed)) = (self, &mut kind)
+            && let sql::Statement::AlterTable(alter) = &mut **parsed
+            && let [TableAction::DropConstraint { name, if_exists, .. }] = alter.actions.as_mut_slice()
+        {
+            *if_exists |= rule.target.version >= not_null_constraint::SINCE && names.contains(name);
+        }
+        rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })
+    }
+
     /// True when the block would have done nothing because of what was found.
     fn passes_over(&self, finding: Option<Finding>) -> bool {
         match (self, finding) {
@@ -47,11 +70,11 @@ impl Guard {
 }
 
 /// The plan for what is in the block.
-pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
-    let Some(inner) = statements(body(words).ok_or(Unreadable)?) else { return procedural::plan(rule) };
+pub(crate) fn plan(rule: &mut Rule<'_>, body: &str) -> Planned {
+    let Some(inner) = statements(body) else { return procedural::plan(rule) };
     let together = |(group, guard): (Vec<String>, Guard)| {
         let before = rule.catalog.clone();
-        let parts: Result<Vec<Drafts>, Refused> = group.iter().map(|sql| rule.plan_text(sql)).collect();
+        let parts: Result<Vec<Drafts>, Refused> = group.iter().map(|sql| guard.plan(rule, sql)).collect();
         let skipped = match parts {
             Err(refusal) if before.is_complete && guard.passes_over(refusal.finding()) => {
                 nothing_at_all(hazard!(Skipped(refusal.sentences()[0])))
@@ -60,6 +83,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
             Ok(parts) if parts.iter().any(|part| part.steps.is_empty()) => {
                 parts.into_iter().filter(|part| part.steps.is_empty()).collect()
             }
+            Ok(parts) if parts.iter().all(not_null_constraint::is_decided_on_node) => {
+                return Ok(parts.into_iter().collect());
+            }
             Ok(_) if guard.seems_false(&before) => return Err(Refused::UnclearCondition),
             parts => return Ok(parts?.into_iter().collect()),
         };
@@ -67,13 +93,6 @@ pub(crate) fn plan(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
         Ok(skipped)
     };
     inner.into_iter().map(together).collect()
-}
-
-/// What stands between the dollar quotes, if it is PL/pgSQL.
-fn body(words: Reader<'_>) -> Option<&str> {
-    let is_language = |token: &&Token| name::is_listed("language plpgsql 'plpgsql'", &token.text.to_lowercase());
-    let mut rest = words.rest.iter().filter(|token| !is_language(token));
-    rest.next().filter(|_| rest.next().is_none())?.dollar_body()
 }
 
 /// The statements between BEGIN and END, in groups that run or are passed over together. `None` when it is more than a wrapping.
@@ -157,20 +176,38 @@ fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Guard> {
 
 /// True for what means in a block what it means in a file.
 fn is_plain(statement: &Statement) -> bool {
-    let is_known_alter =
-        matches!(statement.parsed(), Some(Ast::AlterTable(_) | Ast::AlterIndex { .. } | Ast::AlterType(_)));
-    let verbs = "comment create delete drop grant insert revoke update";
-    is_known_alter || (statement.parsed().is_some() && name::is_listed(verbs, &name::first_word(&statement.sql)))
+    match statement.parsed() {
+        Some(sql::Statement::AlterObject(alter)) => {
+            matches!(alter.object.kind, ObjectKind::Index | ObjectKind::Type)
+        }
+        None
+        | Some(
+            sql::Statement::AlterPolicy(_)
+            | sql::Statement::AlterPublication(_)
+            | sql::Statement::Analyze(_)
+            | sql::Statement::DefaultPrivileges { .. }
+            | sql::Statement::Do { .. }
+            | sql::Statement::Other
+            | sql::Statement::Query(_)
+            | sql::Statement::Refresh(_)
+            | sql::Statement::Reindex(_)
+            | sql::Statement::RenameTrigger { .. }
+            | sql::Statement::Truncate { .. },
+        ) => false,
+        Some(_) => true,
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Guard, Reader, body, joined, lex, statements};
+    use super::{Guard, joined, statements};
+    use lockstep_sql::postgres::{Statement, parse};
 
     /// The statements of a block, with a mark behind those that may find their work done; or that it stays opaque.
     fn check(sql: &str, expected: &str) {
         let mark = |guard| if matches!(guard, Guard::None) { "" } else { " ?" };
-        let inner = body(Reader::new(&lex(sql)[1..])).and_then(statements);
+        let Ok(Statement::Do { body }) = parse(sql) else { panic!("{sql} is no block") };
+        let inner = body.as_deref().and_then(statements);
         let shown = inner.map(|inner| joined(inner, "; ", |(group, guard)| group.join(", ") + mark(guard)));
         assert_eq!(shown.as_deref().unwrap_or("opaque"), expected, "{sql}");
     }

@@ -1,26 +1,35 @@
 //! A foreign key or an index that a file drops and later creates again, as frameworks do around a rename or a wider type. It stays in
 //! force and only gets its new name: the steps that change the column carry it along.
 
+use crate::catalog::Catalog;
+use crate::catalog::postgres::{IndexDefinition, is_same_sql};
+use crate::draft::{Draft, Drafts, step};
 use crate::rules::postgres::column::{alter_type, rename_column};
 use crate::rules::postgres::constraint::{self, foreign_key};
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{CreateIndex, ObjectType};
+use crate::rules::postgres::references;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{nothing_at_all, on};
+use crate::script::{Directive, Statement};
+use crate::wording::hazard;
+use lockstep_core::schema::ConstraintKind;
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{self as sql, ColumnChange, CreateIndex, ObjectKind, TableAction};
 use std::borrow::Cow;
 
 /// The drafts for the drop or the addition of a foreign key that stays. `None` for any other operation.
-pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, operation: &Operation) -> Option<Drafts> {
-    if let Operation::DropConstraint { name, .. } = operation {
-        let old = name::meant(name);
-        let target = foreign_key::target_of(found.table.constraints.get(&old)?)?;
-        return keep(rule, found, &old, &target, |catalog, parsed| match parsed {
-            Ast::AlterTable(alter) if Name::of(&alter.name).is_ok_and(|table| table == found.name) => {
-                alter.operations.iter().any(|added| same_key(catalog, &found.name, &old, added).is_some())
+pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, action: &TableAction) -> Option<Drafts> {
+    if let TableAction::DropConstraint { name: old, .. } = action {
+        let target = foreign_key::target_of(found.table.constraints.get(old)?)?;
+        return keep(rule, found, old, &target, |catalog, parsed| match parsed {
+            sql::Statement::AlterTable(alter) if Name::of(&alter.table) == found.name => {
+                alter.actions.iter().any(|added| same_key(catalog, &found.name, old, added).is_some())
             }
             _ => false,
         });
     }
-    let (old, new) = take(rule, found, |catalog, old| same_key(catalog, &found.name, old, operation))?;
+    let (old, new) = take(rule, found, |catalog, old| same_key(catalog, &found.name, old, action))?;
     if old == new {
         return Some(Drafts::default());
     }
@@ -32,7 +41,7 @@ pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, operation: &Operat
 /// The same for the drop of an index. One that keeps its name is rebuilt, which may be the purpose of the file.
 pub(crate) fn dropped_index(rule: &mut Rule<'_>, found: &Found, old: &str) -> Option<Drafts> {
     keep(rule, found, old, &found.name, |catalog, parsed| match parsed {
-        Ast::CreateIndex(new) => same_index(catalog, &found.name, old, new).is_some(),
+        sql::Statement::CreateIndex(new) => same_index(catalog, &found.name, old, new).is_some(),
         _ => false,
     })
 }
@@ -51,12 +60,12 @@ fn renaming(found: &Found, step: Draft) -> Drafts {
 }
 
 /// The name of the foreign key that the operation adds, if that equals `old`.
-fn same_key(catalog: &Catalog, table: &Name, old: &str, operation: &Operation) -> Option<String> {
-    let Operation::AddConstraint { constraint: added, not_valid: false } = operation else { return None };
+fn same_key(catalog: &Catalog, table: &Name, old: &str, action: &TableAction) -> Option<String> {
+    let TableAction::AddConstraint(added @ sql::Constraint { not_valid: false, .. }) = action else { return None };
     let mut without = catalog.schema.tables.get(&table.key())?.clone();
     let old = without.constraints.remove(old)?;
-    let new = constraint::read(catalog, table, &without, added, None).ok()?;
-    let is_same = new.kind == ConstraintKind::ForeignKey && are_equal(&old.definition, &new.definition);
+    let new = constraint::read(catalog, table, &without, added).ok()?;
+    let is_same = new.kind == ConstraintKind::ForeignKey && is_same_sql(&old.definition, &new.definition);
     (is_same && !without.constraints.contains_key(&new.name)).then_some(new.name)
 }
 
@@ -64,15 +73,11 @@ fn same_key(catalog: &Catalog, table: &Name, old: &str, operation: &Operation) -
 fn same_index(catalog: &Catalog, table: &Name, old: &str, create: &CreateIndex) -> Option<String> {
     let indexes = &catalog.schema.tables.get(&table.key())?.indexes;
     let old = IndexDefinition::of(indexes.get(old).filter(|old| old.valid)?)?;
-    let new = build::name_of(create)?;
-    let is_same =
-        old.unique == create.unique && create.with.is_empty() && are_equal(&old.body, &build::body(create));
-    (is_same && Name::of(&create.table_name).ok()? == *table && !indexes.contains_key(&new)).then_some(new)
-}
-
-/// The catalog quotes the name of a renamed column.
-fn are_equal(one: &str, other: &str) -> bool {
-    one.replace('"', "") == other.replace('"', "")
+    let new = create.name.clone()?;
+    let is_same = old.unique == create.is_unique
+        && create.storage.tablespace.is_none()
+        && is_same_sql(&old.body, &build::body(create));
+    (is_same && Name::of(&create.table) == *table && !indexes.contains_key(&new)).then_some(new)
 }
 
 fn definition<'a>(catalog: &'a Catalog, table: &Name, name: &str) -> Option<&'a str> {
@@ -87,7 +92,7 @@ fn keep(
     found: &Found,
     old: &str,
     target: &Name,
-    creates_it: impl Fn(&Catalog, &Ast) -> bool,
+    creates_it: impl Fn(&Catalog, &sql::Statement) -> bool,
 ) -> Option<Drafts> {
     // Of two equal ones, only the first stays.
     let unnamed =
@@ -121,49 +126,52 @@ fn needs_it_gone(
     if statement.says(&Directive::Opaque) {
         return None;
     }
-    let alter = match statement.parsed() {
-        Some(Ast::AlterTable(alter)) => alter,
-        Some(Ast::CreateIndex(create)) => return Some(build::name_of(create).is_some_and(|new| new == old)),
-        Some(Ast::Drop { object_type: ObjectType::Index, names, .. }) => {
+    let alter = match statement.parsed()? {
+        sql::Statement::AlterTable(alter) => alter,
+        sql::Statement::CreateIndex(create) => return Some(create.name.as_deref() == Some(old)),
+        sql::Statement::DropObjects(drop) if drop.kind == ObjectKind::Index => {
             let indexes = &catalog.schema.tables.get(&target.key())?.indexes;
-            let mut others =
-                names.iter().filter_map(|index| name::parts(index).pop()).filter(|index| index != old);
-            return Some(others.any(|other| indexes.get(&other).is_some_and(|index| index.unique)));
+            let mut others = drop.objects.iter().map(|index| &index.name.name).filter(|index| *index != old);
+            return Some(others.any(|other| indexes.get(other).is_some_and(|index| index.unique)));
         }
-        Some(Ast::CreateTable(_) | Ast::Comment { .. }) => return Some(false),
-        _ => return Some(!statement.sql.to_lowercase().starts_with("alter sequence")),
+        sql::Statement::CreateTable(_) | sql::Statement::CreateTableAs(_) | sql::Statement::Comment(_) => {
+            return Some(false);
+        }
+        sql::Statement::AlterObject(alter) => return Some(alter.object.kind != ObjectKind::Sequence),
+        _ => return Some(true),
     };
-    let table = Name::of(&alter.name).ok()?;
-    for operation in alter.operations.iter().filter(|_| [own, target].contains(&&table)) {
+
+    let table = Name::of(&alter.table);
+    for action in alter.actions.iter().filter(|_| [own, target].contains(&&table)) {
         let (known, definition) = (catalog.schema.tables.get(&table.key())?, definition(catalog, own, old)?);
-        let is_used = |column| references::mentions(definition, &name::meant(column));
-        let is_in_the_way = match operation {
-            Operation::RenameColumn { old_column_name: from, new_column_name: to } => {
-                rename_column::rename_in_catalog(catalog.to_mut(), &table, &name::meant(from), &name::meant(to));
+        let is_used = |column| references::mentions(definition, column);
+        let is_in_the_way = match action {
+            TableAction::RenameColumn { from, to } => {
+                rename_column::rename_in_catalog(catalog.to_mut(), &table, from, to);
                 false
             }
-            Operation::AlterColumn {
-                column_name: name,
-                op: ColumnOperation::SetDataType { data_type, using, .. },
-            } if is_used(name) => {
-                let there = known.columns.iter().find(|column| column.name == name::meant(name))?;
+            TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }
+                if is_used(column) =>
+            {
+                let existing = known.columns.iter().find(|existing| existing.name == *column)?;
                 statement.conversion().is_some()
-                    || !alter_type::only_widens(catalog, there, data_type, using.as_ref())
+                    || !alter_type::only_widens(catalog, existing, data_type, using.as_ref())
             }
-            Operation::DropColumn { column_names, .. } => column_names.iter().any(is_used),
-            Operation::DropConstraint { name, .. } => {
-                table == *target && known.constraints.get(&name::meant(name)).is_some_and(is_key)
+            TableAction::DropColumn { column, .. }
+            | TableAction::AlterColumn { column, change: ColumnChange::SetCollatedType { .. } } => is_used(column),
+            TableAction::DropConstraint { name, .. } => {
+                table == *target && known.constraints.get(name).is_some_and(is_key)
             }
             // Another constraint may take its name.
-            Operation::AddConstraint { constraint: added, .. } => {
+            TableAction::AddConstraint(added) => {
                 let mut without = known.clone();
                 without.constraints.remove(old);
-                same_key(catalog, &table, old, operation).is_none()
-                    && constraint::read(catalog, &table, &without, added, None).ok()?.name == old
+                same_key(catalog, &table, old, action).is_none()
+                    && constraint::read(catalog, &table, &without, added).ok()?.name == old
             }
-            Operation::AddColumn { .. } | Operation::AlterColumn { .. } | Operation::ValidateConstraint { .. } => {
-                false
-            }
+            TableAction::AddColumn { .. }
+            | TableAction::AlterColumn { .. }
+            | TableAction::ValidateConstraint(_) => false,
             _ => true,
         };
         if is_in_the_way {

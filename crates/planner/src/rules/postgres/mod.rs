@@ -19,55 +19,27 @@ mod table_name;
 mod undo_log;
 mod volatility;
 
-pub(crate) use policy::before_row_security;
+pub(crate) use table::row_security::move_behind_policies as before_row_security;
 
+use crate::catalog::Catalog;
+use crate::draft::add_missing;
+use crate::plan::Target;
 use crate::rules::postgres::column::{alter_type, identity};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
     alter_object, comment, create_object, drop_object, owner, policy, publication, rewrite_rule, rights,
     statistics, trigger, view,
 };
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table::{alter_table, create_table};
-use crate::script::Kind;
-use crate::wording::statements;
-
-/// Plans what follows the first words; [`Unreadable`] for a form that it does not know.
-type Plan = fn(&mut Rule<'_>, Reader<'_>) -> Planned;
-
-/// First words, and the rule for what follows them. The first that match count.
-const RULES: &[(&[&str], Plan)] = &[
-    (&["ALTER DEFAULT PRIVILEGES"], rights::to_come),
-    (&["ALTER INDEX ALL IN", "ALTER TABLE ALL IN"], |_, _| Err(refusal!(RewritesTable("SET TABLESPACE")))),
-    (&["ALTER INDEX"], alter_index::plan),
-    (&["ALTER POLICY"], policy::alter),
-    (&["ALTER PUBLICATION"], publication::alter),
-    (&["ALTER TABLE"], alter_table::plan),
-    (&["ALTER TRIGGER"], trigger::alter),
-    (&["ALTER"], alter_object::plan),
-    (&["ANALYZE"], statistics::analyze),
-    (&["COMMENT ON"], comment::plan),
-    (&["CREATE INDEX", "CREATE UNIQUE INDEX"], index::create),
-    (&["CREATE POLICY"], policy::create),
-    (&["CREATE PUBLICATION"], publication::create),
-    (&["CREATE RULE", "CREATE OR REPLACE RULE"], rewrite_rule::create),
-    (&["CREATE TABLE", "CREATE UNLOGGED TABLE"], create_table::plan),
-    (&["CREATE TRIGGER", "CREATE CONSTRAINT TRIGGER", "CREATE OR REPLACE TRIGGER"], trigger::create),
-    (&["CREATE"], create_object::plan),
-    (&["DELETE", "INSERT", "UPDATE"], dml::write),
-    (&["DO"], do_block::plan),
-    (&["DROP POLICY"], policy::drop),
-    (&["DROP PUBLICATION"], publication::drop),
-    (&["DROP RULE"], rewrite_rule::drop),
-    (&["DROP TRIGGER"], trigger::drop),
-    (&["DROP"], drop_object::plan),
-    (&["GRANT"], |rule, words| rights::plan(rule, "GRANT", words)),
-    (&["REFRESH MATERIALIZED VIEW"], view::refresh),
-    (&["REINDEX"], alter_index::reindex),
-    (&["REVOKE"], |rule, words| rights::plan(rule, "REVOKE", words)),
-    (&["SELECT", "WITH"], dml::query),
-    (&["TRUNCATE"], dml::truncate),
-];
+use crate::rules::rule::Planned;
+use crate::rules::strategy::opaque;
+use crate::script::{Directive, Kind, Statement};
+use crate::tokens::Reader;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{refusal, statements};
+use lockstep_sql::postgres as sql;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
@@ -90,29 +62,74 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
 }
 
 fn of_statement(rule: &mut Rule<'_>) -> Planned {
-    let tokens = lex(&rule.statement.sql);
-    let words = Reader::new(&tokens);
-    let planned = if rule.statement.says(&Directive::Opaque) {
-        opaque::plan(rule)
-    } else if let Some(drafts) = owner::of_new(rule, words) {
-        Ok(drafts)
-    } else {
-        let matched =
-            RULES.iter().find_map(|(heads, plan)| Some((plan, heads.iter().find_map(|head| words.after(head))?)));
-        matched.map_or(Err(Unreadable), |(plan, rest)| plan(rule, rest))
+    let statement = rule.statement;
+    let planned = match statement.parsed() {
+        _ if statement.says(&Directive::Opaque) => opaque::plan(rule),
+        Some(parsed) => owner::of_new(rule, parsed).map_or_else(|| dispatch(rule, parsed), Ok),
+        None => Err(Unreadable),
     };
     let mut drafts =
-        planned.map_err(|refused| if refused == Unreadable { without_rule(rule, words) } else { refused })?;
-    owner::guard(rule, words, &mut drafts);
+        planned.map_err(|refused| if refused == Unreadable { without_rule(statement) } else { refused })?;
+
+    if let Some(parsed) = statement.parsed() {
+        owner::guard(rule, parsed, &mut drafts);
+    }
     Ok(drafts)
 }
 
-/// Why no rule plans the statement.
-fn without_rule(rule: &Rule<'_>, words: Reader<'_>) -> Refused {
-    statements::refusal(statements::POSTGRES, |head| words.is_word(head)).unwrap_or(match &rule.statement.kind {
-        Kind::Opaque(reason) => refusal!(NotUnderstood(reason)),
-        Kind::Parsed(_) => Refused::NoRule,
-    })
+/// Calls the rule for the statement. A rule returns [`Unreadable`] for a form that it has no steps for.
+fn dispatch(rule: &mut Rule<'_>, statement: &sql::Statement) -> Planned {
+    match statement {
+        sql::Statement::CreateTable(create) => create_table::plan(rule, create),
+        sql::Statement::CreateTableAs(create) => create_table::from_query(rule, create),
+        sql::Statement::AlterTable(alter) => alter_table::plan(rule, alter),
+        sql::Statement::MoveTablespace => Err(refusal!(RewritesTable("SET TABLESPACE"))),
+        sql::Statement::CreateIndex(create) => index::create(rule, create),
+        sql::Statement::Reindex(target) => alter_index::reindex(rule, target),
+
+        sql::Statement::Insert(insert) => dml::insert(rule, insert),
+        sql::Statement::Update(update) => dml::update(rule, update),
+        sql::Statement::Delete(delete) => dml::delete(rule, delete),
+        sql::Statement::Truncate { tables, cascade } => dml::truncate(rule, tables, *cascade),
+        sql::Statement::Query(query) => dml::query(rule, query),
+        sql::Statement::Do { body } => do_block::plan(rule, body.as_deref().ok_or(Unreadable)?),
+
+        sql::Statement::CreateObject(create) => create_object::plan(rule, create),
+        sql::Statement::AlterObject(alter) => alter_object::plan(rule, alter),
+        sql::Statement::DropObjects(drop) => drop_object::plan(rule, drop),
+        sql::Statement::CreateCast { types } => create_object::cast(rule, types),
+        sql::Statement::Refresh(name) => view::refresh(rule, name),
+        sql::Statement::Analyze(tables) => statistics::analyze(tables),
+        sql::Statement::Comment(target) => comment::plan(rule, target),
+
+        sql::Statement::CreateTrigger(create) => trigger::create(rule, create),
+        sql::Statement::RenameTrigger { trigger, to } => trigger::rename(rule, trigger, to),
+        sql::Statement::DropTrigger { trigger, if_exists } => trigger::drop(rule, trigger, *if_exists),
+        sql::Statement::CreatePolicy(create) => policy::create(rule, create),
+        sql::Statement::AlterPolicy(alter) => policy::alter(rule, alter),
+        sql::Statement::DropPolicy { policy, if_exists } => policy::drop(rule, policy, *if_exists),
+        sql::Statement::CreateRule(created) => rewrite_rule::create(rule, created),
+        sql::Statement::DropRule { rule: dropped, if_exists } => rewrite_rule::drop(rule, dropped, *if_exists),
+
+        sql::Statement::CreatePublication { name, tables } => publication::create(rule, name, tables),
+        sql::Statement::AlterPublication(alter) => publication::alter(rule, alter),
+        sql::Statement::DropPublication { name, if_exists } => publication::drop(rule, name, *if_exists),
+        sql::Statement::Privileges(privileges) => rights::plan(rule, privileges),
+        sql::Statement::DefaultPrivileges { grantees, sql } => rights::defaults(rule, grantees, sql),
+        sql::Statement::RoleMembership => Err(refusal!(OfTheServer("a role as a member of another"))),
+        sql::Statement::Other => Err(Unreadable),
+    }
+}
+
+/// Why no rule plans the statement. Its first words only choose the advice.
+fn without_rule(statement: &Statement) -> Refused {
+    let tokens = lex(&statement.sql);
+    statements::refusal(statements::POSTGRES, |head| Reader::new(&tokens).is_word(head)).unwrap_or(
+        match &statement.kind {
+            Kind::Opaque(reason) => refusal!(NotUnderstood(reason)),
+            Kind::Parsed(_) => Refused::NoRule,
+        },
+    )
 }
 
 #[cfg(test)]

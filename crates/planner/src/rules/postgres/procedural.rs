@@ -1,9 +1,16 @@
 //! Calls of the application's functions, and DO blocks that are more than a wrapping. They run as written, like an opaque statement,
 //! unless they visibly do what would be refused in a file, or would need steps of its own.
 
-use crate::rules::postgres::prelude::*;
-use crate::tokens::opened;
-use crate::wording::statements;
+use crate::draft::add_missing;
+use crate::name;
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::syntax::lex;
+use crate::rules::rule::Planned;
+use crate::rules::strategy::opaque;
+use crate::tokens::{Reader, Token, opened};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{refusal, statements};
+use lockstep_core::Engine;
 use lockstep_sql::Kind;
 
 /// Functions of the server that end sessions or change the server.
@@ -15,8 +22,7 @@ const ALWAYS_UNSAFE: [&str; 6] = ["CREATE INDEX", "CREATE UNIQUE INDEX", "DROP",
 /// A query that calls a function of the application.
 pub(crate) fn query(rule: &Rule<'_>) -> Planned {
     let tokens = lex(&rule.statement.sql);
-    let is_plain = Reader::new(&tokens).after("SELECT").is_some_and(|rest| rest.find(&["INTO"]).is_none());
-    if is_plain && called(rule, &tokens).next().is_some() { plan(rule) } else { Err(Unreadable) }
+    if called(rule, &tokens).next().is_some() { plan(rule) } else { Err(Unreadable) }
 }
 
 /// Without a directive it has no revert, and so waits for approval.

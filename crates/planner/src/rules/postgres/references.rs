@@ -5,7 +5,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::tokens::{Reader, Token, is_syntax};
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
-use sqlparser::keywords::ALL_KEYWORDS;
+use lockstep_sql::postgres::quote_if_needed;
 
 /// True when a quote or a comment does not end, as in a function of another language. Such a text may mean anything.
 fn is_unreadable(sql: &str) -> bool {
@@ -42,8 +42,7 @@ pub(crate) fn may_read(sql: &str, table: &str, column: &str, is_relation: &dyn F
     for (at, token) in tokens.iter().enumerate() {
         let mut behind = Reader::new(&tokens[at + 1..]);
         behind.word("AS");
-        let is_alias =
-            |next: &Token| next.is_name() && ALL_KEYWORDS.binary_search(&&*next.text.to_uppercase()).is_err();
+        let is_alias = |next: &Token| next.is_name() && !is_keyword(next);
         let called = &behind.take_if(is_alias).unwrap_or(token).value;
         // What a query in brackets reads is not looked into.
         if token.names(table) || token.is_symbol(")") {
@@ -102,6 +101,14 @@ pub(crate) fn calls(trigger: &str, function: &Name) -> bool {
     words.take_until(&["EXECUTE FUNCTION", "EXECUTE PROCEDURE"]);
     words.take(2);
     words.full_name().is_ok_and(|called| called == *function)
+}
+
+/// True for a bare word that cannot be the alias of a table.
+fn is_keyword(token: &Token) -> bool {
+    token.kind == Kind::Word
+        && token.text.is_ascii()
+        && !token.text.contains('$')
+        && quote_if_needed(&token.value) != token.value
 }
 
 #[cfg(test)]

@@ -1,14 +1,11 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
 use crate::catalog::postgres::outside_quotes;
-use crate::name::{BYTES_MAX, quote as q};
-use crate::rules::prelude::*;
+use crate::name::{self, BYTES_MAX, joined, quote};
+use lockstep_core::schema::Table;
+use lockstep_sql::postgres::{DEFAULT_SCHEMA, QualifiedName, quote_if_needed};
 use lockstep_sql::unquoted;
-use sqlparser::ast::{Ident, ObjectName};
-use std::fmt;
-
-/// Where unqualified names are looked for and made: what comes after `"$user"` in the server's default search path.
-const DEFAULT_SCHEMA: &str = "public";
+use std::fmt::{self, Display};
 
 /// A name with its schema.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,22 +20,18 @@ impl Name {
     }
 
     /// The written name, in schema `public` unless it says another.
-    pub(crate) fn of(written: &ObjectName) -> Result<Self, Refused> {
-        match name::parts(written).as_slice() {
-            [table] => Ok(Self::new(DEFAULT_SCHEMA, table)),
-            [schema, table] => Ok(Self::new(schema, table)),
-            _ => Err(refusal!(BadTableName(written))),
-        }
+    pub(crate) fn of(written: &QualifiedName) -> Self {
+        Self::new(written.schema_or_default(), &written.name)
     }
 
     /// As the catalog has it: what the server prints for a `regclass` with an empty search path.
     pub(crate) fn key(&self) -> String {
-        format!("{}.{}", as_printed(&self.schema), as_printed(&self.name))
+        format!("{}.{}", quote_if_needed(&self.schema), quote_if_needed(&self.name))
     }
 
     /// As statements write it: nothing of a session's settings can divert it.
     pub(crate) fn sql(&self) -> String {
-        format!("{}.{}", q(&self.schema), q(&self.name))
+        format!("{}.{}", quote(&self.schema), quote(&self.name))
     }
 
     /// True when it may mean a table of `pg_catalog`, where the server looks first. Applications have such names, too.
@@ -69,11 +62,6 @@ impl Name {
         })
     }
 
-    /// For the syntax tree.
-    pub(crate) fn object(&self) -> ObjectName {
-        vec![quoted(&self.schema), quoted(&self.name)].into()
-    }
-
     /// Reads a key back.
     pub(crate) fn from_key(key: &str) -> Option<Self> {
         let dot = outside_quotes(key, ".")?;
@@ -96,7 +84,7 @@ impl Name {
     }
 
     pub(crate) fn alter_column(&self, column: &str, change: impl Display) -> String {
-        self.alter(format!("ALTER COLUMN {} {change}", q(column)))
+        self.alter(format!("ALTER COLUMN {} {change}", quote(column)))
     }
 
     pub(crate) fn set_default(&self, column: &str, default: &str) -> String {
@@ -108,11 +96,11 @@ impl Name {
     }
 
     pub(crate) fn rename_column(&self, from: &str, to: &str) -> String {
-        self.alter(format!("RENAME COLUMN {} TO {}", q(from), q(to)))
+        self.alter(format!("RENAME COLUMN {} TO {}", quote(from), quote(to)))
     }
 
     pub(crate) fn add_constraint(&self, name: &str, definition: impl Display) -> String {
-        self.alter(format!("ADD CONSTRAINT {} {definition}", q(name)))
+        self.alter(format!("ADD CONSTRAINT {} {definition}", quote(name)))
     }
 
     pub(crate) fn drop_constraint(&self, name: &str) -> String {
@@ -120,22 +108,22 @@ impl Name {
     }
 
     pub(crate) fn rename_constraint(&self, from: &str, to: &str) -> String {
-        self.alter(format!("RENAME CONSTRAINT {} TO {}", q(from), q(to)))
+        self.alter(format!("RENAME CONSTRAINT {} TO {}", quote(from), quote(to)))
     }
 
     /// Of the index of this name.
     pub(crate) fn rename_index(&self, to: &str) -> String {
-        format!("ALTER INDEX {} RENAME TO {}", self.sql(), q(to))
+        format!("ALTER INDEX {} RENAME TO {}", self.sql(), quote(to))
     }
 
     /// `words name ON table`, e.g. with `DROP TRIGGER`.
     pub(crate) fn on_table(&self, words: &str, name: &str) -> String {
-        format!("{words} {} ON {}", q(name), self.sql())
+        format!("{words} {} ON {}", quote(name), self.sql())
     }
 
     /// `ALTER TABLE ... words name`, e.g. with `DROP COLUMN`.
     pub(crate) fn alter_part(&self, words: &str, name: &str) -> String {
-        self.alter(format!("{words} {}", q(name)))
+        self.alter(format!("{words} {}", quote(name)))
     }
 }
 
@@ -149,33 +137,6 @@ fn fitting(mut table: &str, mut columns: &str, label: &str) -> String {
     (table, columns) = (&table[..table.floor_char_boundary(one)], &columns[..columns.floor_char_boundary(two)]);
     joined([table, columns, label].into_iter().filter(|part| !part.is_empty()), "_", str::to_owned)
 }
-
-/// A quoted identifier for the syntax tree.
-pub(crate) fn quoted(text: &str) -> Ident {
-    // The printer of the tree doubles quotes itself.
-    Ident::with_quote('"', text)
-}
-
-/// As `quote_ident` does it: quoted only where it must be.
-pub(crate) fn as_printed(identifier: &str) -> String {
-    let mut bytes = identifier.bytes();
-    let is_plain = bytes.next().is_some_and(|byte| byte.is_ascii_lowercase() || byte == b'_')
-        && bytes.all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_');
-    if is_plain && !name::is_listed(KEYWORDS, identifier) { identifier.to_owned() } else { q(identifier) }
-}
-
-/// `SELECT word FROM pg_get_keywords() WHERE catcode <> 'U'`, of 13 to 18.
-const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both \
-    case cast char character check coalesce collate collation column concurrently constraint create cross current_catalog \
-    current_date current_role current_schema current_time current_timestamp current_user dec decimal default deferrable desc \
-    distinct do else end except exists extract false fetch float for foreign freeze from full grant greatest group grouping \
-    having ilike in initially inner inout int integer intersect interval into is isnull join json_array json_arrayagg json_exists \
-    json_object json_objectagg json_query json_scalar json_serialize json_table json_value lateral leading least left like limit \
-    localtime localtimestamp merge_action national natural nchar none normalize not notnull null nullif numeric offset on only or \
-    order out outer overlaps overlay placing position precision primary real references returning right row select session_user \
-    setof similar smallint some substring symmetric system_user table tablesample then time timestamp to trailing treat trim true \
-    union unique user using values varchar variadic verbose when where window with xmlattributes xmlconcat xmlelement xmlexists \
-    xmlforest xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable";
 
 #[cfg(test)]
 mod tests {

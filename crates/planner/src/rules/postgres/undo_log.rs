@@ -1,7 +1,12 @@
 //! What a plan cannot know, such as who had a right before, is noted in the database when the statement is run: what it changed. The
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
-use crate::rules::postgres::prelude::*;
+use crate::catalog::Catalog;
+use crate::rules::postgres::dialect::{Rule, literal};
+use crate::rules::postgres::sync;
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
+use crate::tokens::Reader;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands
 /// between its statements.
@@ -45,13 +50,28 @@ fn noted(rule: &mut Rule<'_>, statement: &str, call: &str) -> Noted {
 
 /// The call, and what it needs unless the change has made that before.
 fn noting(rule: &mut Rule<'_>, call: &str) -> Vec<String> {
-    let mut forward = Vec::new();
-    if !rule.catalog.is_object_created_here("notes", "changed") {
-        rule.catalog.create_object("notes", "changed");
-        forward.extend(NOTES.split("\n\n").map(without_heading));
-    }
+    let mut forward = prepared(rule);
     forward.push(format!("SELECT {call}"));
     forward
+}
+
+/// Notes the statements that a query gives, under the key `statement`. The revert runs them.
+pub(crate) fn queried(rule: &mut Rule<'_>, statement: &str, query: &str) -> Noted {
+    let mut forward = prepared(rule);
+    forward.push(format!(
+        "INSERT INTO lockstep.changed (said, undo) VALUES ({}, ARRAY({query}))",
+        literal(statement)
+    ));
+    (forward, vec![restoring(statement)])
+}
+
+/// The statements of [`NOTES`], unless the change has run them before.
+fn prepared(rule: &mut Rule<'_>) -> Vec<String> {
+    if rule.catalog.is_object_created_here("notes", "changed") {
+        return Vec::new();
+    }
+    rule.catalog.create_object("notes", "changed");
+    NOTES.split("\n\n").map(without_heading).collect()
 }
 
 /// The statement below a comment.

@@ -1,14 +1,27 @@
 //! ADD COLUMN: what changes the catalog only is done at once; everything else is split off.
 
 use crate::catalog::column::generated_clause;
-use crate::draft::Impact;
-use crate::rules::postgres::column::{self, Identity, New, Numbering, fill, move_sequence, not_null, time_zone};
-use crate::rules::postgres::constraint::add_constraint::{self, Place};
-use crate::rules::postgres::prelude::*;
+use crate::draft::{Draft, Impact, Sql, switch};
+use crate::name::{joined, quote};
+use crate::rules::postgres::column::{
+    self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
+};
+use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, literal};
 use crate::rules::postgres::{dependents, volatility};
-use sqlparser::ast::{ColumnDef, ColumnOption};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::step::{Action, Phase};
+use lockstep_sql::postgres::{ColumnDefinition, Expression, ExpressionKind, Literal, quote_if_needed};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_not_exists: bool) -> Planned {
+pub(crate) fn plan(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    written: &ColumnDefinition,
+    if_not_exists: bool,
+    definition_sql: &str,
+) -> Planned {
     let new = column::read(rule.target, rule.catalog, written)?;
     let shown = found.shown(&new.name);
     if found.column(&new.name).is_ok() {
@@ -16,7 +29,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
         return skipped.ok_or_else(|| refusal!(ColumnExists(shown, new.name)));
     }
     if found.is_new {
-        return at_once(rule, found, &new, written);
+        return at_once(rule, found, &new, definition_sql);
     }
     dependents::refuse_whole_rows(rule, found)?;
     let directive = rule.statement.backfill_of(&new.name);
@@ -24,12 +37,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
     let by_trigger = directive.filter(|_| new.not_null && new.default.is_none());
     let follows = by_trigger.and_then(|expression| fill::hazard(found, &new.name, expression));
     let mut steps = pieces(rule, found, &new)?;
-    note(rule, found, &New { constraints: Vec::new(), ..new.clone() })?;
+    steps.extend(new.not_null_name.iter().map(|name| not_null_constraint::naming(found, &new.name, name)));
+    note(rule, found, &NewColumn { constraints: Vec::new(), ..new.clone() })?;
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
     for constraint in &new.constraints {
         let now = Found { is_new: false, ..rule.found(found.name.clone())? };
-        steps.extend(add_constraint::plan(rule, &now, constraint, Place::BesideColumn(&new.name))?.steps);
+        steps.extend(add_constraint::plan(rule, &now, constraint)?.steps);
     }
     Ok(on(found, steps)
         .instead_of(as_written)
@@ -40,7 +54,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &ColumnDef, if_n
 }
 
 /// Everything but the constraints beside it.
-fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
+fn pieces(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
     let is_stored = new.generated.as_ref().is_some_and(|(_, stored)| *stored);
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
@@ -59,7 +73,7 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refus
 }
 
 /// The column with its values in one step, which rewrites the table.
-fn rewriting(found: &Found, new: &New) -> Draft {
+fn rewriting(found: &Found, new: &NewColumn) -> Draft {
     let statements = match &new.identity {
         _ if new.is_serial => {
             let Numbering { create, next, own } = serial(found, new);
@@ -72,25 +86,20 @@ fn rewriting(found: &Found, new: &New) -> Draft {
 }
 
 /// Nobody uses the table: the statement is run just so.
-fn at_once(rule: &mut Rule<'_>, found: &Found, new: &New, written: &ColumnDef) -> Planned {
+fn at_once(rule: &mut Rule<'_>, found: &Found, new: &NewColumn, definition_sql: &str) -> Planned {
     note(rule, found, new)?;
-    let mut qualified = written.clone();
-    for option in &mut qualified.options {
-        if let ColumnOption::ForeignKey(key) = &mut option.option {
-            key.foreign_table = Name::of(&key.foreign_table)?.object();
-        }
-    }
-    let forward = found.name.alter(format!("ADD COLUMN {qualified}"));
+    let forward = found.name.alter(format!("ADD COLUMN {definition_sql}"));
     let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
     Ok(on(found, vec![step]))
 }
 
 /// The column, its values and its NOT NULL.
-fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused> {
+fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
     let directive = rule.statement.backfill_of(&new.name);
     // NULL is noted as a default only where it is coerced to a length or the like.
-    let is_none =
-        |default: &Expr| default.to_string().eq_ignore_ascii_case("null") && !new.data_type.contains('(');
+    let is_none = |default: &Expression| {
+        default.kind == ExpressionKind::Literal(Literal::Null) && !new.data_type.contains('(')
+    };
     let default = new.default.as_ref().filter(|default| !is_none(default));
     let add_bare = |why| expand(found, new, add(found, new, "")).why(why);
     let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(&new.name)))
@@ -101,7 +110,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused
             vec![add_bare(why), write, not_null::step(found, &new.name)]
         }
         (None, None) if new.not_null => {
-            return Err(refusal!(NeedsBackfill(found.shown(&new.name), as_printed(&new.name))));
+            return Err(refusal!(NeedsBackfill(found.shown(&new.name), quote_if_needed(&new.name))));
         }
         (Some(default), _) if directive.is_some() || !volatility::is_stable(default) => {
             let default = default.to_string();
@@ -125,12 +134,12 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Vec<Draft>, Refused
 }
 
 /// The sequence of a `serial` column.
-fn serial(found: &Found, new: &New) -> Numbering {
+fn serial(found: &Found, new: &NewColumn) -> Numbering {
     Numbering::new(&column::sequence_of(&found.name, &new.name), found, &new.name, &new.data_type, "")
 }
 
 /// The sequence, the column, numbers for new rows, numbers for existing rows, and NOT NULL.
-fn numbered(rule: &Rule<'_>, found: &Found, new: &New, by: &Numbering) -> Result<Vec<Draft>, Refused> {
+fn numbered(rule: &Rule<'_>, found: &Found, new: &NewColumn, by: &Numbering) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
         .why("First without numbers, so that no row is written; rows to come get theirs from a sequence.");
@@ -138,7 +147,12 @@ fn numbered(rule: &Rule<'_>, found: &Found, new: &New, by: &Numbering) -> Result
 }
 
 /// A sequence of our own numbers the column first; then the identity takes over from it.
-fn with_identity(rule: &Rule<'_>, found: &Found, new: &New, identity: &Identity) -> Result<Vec<Draft>, Refused> {
+fn with_identity(
+    rule: &Rule<'_>,
+    found: &Found,
+    new: &NewColumn,
+    identity: &Identity,
+) -> Result<Vec<Draft>, Refused> {
     let ours = found.name.beside(&found.name.own("numbers", &new.name));
     let numbering = Numbering::new(&ours, found, &new.name, &new.data_type, &identity.options);
     let mut steps = numbered(rule, found, new, &numbering)?;
@@ -161,25 +175,30 @@ fn with_identity(rule: &Rule<'_>, found: &Found, new: &New, identity: &Identity)
 }
 
 /// The step that adds the column.
-fn expand(found: &Found, new: &New, forward: impl Sql) -> Draft {
+fn expand(found: &Found, new: &NewColumn, forward: impl Sql) -> Draft {
     let drop = found.name.alter_part("DROP COLUMN", &new.name);
     found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, drop)
 }
 
 /// ADD COLUMN, with `rest` at its end.
-fn add(found: &Found, new: &New, rest: &str) -> String {
+fn add(found: &Found, new: &NewColumn, rest: &str) -> String {
+    let storage = joined(&new.storage, "", |clause| format!(" {clause}"));
     let collation = clause("COLLATE", new.collation.as_ref());
     let generated = new.generated.clone().map(|from| format!(" {}", generated_clause(from))).unwrap_or_default();
-    found.name.alter(format!("ADD COLUMN {} {}{collation}{generated}{rest}", q(&new.name), new.data_type))
+    found.name.alter(format!(
+        "ADD COLUMN {} {}{storage}{collation}{generated}{rest}",
+        quote(&new.name),
+        new.data_type
+    ))
 }
 
 /// ADD COLUMN with its default and NOT NULL.
-fn add_complete(found: &Found, new: &New, default: Option<&Expr>) -> String {
+fn add_complete(found: &Found, new: &NewColumn, default: Option<&Expression>) -> String {
     add(found, new, &(clause("DEFAULT", default) + if new.not_null { " NOT NULL" } else { "" }))
 }
 
 /// What the statement would have cost as written; `None` when it runs unchanged.
-fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
+fn cost(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Option<Impact> {
     if new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default)) {
         return Some(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     }
@@ -188,7 +207,7 @@ fn cost(rule: &Rule<'_>, found: &Found, new: &New) -> Option<Impact> {
 }
 
 /// Puts the column into the catalog.
-fn note(rule: &mut Rule<'_>, found: &Found, new: &New) -> Result<(), Refused> {
+fn note(rule: &mut Rule<'_>, found: &Found, new: &NewColumn) -> Result<(), Refused> {
     let mut table = found.table.clone();
     column::put(rule.catalog, &found.name, &mut table, new).map(|()| *rule.table_mut(found) = table)
 }

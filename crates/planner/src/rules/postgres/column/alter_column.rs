@@ -1,35 +1,68 @@
 //! ALTER COLUMN: defaults and NOT NULL.
 
+use crate::catalog::column::Generation;
+use crate::draft::switch;
 use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
-use crate::rules::postgres::column::{self, Identity, fill, identity, not_null, time_zone, types};
+use crate::rules::postgres::column::column_option::{self, Collating, Setting};
+use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::backfill;
+use crate::wording::Refused::Unreadable;
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::{Action, Phase};
+use lockstep_sql::postgres::{ColumnChange, Expression, TableAction, quote_if_needed};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, operation: &Operation, all: &[Operation]) -> Planned {
-    let (column, change) = column::altered(operation).ok_or(Unreadable)?;
+/// `all` has every action of the statement.
+pub(crate) fn plan(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    column: &str,
+    change: &ColumnChange,
+    all: &[TableAction],
+) -> Planned {
+    let existing = found.column(column)?;
     match change {
-        ColumnOperation::SetDefault { value } => set_default(rule, found, &column, Some(value)),
-        ColumnOperation::DropDefault => set_default(rule, found, &column, None),
-        ColumnOperation::SetNotNull => set_not_null(rule, found, &column),
-        ColumnOperation::DropNotNull => drop_not_null(rule, found, &column),
-        ColumnOperation::SetDataType { data_type, using, .. } => {
-            let (default, to) = (NewDefault::of(&column, all), &types::printed(rule.catalog, data_type));
-            let change = Retyping { found, there: found.column(&column)?, to, using: using.as_ref(), default };
+        ColumnChange::SetDefault(value) => set_default(rule, found, column, Some(value)),
+        ColumnChange::DropDefault => set_default(rule, found, column, None),
+        ColumnChange::SetNotNull => set_not_null(rule, found, column),
+        ColumnChange::DropNotNull => drop_not_null(rule, found, column),
+        ColumnChange::SetType { data_type, .. } if types::is_serial(data_type) => Err(Unreadable),
+        ColumnChange::SetType { data_type, using } => {
+            let (default, to) = (NewDefault::of(column, all), &types::printed(rule.catalog, data_type));
+            let change = Retyping { found, existing, to, using: using.as_ref(), default };
             let (mut drafts, takes_default_along) = alter_type::plan(rule, change)?;
             if !takes_default_along && !matches!(default, NewDefault::Kept) {
                 let value = if let NewDefault::Set(value) = default { Some(value) } else { None };
-                drafts.append(set_default(rule, &rule.found(found.name.clone())?, &column, value)?);
+                drafts.append(set_default(rule, &rule.found(found.name.clone())?, column, value)?);
             }
             Ok(drafts)
         }
-        ColumnOperation::AddGenerated { generated_as, sequence_options } => {
-            let identity = Identity::read(generated_as.as_ref(), sequence_options.as_deref());
-            identity::add(rule, found, &column, &identity)
+        ColumnChange::SetCollatedType { data_type, collation, has_using, sql } => {
+            let change = Collating {
+                data_type: types::printed(rule.catalog, data_type),
+                collation,
+                has_using: *has_using,
+                sql,
+            };
+            column_option::collate(rule, found, existing, change)
         }
+        ColumnChange::AddIdentity(written) => identity::add(rule, found, column, &Identity::of(written)),
+        ColumnChange::SetIdentity { is_always } => identity::set(rule, found, column, Generation::of(*is_always)),
+        ColumnChange::DropIdentity { if_exists } => identity::drop(rule, found, column, *if_exists),
+        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression(found.shown(column)))),
+        ColumnChange::DropExpression { if_exists: true } if existing.generated.is_none() => {
+            Ok(nothing(found, hazard!(Already(found.shown(column), "not computed"))))
+        }
+        ColumnChange::DropExpression { .. } => column_option::no_longer_computed(rule, found, column),
+        ColumnChange::Statistics(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Statistics)),
+        ColumnChange::Storage(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Storage)),
+        ColumnChange::Parameters(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Parameters)),
     }
 }
 
-fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&Expr>) -> Planned {
+fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&Expression>) -> Planned {
     let known = found.column(column)?.clone();
     if known.generated.is_some() {
         return Err(refusal!(DefaultOnComputed(found.shown(column))));
@@ -57,7 +90,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
 }
 
-fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
+pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let (known, shown) = (found.column(column)?, found.shown(column));
     if !known.nullable {
         return Ok(nothing(found, hazard!(Already(shown, "NOT NULL"))));
@@ -78,7 +111,7 @@ fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
         (fill::steps(rule, found, column, expression, revert)?, backfill::gaps(&shown, expression))
     } else {
         let steps = vec![backfill::forbid_null(&shown), not_null::step(found, column)];
-        (steps, Some(hazard!(NullStopsChange(shown, as_printed(column)))))
+        (steps, Some(hazard!(NullStopsChange(shown, quote_if_needed(column)))))
     };
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }
@@ -89,5 +122,6 @@ fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
         return Ok(nothing(found, hazard!(Already(found.shown(column), "nullable"))));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
+    rule.catalog.not_null_names.retain(|(table, _), named| *table != found.name.key() || named != column);
     Ok(on(found, vec![not_null::drop(found, column)]).with_hazard(hazard!(UnexpectedNull(found.shown(column)))))
 }

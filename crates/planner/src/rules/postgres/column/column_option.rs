@@ -1,42 +1,53 @@
-//! Forms of ALTER COLUMN that are read word by word: settings, collations, identities and computed columns.
+//! ALTER COLUMN: settings, collations, and the end of a computed column.
 
-use crate::catalog::column::{Generation, set_collation};
-use crate::rules::postgres::column::{identity, shadow, types};
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::undo_log;
+use crate::catalog::column::{Attributes, set_collation};
+use crate::draft::{Drafts, step, switch};
+use crate::rules::postgres::column::shadow;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children};
+use crate::rules::postgres::{references, undo_log};
+use crate::rules::rule::{Planned, on};
+use crate::wording::{hazard, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
 
-/// The words behind ALTER.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
-    words.word("COLUMN");
-    let column = &found.column(&words.bare_name()?)?.name;
-    let (shown, forward) = (found.shown(column), found.name.alter_column(column, words.text()));
-    let rows_to_come = "It counts for rows that are written from here on, or for the next ANALYZE.";
-    let (lock, why) = match (words.one_of(&["SET DATA", "SET", "RESET", "DROP"]), words.name().as_deref()) {
-        (Some("SET"), Some("statistics")) => (SHARE_UPDATE_EXCLUSIVE, rows_to_come),
-        (Some("SET"), Some("storage" | "compression")) => (ACCESS_EXCLUSIVE, rows_to_come),
-        (Some("SET" | "RESET"), None) => (SHARE_UPDATE_EXCLUSIVE, "It counts from the next ANALYZE on."),
-        (Some("SET DATA") | None, Some("type")) => return collated(rule, found, column, forward, words),
-        (Some("SET"), Some("expression")) => return Err(refusal!(SetExpression(shown))),
-        (Some("DROP"), Some("expression")) => return no_longer_computed(rule, found, column),
-        (Some("DROP"), Some("identity")) => return identity::drop(rule, found, column, words.word("IF EXISTS")),
-        (Some("SET"), Some("generated")) => {
-            return identity::set(rule, found, column, Generation::read(&words.on_one_line()).ok_or(Unreadable)?);
-        }
-        _ => return Err(Unreadable),
-    };
-    let (forward, revert) = undo_log::column(rule, &found.name, column, &forward);
-    let step = step(format!("settings of {shown}"), Phase::Expand, forward, revert);
-    Ok(on(found, vec![step.holds(found, lock).why(why)]))
+/// A setting of a column that no schema shows.
+#[derive(Clone, Copy)]
+pub(crate) enum Setting {
+    Statistics,
+    Storage,
+    Parameters,
 }
 
-/// `TYPE ... COLLATE`, which the parser does not know. The server rebuilds indexes and checks constraints again under its lock, so a table
-/// with rows only gets another collation for a column that has neither.
-fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, forward: String, mut words: Reader<'_>) -> Planned {
-    let known = found.column(column)?;
-    let data_type = syntax::data_type(&words.take_until(&["COLLATE"]).text()).ok_or(Unreadable)?;
-    let printed = types::printed(rule.catalog, &data_type);
-    words.expect("COLLATE")?;
-    let collation = words.take_until(&["USING"]).on_one_line();
+/// `change` is the setting as written.
+pub(crate) fn setting(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str, setting: Setting) -> Drafts {
+    let rows_to_come = "It counts for rows that are written from here on, or for the next ANALYZE.";
+    let (lock, why) = match setting {
+        Setting::Statistics => (SHARE_UPDATE_EXCLUSIVE, rows_to_come),
+        Setting::Storage => (ACCESS_EXCLUSIVE, rows_to_come),
+        Setting::Parameters => (SHARE_UPDATE_EXCLUSIVE, "It counts from the next ANALYZE on."),
+    };
+    let (forward, revert) = undo_log::column(rule, &found.name, column, &found.name.alter_column(column, change));
+    let step = step(format!("settings of {}", found.shown(column)), Phase::Expand, forward, revert);
+    on(found, vec![step.holds(found, lock).why(why)])
+}
+
+/// `TYPE ... COLLATE`.
+pub(crate) struct Collating<'a> {
+    /// As the server prints it.
+    pub(crate) data_type: String,
+    pub(crate) collation: &'a str,
+    pub(crate) has_using: bool,
+    /// The whole change, as written.
+    pub(crate) sql: &'a str,
+}
+
+/// The server rebuilds indexes and checks constraints again under its lock, so a table with rows only gets another collation for a
+/// column that has neither.
+pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change: Collating<'_>) -> Planned {
+    let Collating { data_type: printed, collation, has_using, sql } = change;
+    let column = known.name.as_str();
+    let forward = found.name.alter_column(column, sql);
+
     let is_empty = found.is_new || found.is_empty_here();
     if !is_empty {
         shadow::refuse_used(rule, found, column)?;
@@ -44,7 +55,7 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, forward: String, m
         let mut definitions = indexes.chain(found.table.constraints.values().map(|known| &known.definition));
         let is_used = definitions.any(|text| references::mentions(text, column));
         let has_heirs = !children(rule.catalog, &found.name.key()).is_empty();
-        if is_used || has_heirs || !words.is_empty() || printed != known.data_type {
+        if is_used || has_heirs || has_using || printed != known.data_type {
             return Err(refusal!(CollationBlocks(found.shown(column))));
         }
     }
@@ -65,7 +76,7 @@ fn collated(rule: &mut Rule<'_>, found: &Found, column: &str, forward: String, m
 }
 
 /// DROP EXPRESSION: the values stay as they are, and clients write them.
-fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
+pub(crate) fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let shown = found.shown(column);
     rule.edit_column(found, column, |mine| mine.generated = None);
     let forward = vec![found.name.alter_column(column, "DROP EXPRESSION")];

@@ -1,9 +1,15 @@
 //! A column that every row is to have a value in: a trigger fills what clients leave out, batches fill the rows that are there,
 //! clients write it themselves, then it becomes NOT NULL. Until then no write fails for lack of a value.
 
+use crate::draft::{Draft, switch};
+use crate::name::quote;
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync::Trigger;
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::references;
+use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::strategy::backfill;
+use crate::wording::{Hazard, Refused, hazard};
+use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the trigger to its end. `expression` is over the columns of the same row; `revert` takes the values out again.
 pub(crate) fn steps(
@@ -40,7 +46,7 @@ pub(crate) fn hazard(found: &Found, column: &str, expression: &str) -> Option<Ha
 }
 
 fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
-    let column = format!("NEW.{}", q(name));
+    let column = format!("NEW.{}", quote(name));
     let value = sync::over_row("NEW", &found.name, expression);
     // An error of the expression must not fail the client's write.
     let guarded = |body: String| format!("    BEGIN\n{body}    EXCEPTION WHEN OTHERS THEN NULL;\n    END;\n");
@@ -49,8 +55,8 @@ fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
         return Trigger::new(&found.name, "fill", name, "", &format!("{filled}  END IF;\n"));
     }
     // A release that does not know the column changes what it is made of: it follows as long as nobody gave it another value.
-    let before = format!("OLD.{}", q(name));
-    let (was, type_of) = ("lockstep_was", format!("{}.{}%TYPE", found.sql(), q(name)));
+    let before = format!("OLD.{}", quote(name));
+    let (was, type_of) = ("lockstep_was", format!("{}.{}%TYPE", found.sql(), quote(name)));
     let follow = guarded(format!(
         "      {was} := {};\n      IF NOT ({}) THEN\n        {was} := {value};\n        \
          {column} := COALESCE({was}, {column});\n      END IF;\n",
@@ -69,9 +75,9 @@ pub(crate) fn backfill(rule: &Rule<'_>, found: &Found, column: &str, expression:
 
 /// What [`backfill()`] runs.
 pub(crate) fn batches(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Action, Refused> {
-    let set = format!("{} = ({expression})", q(column));
+    let set = format!("{} = ({expression})", quote(column));
     // As with ADD COLUMN ... DEFAULT, the first values of a new column are no change that triggers must see.
     let is_new = found.column(column).is_err() || rule.catalog.is_column_created_here(&found.name.key(), column);
     let write = if is_new { RowWrite::Copy(set) } else { RowWrite::Set(set) };
-    Ok(found.batches(found.key_or_place(rule.target)?, write, Some(format!("{} IS NULL", q(column)))))
+    Ok(found.batches(found.key_or_place(rule.target)?, write, Some(format!("{} IS NULL", quote(column)))))
 }

@@ -18,56 +18,75 @@ pub(crate) mod shadow;
 pub(crate) mod time_zone;
 pub(crate) mod types;
 
+use crate::catalog::Catalog;
 use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
-use crate::rules::postgres::constraint;
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{
-    CheckConstraint, ColumnDef, ColumnOption, ForeignKeyConstraint, GeneratedAs, GeneratedExpressionMode,
-    PrimaryKeyConstraint, SequenceOptions, UniqueConstraint,
-};
+use crate::name::quote;
+use crate::plan::Target;
+use crate::rules::postgres::constraint::{self, not_null_constraint};
+use crate::rules::postgres::dialect::{Found, clause, literal};
+use crate::rules::postgres::sync;
+use crate::rules::postgres::table_name::Name;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
+use lockstep_core::schema::{Column, Table};
+use lockstep_sql::postgres::{self as sql, ColumnChange, ColumnDefinition, Expression, TableAction};
 
 /// A column that is to be made.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct New {
+pub(crate) struct NewColumn {
     pub(crate) name: String,
     /// As the server prints it, which statements can say too.
     pub(crate) data_type: String,
     pub(crate) not_null: bool,
-    pub(crate) default: Option<Expr>,
+    pub(crate) default: Option<Expression>,
     /// The expression, and true when it is stored.
     pub(crate) generated: Option<(String, bool)>,
     pub(crate) identity: Option<Identity>,
     pub(crate) is_serial: bool,
     /// As written.
     pub(crate) collation: Option<String>,
-    pub(crate) constraints: Vec<TableConstraint>,
+    /// Its STORAGE and COMPRESSION clauses, as written.
+    pub(crate) storage: Vec<String>,
+    /// The name of its NOT NULL constraint, where the server keeps one.
+    pub(crate) not_null_name: Option<String>,
+    pub(crate) constraints: Vec<sql::Constraint>,
 }
 
 /// An identity column.
 #[derive(Clone, Debug)]
 pub(crate) struct Identity {
     pub(crate) generation: Generation,
-    /// What stands in brackets.
+    /// The name that the statement gives its sequence.
+    pub(crate) sequence: Option<Name>,
+    /// The other options of its sequence, as written.
     pub(crate) options: String,
 }
 
 impl Identity {
-    pub(crate) fn read(generated_as: Option<&GeneratedAs>, options: Option<&[SequenceOptions]>) -> Self {
-        let is_by_default = generated_as == Some(&GeneratedAs::ByDefault);
-        let generation = if is_by_default { Generation::ByDefault } else { Generation::Always };
-        let options = joined(options.unwrap_or_default(), "", ToString::to_string);
-        Self { generation, options: options.trim().to_owned() }
+    pub(crate) fn of(written: &sql::Identity) -> Self {
+        Self {
+            generation: Generation::of(written.is_always),
+            sequence: written.sequence.as_ref().map(Name::of),
+            options: written.options.clone(),
+        }
+    }
+
+    /// The name that its sequence gets. The server puts that beside the table.
+    pub(crate) fn sequence(&self, table: &Name, column: &str) -> Name {
+        self.sequence.as_ref().map_or_else(|| sequence_of(table, column), |named| table.beside(&named.name))
     }
 
     /// As a statement says it.
     pub(crate) fn sql(&self) -> String {
-        let options = if self.options.is_empty() { String::new() } else { format!(" ({})", self.options) };
+        let named = clause("SEQUENCE NAME", self.sequence.as_ref().map(Name::sql));
+        let options = format!("{named} {}", self.options);
+        let options = if options.trim().is_empty() { String::new() } else { format!(" ({})", options.trim()) };
         format!("GENERATED {} AS IDENTITY{options}", self.generation)
     }
 }
 
-impl New {
+impl NewColumn {
     /// As the catalog has it. A column of a primary key is to be made NOT NULL by the caller.
     fn in_catalog(&self, table: &Name) -> Column {
         let serial =
@@ -98,53 +117,34 @@ impl New {
 const VIRTUAL_SINCE: u32 = 18;
 
 /// Reads a column.
-pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDef) -> Result<New, Refused> {
-    let serial = types::serial(&written.data_type);
-    let mut new = New {
-        name: name::meant(&written.name),
-        data_type: serial.map_or_else(|| types::printed(catalog, &written.data_type), str::to_owned),
-        is_serial: serial.is_some(),
-        ..New::default()
-    };
-    for option in &written.options {
-        let mut option = option.clone();
-        // `CONSTRAINT name` stands before the option.
-        if let ColumnOption::PrimaryKey(PrimaryKeyConstraint { name, .. })
-        | ColumnOption::Unique(UniqueConstraint { name, .. })
-        | ColumnOption::ForeignKey(ForeignKeyConstraint { name, .. })
-        | ColumnOption::Check(CheckConstraint { name, .. }) = &mut option.option
-        {
-            *name = option.name.or(name.take());
-        }
-        new.not_null |= matches!(option.option, ColumnOption::NotNull | ColumnOption::PrimaryKey(_));
-        match option.option {
-            ColumnOption::Null | ColumnOption::NotNull => {}
-            ColumnOption::Default(expression) => new.default = Some(expression),
-            ColumnOption::Collation(collation) => new.collation = Some(collation.to_string()),
-            ColumnOption::PrimaryKey(key) => new.constraints.push(key.into()),
-            ColumnOption::Unique(key) => new.constraints.push(key.into()),
-            ColumnOption::ForeignKey(key) => new.constraints.push(key.into()),
-            ColumnOption::Check(check) => new.constraints.push(check.into()),
-            ColumnOption::Generated { generation_expr: Some(expression), generation_expr_mode, .. } => {
-                let is_stored = generation_expr_mode == Some(GeneratedExpressionMode::Stored);
-                if !is_stored && target.version < VIRTUAL_SINCE {
-                    return Err(refusal!(VirtualColumn(new.name, VIRTUAL_SINCE)));
-                }
-                new.generated = Some((expression.to_string(), is_stored));
-            }
-            ColumnOption::Generated { generated_as, sequence_options, .. } => {
-                new.identity = Some(Identity::read(Some(&generated_as), sequence_options.as_deref()));
-            }
-            other => return Err(refusal!(UnknownColumnOption(other, new.name))),
-        }
+pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDefinition) -> Result<NewColumn, Refused> {
+    let data_type = written.data_type.as_ref().ok_or(Unreadable)?;
+    if written.generated.as_ref().is_some_and(|generated| !generated.is_stored) && target.version < VIRTUAL_SINCE {
+        return Err(refusal!(VirtualColumn(written.name, VIRTUAL_SINCE)));
     }
-    Ok(new)
+
+    Ok(NewColumn {
+        name: written.name.clone(),
+        data_type: types::printed(catalog, data_type),
+        not_null: written.not_null || written.is_primary_key(),
+        default: written.default.clone(),
+        generated: written
+            .generated
+            .as_ref()
+            .map(|generated| (generated.expression.to_string(), generated.is_stored)),
+        identity: written.identity.as_ref().map(Identity::of),
+        is_serial: types::is_serial(data_type),
+        collation: written.collation.clone(),
+        storage: written.storage.clone(),
+        not_null_name: written.not_null_name.clone().filter(|_| target.version >= not_null_constraint::SINCE),
+        constraints: written.constraints.clone(),
+    })
 }
 
-/// The column and the operation of an ALTER COLUMN.
-pub(crate) fn altered(operation: &Operation) -> Option<(String, &ColumnOperation)> {
-    let Operation::AlterColumn { column_name, op } = operation else { return None };
-    Some((name::meant(column_name), op))
+/// The column and the change of an ALTER COLUMN.
+pub(crate) fn altered(action: &TableAction) -> Option<(&str, &ColumnChange)> {
+    let TableAction::AlterColumn { column, change } = action else { return None };
+    Some((column, change))
 }
 
 /// The sequence that `serial` or an identity makes.
@@ -170,7 +170,7 @@ impl Numbering {
              WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\nEND ",
             literal(&quoted),
             literal(&table),
-            q(column)
+            quote(column)
         ));
         let create = format!("CREATE SEQUENCE {quoted} AS {data_type} {options}").trim_end().to_owned();
         Self { create, next: format!("nextval({}::regclass)", literal(&quoted)), own }
@@ -178,14 +178,22 @@ impl Numbering {
 }
 
 /// Puts a column, its sequence and its constraints into a table of the catalog.
-pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &New) -> Result<(), Refused> {
+pub(crate) fn put(catalog: &mut Catalog, table: &Name, into: &mut Table, new: &NewColumn) -> Result<(), Refused> {
     into.columns.push(new.in_catalog(table));
     if new.has_sequence() {
         let definition = Sequence::plain(&new.data_type).to_string();
-        catalog.put_object("sequence", &sequence_of(table, &new.name).key(), definition);
+        let of_identity = new.identity.as_ref().map(|identity| identity.sequence(table, &new.name));
+        catalog.put_object(
+            "sequence",
+            &of_identity.unwrap_or_else(|| sequence_of(table, &new.name)).key(),
+            definition,
+        );
+    }
+    if let Some(name) = &new.not_null_name {
+        catalog.not_null_names.insert((table.key(), name.clone()), new.name.clone());
     }
     for written in &new.constraints {
-        let constraint = constraint::read(catalog, table, into, written, Some(&new.name))?;
+        let constraint = constraint::read(catalog, table, into, written)?;
         into.constraints.insert(constraint.name.clone(), constraint.in_catalog());
     }
     Ok(())

@@ -1,10 +1,15 @@
 //! Moves a column's identity, or the sequences that belong to it, to another column of the same table. The server looks them up
 //! itself, so that their names, bounds and current values stay.
 
-use crate::catalog::column::Generation;
+use crate::catalog::column::{Attributes, Generation};
 use crate::catalog::postgres::bounds;
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::{column, object};
+use crate::draft::Draft;
+use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{column, object, sync};
+use crate::wording::{Hazard, hazard};
+use lockstep_core::schema::Column;
+use lockstep_core::step::Action;
 
 /// True when an identity or a sequence numbers it.
 pub(crate) fn is_numbered(column: &Column) -> bool {
@@ -24,7 +29,7 @@ pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> 
 pub(crate) fn retype(rule: &mut Rule<'_>, found: &Found, column: &Column, to: &str) {
     let key = column::sequence_of(&found.name, &column.name).key();
     let sequence = rule.catalog.sequence(&key).filter(|_| Attributes::of(column).identity.is_some());
-    if let Some(after) = sequence.and_then(|sequence| sequence.altered(&format!("as {to}"))) {
+    if let Some(after) = sequence.map(|sequence| sequence.retyped(to).to_string()) {
         object::put(rule, "sequence", &key, after);
     }
 }

@@ -1,13 +1,17 @@
 //! NOT NULL without a lock across a scan: a check that is not yet validated, its validation, then the server believes the check
 //! (from PostgreSQL 12 on SET NOT NULL does not scan when a valid check proves it).
 
-use crate::rules::postgres::prelude::*;
+use crate::draft::{Draft, one_by_one, together};
+use crate::name::quote;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found};
+use crate::rules::postgres::table_name::Name;
+use lockstep_core::step::{Action, Phase};
 
 /// The statements, each a transaction of its own, that make a column NOT NULL.
 fn statements(table: &Name, column: &str) -> Action {
     let check = table.own("not_null", column);
     one_by_one(vec![
-        table.add_constraint(&check, format!("CHECK ({} IS NOT NULL) NOT VALID", q(column))),
+        table.add_constraint(&check, format!("CHECK ({} IS NOT NULL) NOT VALID", quote(column))),
         table.alter_part("VALIDATE CONSTRAINT", &check),
         table.alter_column(column, "SET NOT NULL"),
         table.drop_constraint(&check),

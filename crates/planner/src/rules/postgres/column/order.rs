@@ -2,7 +2,11 @@
 //! that it should have given up: such a function would put values into the wrong columns, without an error.
 
 use crate::rules::postgres::dependents::BEFORE_TABLE;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::table_name::Name;
+use crate::tokens::plain_words;
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::Engine;
 
 /// True when no column follows it.
 pub(crate) fn is_last(found: &Found, column: &str) -> bool {

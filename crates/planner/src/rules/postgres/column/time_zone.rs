@@ -1,11 +1,13 @@
 //! Triggers evaluate the expression of a directive in the session of whoever writes the row. So its value must not depend on the
 //! session's time zone.
 
+use crate::catalog::Catalog;
 use crate::rules::postgres::column::conversion::{changes_zone, is_of_time, is_text, is_zoned};
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::volatility;
-use sqlparser::ast::{BinaryOperator, Function};
+use crate::rules::postgres::syntax;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::Column;
+use lockstep_sql::postgres::{Expression, ExpressionKind};
 
 const ZONED: &str = "timestamp with time zone";
 const LOCAL: &str = "timestamp without time zone";
@@ -28,59 +30,57 @@ struct Row<'a> {
 }
 
 impl Row<'_> {
-    fn converted(&self, expression: &Expr, to: &str) -> Typed {
+    fn converted(&self, expression: &Expression, to: &str) -> Typed {
         match self.type_of(expression)? {
             Some(from) if changes_zone(&from, to) || (is_zoned(&from) && is_text(to)) => Err(NeedsZone),
             _ => Ok(Some(to.to_owned())),
         }
     }
 
-    fn type_of(&self, expression: &Expr) -> Typed {
-        let of_column = |ident| {
-            let column = self.columns.iter().find(|column| column.name == name::meant(ident));
-            column.map(|column| column.data_type.clone())
-        };
-        match expression {
-            Expr::Identifier(ident) => Ok(of_column(ident)),
-            Expr::CompoundIdentifier(parts) => Ok(parts.last().and_then(of_column)),
-            Expr::Nested(inner) | Expr::UnaryOp { expr: inner, .. } => self.type_of(inner),
-            Expr::Cast { expr, data_type, .. } => self.converted(expr, &types::printed(self.catalog, data_type)),
-            Expr::AtTimeZone { timestamp, .. } => self.moved(timestamp),
-            Expr::Extract { field, expr, .. } if !field.to_string().eq_ignore_ascii_case("epoch") => {
-                self.printed([&**expr])
+    fn type_of(&self, expression: &Expression) -> Typed {
+        match &expression.kind {
+            ExpressionKind::Name(name) | ExpressionKind::Field(name) => {
+                Ok(self.columns.iter().find(|column| column.name == *name).map(|column| column.data_type.clone()))
             }
-            Expr::BinaryOp { left, op: BinaryOperator::StringConcat, right } => self.printed([&**left, right]),
-            Expr::BinaryOp { left, op, right } => {
+            ExpressionKind::Parenthesized(operand) | ExpressionKind::Prefix { operand, .. } => {
+                self.type_of(operand)
+            }
+            ExpressionKind::Cast { operand, data_type } => {
+                self.converted(operand, &types::printed(self.catalog, data_type))
+            }
+            ExpressionKind::AtTimeZone { moment, .. } => self.moved(moment),
+            ExpressionKind::Extract { field, source } if field != "epoch" => self.printed([&**source]),
+            ExpressionKind::Binary { left, operator, right } if operator == "||" => self.printed([&**left, right]),
+            ExpressionKind::Binary { left, operator, right } => {
                 let is_difference =
-                    *op == BinaryOperator::Minus && self.type_of(right)?.is_some_and(|of| of != "interval");
-                let is_shift = matches!(op, BinaryOperator::Plus | BinaryOperator::Minus) && !is_difference;
+                    operator == "-" && self.type_of(right)?.is_some_and(|of| !of.starts_with("interval"));
+                let is_shift = (operator == "+" || operator == "-") && !is_difference;
                 Ok(self.common([&**left, right])?.filter(|_| is_shift))
             }
-            Expr::Case { conditions, else_result, .. } => {
-                conditions.iter().try_for_each(|when| self.type_of(&when.condition).map(drop))?;
-                self.common(conditions.iter().map(|when| &when.result).chain(else_result.as_deref()))
+            ExpressionKind::Case { conditions, results } => {
+                conditions.iter().try_for_each(|condition| self.type_of(condition).map(drop))?;
+                self.common(results)
             }
-            Expr::Function(function) => self.called(function),
+            ExpressionKind::Call { function, arguments } => self.called(&function.name, arguments),
             _ => Ok(None),
         }
     }
 
-    fn called(&self, function: &Function) -> Typed {
-        let arguments = volatility::arguments(function);
-        match (name::parts(&function.name).pop().unwrap_or_default().as_str(), &arguments[..]) {
+    fn called(&self, function: &str, arguments: &[Expression]) -> Typed {
+        match (function, arguments) {
             ("timezone", [_, moment]) => self.moved(moment),
             ("date_part", [field, _]) if field.to_string().eq_ignore_ascii_case("'epoch'") => Ok(None),
-            ("date_trunc", [_, moment]) => self.printed([*moment]).and(self.type_of(moment)),
+            ("date_trunc", [_, moment]) => self.printed([moment]).and(self.type_of(moment)),
             ("age" | "concat" | "concat_ws" | "date" | "date_part" | "format" | "to_char", _) => {
                 self.printed(arguments)
             }
             ("coalesce" | "greatest" | "least" | "nullif", _) => self.common(arguments),
-            _ => arguments.into_iter().try_for_each(|argument| self.type_of(argument).map(drop)).map(|()| None),
+            _ => arguments.iter().try_for_each(|argument| self.type_of(argument).map(drop)).map(|()| None),
         }
     }
 
     /// After AT TIME ZONE. A date is first cast by the session's zone.
-    fn moved(&self, moment: &Expr) -> Typed {
+    fn moved(&self, moment: &Expression) -> Typed {
         match self.type_of(moment)? {
             Some(from) if from == "date" => Err(NeedsZone),
             from => Ok(from.map(|from| if is_zoned(&from) { LOCAL } else { ZONED }.to_owned())),
@@ -88,12 +88,12 @@ impl Row<'_> {
     }
 
     /// Of values that are printed or taken apart.
-    fn printed<'e>(&self, values: impl IntoIterator<Item = &'e Expr>) -> Typed {
+    fn printed<'e>(&self, values: impl IntoIterator<Item = &'e Expression>) -> Typed {
         values.into_iter().try_for_each(|value| self.converted(value, "text").map(drop)).map(|()| None)
     }
 
     /// Of values that are compared, added, or stand in for each other.
-    fn common<'e>(&self, values: impl IntoIterator<Item = &'e Expr>) -> Typed {
+    fn common<'e>(&self, values: impl IntoIterator<Item = &'e Expression>) -> Typed {
         let mut times = Vec::new();
         for value in values {
             times.extend(self.type_of(value)?.filter(|of| is_of_time(of) && of != "interval"));

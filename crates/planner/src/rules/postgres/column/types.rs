@@ -1,107 +1,62 @@
 //! Types and default expressions as the server prints them.
 
+use crate::catalog::Catalog;
 use crate::rules::postgres::column::conversion;
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{ArrayElemTypeDef, CharacterLength, ExactNumberInfo, TimezoneInfo, UnaryOperator, Value};
+use crate::rules::postgres::dialect::literal;
+use crate::rules::postgres::table_name::Name;
+use lockstep_sql::postgres::{BaseType, DataType, Expression, ExpressionKind, Literal, QualifiedName};
 
 /// The type as `format_type` prints it with an empty search path. A type that the catalog does not know is taken as written.
 pub(crate) fn printed(catalog: &Catalog, data_type: &DataType) -> String {
-    match data_type {
-        DataType::Int(_) | DataType::Integer(_) | DataType::Int4(_) => "integer".to_owned(),
-        DataType::BigInt(_) | DataType::Int8(_) => "bigint".to_owned(),
-        DataType::SmallInt(_) | DataType::Int2(_) => "smallint".to_owned(),
-        DataType::Varchar(length) | DataType::CharacterVarying(length) | DataType::CharVarying(length) => {
-            format!("character varying{}", in_brackets(length_of(*length)))
-        }
-        DataType::Char(length) | DataType::Character(length) => {
-            format!("character({})", length_of(*length).unwrap_or(1))
-        }
-        DataType::Bit(length) => format!("bit({})", length.unwrap_or(1)),
-        DataType::BitVarying(length) | DataType::VarBit(length) => format!("bit varying{}", in_brackets(*length)),
-        DataType::Bool | DataType::Boolean => "boolean".to_owned(),
-        DataType::Numeric(info) | DataType::Decimal(info) | DataType::Dec(info) => match info {
-            ExactNumberInfo::Precision(precision) => format!("numeric({precision},0)"),
-            other => format!("numeric{other}"),
-        },
-        DataType::Real | DataType::Float4 => "real".to_owned(),
-        DataType::Float(ExactNumberInfo::Precision(digits)) if *digits <= 24 => "real".to_owned(),
-        DataType::DoublePrecision | DataType::Float8 | DataType::Float(_) => "double precision".to_owned(),
-        DataType::Timestamp(digits, zone) => format!("timestamp{} {}", in_brackets(*digits), zone_of(*zone)),
-        DataType::Time(digits, zone) => format!("time{} {}", in_brackets(*digits), zone_of(*zone)),
-        DataType::Array(ArrayElemTypeDef::SquareBracket(element, _) | ArrayElemTypeDef::Qualified(element, _)) => {
-            let element = printed(catalog, element);
-            // The server knows arrays of one kind only, whatever their dimensions.
-            if element.ends_with("[]") { element } else { format!("{element}[]") }
-        }
-        DataType::Custom(written, modifiers) => custom(catalog, written, modifiers),
-        other => other.to_string().to_lowercase(),
-    }
+    let base = match &data_type.base {
+        BaseType::BuiltIn(printed) => printed.clone(),
+        BaseType::Serial(integer) => (*integer).to_owned(),
+        BaseType::Named { name, modifiers } => resolved(catalog, name) + modifiers,
+    };
+    if data_type.is_array { format!("{base}[]") } else { base }
 }
 
-fn custom(catalog: &Catalog, written: &ObjectName, modifiers: &[String]) -> String {
-    let modifiers = if modifiers.is_empty() { String::new() } else { format!("({})", modifiers.join(",")) };
-    let made = Name::of(written).ok().map(|name| name.key());
+fn resolved(catalog: &Catalog, written: &QualifiedName) -> String {
     // A table is a type, too: that of its rows.
-    let is_known = |key: &String| catalog.object("type", key).is_some() || catalog.schema.tables.contains_key(key);
-    if let Some(key) = made.filter(is_known) {
-        return format!("{key}{modifiers}");
+    let key = Name::of(written).key();
+    if catalog.object("type", &key).is_some() || catalog.schema.tables.contains_key(&key) {
+        return key;
     }
-    let written = joined(name::parts(written), ".", |part| as_printed(&part));
+
     // A client's search path need not lead to an extension that is called like its type.
-    match catalog.object("extension", &written).filter(|schema| !schema.is_empty()) {
-        Some(schema) => format!("{schema}.{written}{modifiers}"),
-        None => format!("{written}{modifiers}"),
+    match catalog.object("extension", &written.to_string()).filter(|schema| !schema.is_empty()) {
+        Some(schema) => format!("{schema}.{written}"),
+        None => written.to_string(),
     }
 }
 
-fn length_of(length: Option<CharacterLength>) -> Option<u64> {
-    if let CharacterLength::IntegerLength { length, .. } = length? { Some(length) } else { None }
-}
-
-fn in_brackets(number: Option<u64>) -> String {
-    number.map(|number| format!("({number})")).unwrap_or_default()
-}
-
-fn zone_of(zone: TimezoneInfo) -> &'static str {
-    match zone {
-        TimezoneInfo::WithTimeZone | TimezoneInfo::Tz => "with time zone",
-        TimezoneInfo::None | TimezoneInfo::WithoutTimeZone => "without time zone",
-    }
-}
-
-/// `serial` and its kin: the integer type below.
-pub(crate) fn serial(data_type: &DataType) -> Option<&'static str> {
-    let DataType::Custom(written, _) = data_type else { return None };
-    match name::parts(written).join(".").as_str() {
-        "serial" | "serial4" => Some("integer"),
-        "bigserial" | "serial8" => Some("bigint"),
-        "smallserial" | "serial2" => Some("smallint"),
-        _ => None,
-    }
+/// True for `serial` and its kin.
+pub(crate) fn is_serial(data_type: &DataType) -> bool {
+    matches!(data_type.base, BaseType::Serial(_))
 }
 
 /// A default as the server prints it, as far as that is plain; otherwise as written.
-fn printed_default(expression: &Expr, data_type: &str) -> String {
+fn printed_default(expression: &Expression, data_type: &str) -> String {
     let (base, _) = conversion::parts(data_type);
     let of_text =
         if base.starts_with("character") { data_type.split('(').next().unwrap_or(data_type) } else { data_type };
-    match expression {
-        Expr::Value(value) => match &value.value {
-            Value::SingleQuotedString(text) => format!("{}::{}", literal(text), of_text),
-            Value::Null if data_type.starts_with("character(") => "NULL::bpchar".to_owned(),
-            Value::Null => format!("NULL::{base}"),
-            other => other.to_string(),
-        },
-        Expr::UnaryOp { op: UnaryOperator::Minus, expr } if matches!(**expr, Expr::Value(_)) => {
-            format!("'-{expr}'::integer")
+    match &expression.kind {
+        ExpressionKind::Literal(Literal::String(text)) => format!("{}::{of_text}", literal(text)),
+        ExpressionKind::Literal(Literal::Null) if data_type.starts_with("character(") => "NULL::bpchar".to_owned(),
+        ExpressionKind::Literal(Literal::Null) => format!("NULL::{base}"),
+        ExpressionKind::Literal(Literal::Boolean(value)) => value.to_string(),
+        ExpressionKind::Prefix { operator, operand }
+            if operator == "-" && operand.kind == ExpressionKind::Literal(Literal::Other) =>
+        {
+            format!("'-{operand}'::integer")
         }
-        Expr::Nested(inner) => printed_default(inner, data_type),
-        other => other.to_string(),
+        ExpressionKind::Parenthesized(inner) => printed_default(inner, data_type),
+        _ => expression.to_string(),
     }
 }
 
 /// A default in the catalog. NULL is none, unless it was coerced to a length or the like: then the server notes it.
-pub(crate) fn kept_default(expression: &Expr, data_type: &str) -> Option<String> {
+pub(crate) fn kept_default(expression: &Expression, data_type: &str) -> Option<String> {
     let printed = printed_default(expression, data_type);
     (!printed.starts_with("NULL::") || data_type.contains('(')).then_some(printed)
 }

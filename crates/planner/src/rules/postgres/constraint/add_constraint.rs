@@ -1,70 +1,94 @@
 //! ADD CONSTRAINT: checks and foreign keys first for new rows only, then validated online; keys by an index that
 //! was built concurrently.
 
+use crate::catalog::postgres::Checking;
+use crate::draft::{Draft, Drafts, Mode, Role, assertion, one_by_one, step};
+use crate::name::{joined, quote};
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
-use crate::rules::postgres::constraint::{self, New, columns_of, drop_constraint};
-use crate::rules::postgres::dialect;
+use crate::rules::postgres::constraint::{self, NewConstraint, columns_of, drop_constraint, not_null_constraint};
+use crate::rules::postgres::dialect::{
+    self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, clause,
+};
 use crate::rules::postgres::index::{build, partition_index};
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::ConstraintUsingIndex;
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{Hazard, hazard, refusal};
+use lockstep_core::schema::{Constraint, ConstraintKind};
+use lockstep_core::step::{Assertion, Phase};
+use lockstep_sql::postgres::{self as sql, ConstraintRule, Deferral};
 
-/// Where a statement has a constraint.
-#[derive(Clone, Copy)]
-pub(crate) enum Place<'a> {
-    /// Behind ADD.
-    Alone {
-        not_valid: bool,
-    },
-    BesideColumn(&'a str),
-}
-
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint, place: Place<'_>) -> Planned {
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint) -> Planned {
     let (outgoing, found) = &replace_key::take(rule, found, written);
-    if let TableConstraint::UniqueUsingIndex(using) | TableConstraint::PrimaryKeyUsingIndex(using) = written {
-        return using_index(rule, found, written, using, outgoing);
+    match &written.rule {
+        ConstraintRule::KeyUsingIndex { is_primary, index } => {
+            let name = written.name.as_ref().unwrap_or(index);
+            return using_index(
+                rule,
+                found,
+                IndexAsKey { name, index, is_primary: *is_primary, deferral: written.deferral },
+                outgoing,
+            );
+        }
+        ConstraintRule::NotNull { column } => return not_null_constraint::add(rule, found, column, written),
+        _ => {}
     }
-    let of_column = if let Place::BesideColumn(column) = place { Some(column) } else { None };
-    let mut new = constraint::read(rule.catalog, &found.name, &found.table, written, of_column)?;
+
+    let mut new = constraint::read(rule.catalog, &found.name, &found.table, written)?;
     if found.table.constraints.contains_key(&new.name) {
         return Err(refusal!(ConstraintExists(new.name, found)));
     }
+    let not_valid = if written.not_valid && !written.not_enforced { " NOT VALID" } else { "" };
     let mut drafts = match new.kind {
-        _ if found.is_new => on(found, vec![at_once(found, &new)]),
+        _ if found.is_new => on(
+            found,
+            vec![at_once(found, &NewConstraint { definition: new.definition.clone() + not_valid, ..new.clone() })],
+        ),
+        _ if written.not_enforced => {
+            on(found, vec![at_once(found, &new).why("It is not enforced: the server looks at no row.")])
+        }
         ConstraintKind::Check => {
             let broken = format!("NOT ({})", new.condition.as_deref().unwrap_or("true"));
             let holds = found.no_row(format!("every row of {found} fulfils {}", new.name), broken);
             validated_later(found, &new, ACCESS_EXCLUSIVE, holds)
         }
         ConstraintKind::ForeignKey => foreign_key(found, &new)?,
-        ConstraintKind::Unique | ConstraintKind::PrimaryKey => key(rule, found, &new, outgoing)?,
-        ConstraintKind::Exclusion if found.is_empty_here() => {
+        ConstraintKind::Unique | ConstraintKind::PrimaryKey if !new.is_temporal => {
+            key(rule, found, &new, outgoing)?
+        }
+        // An exclusion constraint, or a temporal key, which the server builds like one.
+        _ if found.is_empty_here() => {
             let why = "Its index would be built while writes wait, and is built only where the table is empty: then there is nothing to build.";
             let step = at_once(found, &new).with_precondition(found.without_rows()).why(why);
             on(found, vec![step]).with_hazard(Hazard::OverlapsFail)
         }
-        ConstraintKind::Exclusion => return Err(refusal!(ExclusionBlocks(new.name, found))),
+        _ => return Err(refusal!(ExclusionBlocks(new.name, found))),
     };
-    if let Place::Alone { not_valid: true } = place {
+    if !not_valid.is_empty() {
         drafts.steps.retain(|draft| draft.role != Some(Role::Validation));
         drafts.as_written = None;
-        new.definition.push_str(" NOT VALID");
+        new.definition.push_str(not_valid);
     }
     constraint::put(rule.table_mut(found), &new.name, new.in_catalog());
     Ok(drafts)
 }
 
-fn at_once(found: &Found, new: &New) -> Draft {
-    let add = found.name.add_constraint(&new.name, &new.definition);
+fn at_once(found: &Found, new: &NewConstraint) -> Draft {
+    let add = found.name.add_constraint(&new.name, new.sql());
     let parent = new.refers_to.iter().map(|(target, _)| target).filter(|target| **target != found.name);
-    let drop = found.name.drop_constraint(&new.name);
+    let mut drop = vec![found.name.drop_constraint(&new.name)];
+    if new.kind == ConstraintKind::PrimaryKey && !found.is_new {
+        let nullable =
+            found.table.columns.iter().filter(|column| column.nullable && new.columns.contains(&column.name));
+        drop.extend(nullable.map(|column| found.name.alter_column(&column.name, "DROP NOT NULL")));
+    }
     let step = found.ddl(format!("add {} of {found}", new.name), Phase::Expand, add, drop);
     step.holds_all(parent, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.")
 }
 
 /// Adds a check or foreign key as NOT VALID, and then validates it.
-fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Drafts {
+fn validated_later(found: &Found, new: &NewConstraint, lock: Mode, holds: Assertion) -> Drafts {
     let parent = new.refers_to.as_ref().map(|(target, _)| target);
     let add = found.name.add_constraint(&new.name, format!("{} NOT VALID", new.definition));
     let drop = found.name.drop_constraint(&new.name);
@@ -79,23 +103,32 @@ fn validated_later(found: &Found, new: &New, lock: Mode, holds: Assertion) -> Dr
     drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail(new.name)))
 }
 
-fn foreign_key(found: &Found, new: &New) -> Planned {
-    let (target, there) = new.refers_to.as_ref().ok_or(Refused::ForeignKeyWithoutTable)?;
+fn foreign_key(found: &Found, new: &NewConstraint) -> Planned {
     if found.table.is_partitioned() {
         return Err(refusal!(ForeignKeyOverPartitions(found)));
     }
-    let pairs = new.columns.iter().zip(there);
-    let equal = joined(pairs, " AND ", |(here, there)| format!("there.{} = here.{}", q(there), q(here)));
-    let filled = joined(&new.columns, " AND ", |column| format!("here.{} IS NOT NULL", q(column)));
-    let (table, target) = (found.sql(), target.sql());
-    let orphans = format!(
-        "SELECT here.* FROM {table} AS here WHERE {filled} AND NOT EXISTS (SELECT FROM {target} AS there WHERE {equal})"
-    );
-    let name = format!("every row of {found} has what {} points at", new.name);
-    Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, assertion(name, orphans)))
+    Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, no_orphans(found, new)?))
 }
 
-fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
+/// Asserts that every row has its parent. A period may be covered by several rows of the parent together.
+pub(crate) fn no_orphans(found: &Found, key: &NewConstraint) -> Result<Assertion, Refused> {
+    let (parent, parent_columns) = key.refers_to.as_ref().ok_or(Unreadable)?;
+    let mut pairs: Vec<(String, String)> =
+        key.columns.iter().zip(parent_columns).map(|(own, referenced)| (quote(own), quote(referenced))).collect();
+    let filled = joined(&pairs, " AND ", |(own, _)| format!("here.{own} IS NOT NULL"));
+    let period = pairs.pop_if(|_| key.is_temporal);
+
+    let equal = joined(&pairs, " AND ", |(own, referenced)| format!("there.{referenced} = here.{own}"));
+    let covers = period.map(|(own, referenced)| format!("pg_catalog.range_agg(there.{referenced}) @> here.{own}"));
+    let (table, parent, covers) = (found.sql(), parent.sql(), clause("HAVING", covers));
+    let orphans = format!(
+        "SELECT here.* FROM {table} AS here WHERE {filled} AND NOT EXISTS (SELECT FROM {parent} AS there WHERE {equal}{covers})"
+    );
+    Ok(assertion(format!("every row of {found} has what {} points at", key.name), orphans))
+}
+
+/// The step that validates a constraint. Its revert adds the constraint again as NOT VALID.
+pub(crate) fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
     let forward = found.name.alter_part("VALIDATE CONSTRAINT", constraint);
     let not_valid = found.name.add_constraint(constraint, format!("{definition} NOT VALID"));
     let revert = vec![found.name.drop_constraint(constraint), not_valid];
@@ -112,17 +145,23 @@ fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
 }
 
 /// VALIDATE CONSTRAINT as a person writes it.
-pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, constraint: &Ident) -> Planned {
-    let name = name::meant(constraint);
-    let known = found.constraint(&name)?;
-    let Checking { is_valid: false, validated, .. } = Checking::of(&known.definition) else {
+pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, name: &str) -> Planned {
+    if not_null_constraint::may_be(rule, found, name) {
+        return Ok(not_null_constraint::validate(found, name));
+    }
+    let checking = Checking::of(&found.constraint(name)?.definition);
+    if !checking.is_enforced {
+        return Err(refusal!(ValidateUnenforced(name, found.sql(), quote(name))));
+    }
+    if checking.is_valid {
         return Ok(nothing(found, hazard!(Already(name, "valid"))));
-    };
-    rule.redefine_constraint(found, &name, validated.to_owned());
-    Ok(on(found, vec![validation(found, &name, validated)]))
+    }
+
+    rule.redefine_constraint(found, name, checking.validated.to_owned());
+    Ok(on(found, vec![validation(found, name, checking.validated)]))
 }
 
-fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
+fn key(rule: &Rule<'_>, found: &Found, new: &NewConstraint, outgoing: &[Key]) -> Planned {
     let (mut steps, partitions) = (Vec::new(), partition_index::partitions(rule, found)?);
     if new.kind == ConstraintKind::PrimaryKey {
         if let Some((name, _)) = dialect::primary_key(&found.table) {
@@ -135,15 +174,16 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
             }
         }
     }
-    let keys: Vec<String> = new.columns.iter().map(|column| q(column)).collect();
-    (!keys.is_empty()).then_some(()).ok_or_else(|| refusal!(KeyWithoutColumns(new.name)))?;
+    let keys: Vec<String> = new.columns.iter().map(|column| quote(column)).collect();
+
     let duplicates = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct);
     let (built, swap) = match outgoing {
         _ if found.table.is_partitioned() => (partition_index::key(found, &partitions, new), None),
         [] => {
             // One step, so that its revert leaves what was there before: the constraint takes its index along.
             let why = "The index is built concurrently; then the constraint takes it over, which looks at no row.";
-            let step = drop_constraint::added_online(found, &new.name, &new.in_catalog()).why(why);
+            let mut step = drop_constraint::added_online(found, &new.name, &new.in_catalog()).why(why);
+            step.step.forward = one_by_one(new.key_statements(found, &new.name, &new.name).to_vec());
             (step.makes("constraint", &new.name, Some(&found.name.key())), None)
         }
         _ => by_swap(found, new, outgoing),
@@ -158,8 +198,8 @@ fn key(rule: &Rule<'_>, found: &Found, new: &New, outgoing: &[Key]) -> Planned {
 }
 
 /// The index is built while the old keys are in force.
-fn by_swap(found: &Found, new: &New, outgoing: &[Key]) -> (Draft, Option<Draft>) {
-    let over = |index: &str| constraint::key_statements(found, &new.name, index, &new.definition);
+fn by_swap(found: &Found, new: &NewConstraint, outgoing: &[Key]) -> (Draft, Option<Draft>) {
+    let over = |index: &str| new.key_statements(found, &new.name, index);
     let index = &found.name.own("new_key", &new.name);
     let [create, add] = over(index);
     let mut built = build::build(&found.name, create, &found.name.beside(index))
@@ -171,37 +211,38 @@ fn by_swap(found: &Found, new: &New, outgoing: &[Key]) -> (Draft, Option<Draft>)
     (built, Some(replace_key::swap(found, outgoing, incoming)))
 }
 
-/// A key over an index that is there.
-fn using_index(
-    rule: &mut Rule<'_>,
-    found: &Found,
-    written: &TableConstraint,
-    using: &ConstraintUsingIndex,
-    outgoing: &[Key],
-) -> Planned {
-    let index = name::meant(&using.index_name);
-    let known = found.table.indexes.get(&index).ok_or_else(|| refusal!(NoIndexForKey(found, index)))?;
-    let name = using.name.as_ref().map_or_else(|| index.clone(), name::meant);
-    let columns = columns_of(known, found);
-    let is_primary = matches!(written, TableConstraint::PrimaryKeyUsingIndex(_));
+/// `ADD CONSTRAINT ... USING INDEX`.
+struct IndexAsKey<'a> {
+    name: &'a str,
+    index: &'a str,
+    is_primary: bool,
+    deferral: Deferral,
+}
+
+fn using_index(rule: &mut Rule<'_>, found: &Found, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
+    let IndexAsKey { name, index, is_primary, deferral } = key;
+    let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey(found, index)))?;
+    let (columns, head, deferral) =
+        (columns_of(known, found), constraint::key_keywords(is_primary), deferral.sql());
+
     let is_nullable =
         |column: &&String| is_primary && !found.is_new && found.column(column).is_ok_and(|known| known.nullable);
     let mut steps: Vec<Draft> =
         columns.iter().filter(is_nullable).map(|column| not_null::step(found, column)).collect();
-    let add = found.name.alter(format!("ADD {written}"));
+    let add = found.name.add_constraint(name, format!("{head} USING INDEX {}{deferral}", quote(index)));
     steps.push(if outgoing.is_empty() {
-        let revert = vec![found.name.drop_constraint(&name), build::concurrently(&known.definition)];
+        let revert = vec![found.name.drop_constraint(name), build::concurrently(&known.definition)];
         Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert)
             .holds(found, ACCESS_EXCLUSIVE)
             .why("The constraint takes the index over, which looks at no row.")
     } else {
         let build = |other: &str| build::again_as(known, other);
-        replace_key::swap(found, outgoing, Incoming { name: &name, index: &index, build: &build, add })
+        replace_key::swap(found, outgoing, Incoming { name, index, build: &build, add })
     });
     let kind = if is_primary { ConstraintKind::PrimaryKey } else { ConstraintKind::Unique };
-    let head = if is_primary { "PRIMARY KEY" } else { "UNIQUE" };
-    let definition = format!("{head} ({})", constraint::list(&columns));
-    rule.table_mut(found).indexes.remove(&index);
-    constraint::put(rule.table_mut(found), &name, Constraint { kind, columns, definition });
+
+    let definition = format!("{head} ({}){deferral}", constraint::list(&columns));
+    rule.table_mut(found).indexes.remove(index);
+    constraint::put(rule.table_mut(found), name, Constraint { kind, columns, definition });
     Ok(on(found, steps))
 }

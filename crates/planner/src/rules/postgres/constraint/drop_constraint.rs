@@ -1,38 +1,46 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
-use crate::rules::postgres::constraint::foreign_key::{self, target_of};
-use crate::rules::postgres::constraint::{self, replace_key};
+use crate::catalog::postgres::{Checking, is_temporal_key};
+use crate::draft::{Draft, one_by_one};
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, target_of};
+use crate::rules::postgres::constraint::{self, not_null_constraint, replace_key};
 use crate::rules::postgres::dependents;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
 use crate::rules::postgres::index::build::concurrently;
-use crate::rules::postgres::prelude::*;
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::removal;
+use crate::wording::{hazard, refusal};
+use lockstep_core::schema::{Constraint, ConstraintKind};
+use lockstep_core::step::Phase;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &Ident, if_exists: bool, cascade: bool) -> Planned {
-    let name = name::meant(name);
-    if if_exists && found.constraint(&name).is_err() {
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool, cascade: bool) -> Planned {
+    if not_null_constraint::may_be(rule, found, name) {
+        return Ok(not_null_constraint::drop(rule, found, name, if_exists));
+    }
+    if if_exists && found.constraint(name).is_err() {
         return Ok(nothing(found, hazard!(Absent("constraint", format!("{name} of {found}")))));
     }
-    let known = found.constraint(&name)?.clone();
+    let known = found.constraint(name)?.clone();
     if cascade {
         return Err(refusal!(Cascade(name)));
     }
-    dependents::refuse_identity(found, &name)?;
-    let steps = if replace_key::postpone(rule, found, &(name.clone(), known.clone())) {
+    dependents::refuse_identity(found, name)?;
+    let steps = if replace_key::postpone(rule, found, &(name.to_owned(), known.clone())) {
         Vec::new()
     } else {
-        rule.table_mut(found).constraints.remove(&name);
-        vec![dropped(found, &name, &known)]
+        rule.table_mut(found).constraints.remove(name);
+        vec![dropped(found, name, &known)]
     };
 
     // A foreign key needs this key, unless another one has the same columns.
     let alike = found.table.constraints.values().filter(|other| is_key(other) && other.columns == known.columns);
     if is_key(&known) && alike.count() == 1 {
-        foreign_key::refuse_relying(rule, found, &known.columns, &name)?;
+        foreign_key::refuse_relying(rule, found, &known.columns, name)?;
     }
-    let acts = known.kind == ConstraintKind::ForeignKey
-        && ["CASCADE", "SET"].iter().any(|word| name::has_word(&known.definition, word));
+    let acts = ForeignKey::of(&known).is_some_and(|key| key.has_actions());
     Ok(on(found, steps)
         .with_hazards(acts.then(|| hazard!(KeyActionsStop(name))))
-        .of_index(found.dropping(&name, true).filter(|_| known.kind == ConstraintKind::Unique))
+        .of_index(found.dropping(name, true).filter(|_| known.kind == ConstraintKind::Unique))
         .with_hazard(hazard!(ViolationsBlockRollback(name)))
         .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails(name)))))
 }
@@ -61,7 +69,8 @@ pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&
         dependents::refuse_identity(found, name).ok()?;
         if let Some(known) = found.table.constraints.get(name) {
             let has_target = target_of(known).is_none_or(|target| rule.has_table(target));
-            return (has_target && known.kind != ConstraintKind::Exclusion).then(|| dropped(found, name, known));
+            let is_built_online = known.kind != ConstraintKind::Exclusion && !is_temporal_key(&known.definition);
+            return (has_target && is_built_online).then(|| dropped(found, name, known));
         }
         let drop = format!("DROP INDEX CONCURRENTLY {}", found.name.beside(name).sql());
         let build = concurrently(&found.table.indexes.get(name)?.definition);
@@ -88,7 +97,7 @@ pub(crate) fn back(found: &Found, name: &str, known: &Constraint) -> Vec<String>
             found.name.add_constraint(name, format!("{} NOT VALID", known.definition)),
             found.name.alter_part("VALIDATE CONSTRAINT", name),
         ],
-        ConstraintKind::PrimaryKey | ConstraintKind::Unique => {
+        ConstraintKind::PrimaryKey | ConstraintKind::Unique if !is_temporal_key(&known.definition) => {
             constraint::key_statements(found, name, name, &known.definition).to_vec()
         }
         _ => vec![found.name.add_constraint(name, &known.definition)],

@@ -1,8 +1,13 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
+use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::constraint::list;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::references;
+use crate::rules::postgres::table_name::Name;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
 /// A foreign key, piece by piece.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +41,11 @@ impl<'a> ForeignKey<'a> {
     /// As the server prints it.
     pub(crate) fn definition(&self) -> String {
         format!("{} REFERENCES {}({}){}", self.own, self.target, self.columns, self.rules)
+    }
+
+    /// True when its rows are deleted or changed along with their parent.
+    pub(crate) fn has_actions(&self) -> bool {
+        [" CASCADE", " SET "].iter().any(|action| outside_quotes(self.rules, action).is_some())
     }
 
     /// True when its rows are deleted or changed when their parent is deleted.
@@ -112,7 +122,17 @@ pub(crate) fn own_part(constraint: &Constraint) -> &str {
 /// The constraint over `other` instead of its own `column`.
 pub(crate) fn with_own_column(constraint: &Constraint, column: &str, other: &str) -> Constraint {
     let own = own_part(constraint);
-    let definition = references::with_column(own, column, other) + &constraint.definition[own.len()..];
+    let mut definition = references::with_column(own, column, other) + &constraint.definition[own.len()..];
+    // `ON DELETE SET NULL (columns)` names some of them again.
+    if let Some(rules) = ForeignKey::of(constraint).map(|key| key.rules)
+        && let Some((start, end)) = outside_quotes(rules, "(").zip(outside_quotes(rules, ")"))
+    {
+        let offset = definition.len() - rules.len();
+        definition.replace_range(
+            offset + start..offset + end,
+            &references::with_column(&rules[start..end], column, other),
+        );
+    }
     let columns = constraint.columns.iter().map(|known| if known == column { other } else { known }.to_owned());
     Constraint { kind: constraint.kind, columns: columns.collect(), definition }
 }

@@ -1,20 +1,27 @@
 //! Constraints as they are written, and as the server has them.
 
 pub(crate) mod add_constraint;
+pub(crate) mod alter_constraint;
 pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
+pub(crate) mod not_null_constraint;
 pub(crate) mod replace_key;
 
-use crate::rules::postgres::dialect;
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::{
-    ConstraintCharacteristics, DeferrableInitial, ExcludeConstraint, ForeignKeyConstraint, IndexColumn,
-    NullsDistinctOption, ReferentialAction,
-};
+use crate::catalog::Catalog;
+use crate::catalog::postgres::{Checking, IndexDefinition, outside_quotes};
+use crate::name::{joined, quote};
+use crate::rules::postgres::dialect::{self, Found};
+use crate::rules::postgres::index::build;
+use crate::rules::postgres::references;
+use crate::rules::postgres::table_name::Name;
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::refusal;
+use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
+use lockstep_sql::postgres::{self as sql, ConstraintRule, IndexStorage, quote_if_needed};
 
 /// A constraint that is to be made.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct New {
+pub(crate) struct NewConstraint {
     pub(crate) name: String,
     pub(crate) kind: ConstraintKind,
     pub(crate) columns: Vec<String>,
@@ -26,11 +33,38 @@ pub(crate) struct New {
     pub(crate) refers_to: Option<(Name, Vec<String>)>,
     /// False: NULL equals NULL.
     pub(crate) nulls_distinct: bool,
+    /// True for a key or foreign key whose last column is a period.
+    pub(crate) is_temporal: bool,
+    /// Of a key: how its index is stored. The server does not print that in its definition.
+    pub(crate) storage: IndexStorage,
 }
 
-impl New {
+impl NewConstraint {
     fn of(kind: ConstraintKind, name: String, columns: Vec<String>, definition: String) -> Self {
-        Self { name, kind, columns, definition, condition: None, refers_to: None, nulls_distinct: true }
+        Self {
+            name,
+            kind,
+            columns,
+            definition,
+            condition: None,
+            refers_to: None,
+            nulls_distinct: true,
+            is_temporal: false,
+            storage: IndexStorage::default(),
+        }
+    }
+
+    /// What follows its name in ADD CONSTRAINT.
+    pub(crate) fn sql(&self) -> String {
+        let bare = Checking::of(&self.definition).bare;
+        let storage = build::storage_clauses(&self.storage, "USING INDEX TABLESPACE");
+        format!("{bare}{storage}{}", &self.definition[bare.len()..])
+    }
+
+    /// As [`key_statements`], with the storage of its index.
+    pub(crate) fn key_statements(&self, found: &Found, name: &str, index: &str) -> [String; 2] {
+        let [create, add] = key_statements(found, name, index, &self.definition);
+        [create + &build::storage_clauses(&self.storage, "TABLESPACE"), add]
     }
 
     pub(crate) fn in_catalog(&self) -> Constraint {
@@ -46,126 +80,132 @@ pub(crate) fn put(table: &mut Table, name: &str, constraint: Constraint) {
     table.constraints.insert(name.to_owned(), constraint);
 }
 
-/// Reads a constraint. `of_column`: it stands beside this column.
+/// Reads a constraint of `table`, which so far is as `existing` has it. Without a name, it gets the one that the server would choose.
 pub(crate) fn read(
     catalog: &Catalog,
     table: &Name,
-    taken: &Table,
-    written: &TableConstraint,
-    of_column: Option<&str>,
-) -> Result<New, Refused> {
-    let named = |written: &Option<Ident>, columns: &str, label: &str| {
-        written.as_ref().map_or_else(|| table.default_index_name(taken, columns, label), name::meant)
+    existing: &Table,
+    written: &sql::Constraint,
+) -> Result<NewConstraint, Refused> {
+    let named = |columns: &[String], label: &str| {
+        written.name.clone().unwrap_or_else(|| table.default_index_name(existing, &columns.join("_"), label))
     };
-    let or_own =
-        |columns: Vec<String>| of_column.filter(|_| columns.is_empty()).map_or(columns, |own| vec![own.into()]);
-    match written {
-        TableConstraint::PrimaryKey(key) => {
-            let columns = or_own(key.columns.iter().map(plain_column).collect::<Result<_, _>>()?);
-            let rest = including(&key.include) + deferring(key.characteristics.as_ref());
-            let definition = format!("PRIMARY KEY ({}){rest}", list(&columns));
-            Ok(New::of(ConstraintKind::PrimaryKey, named(&key.name, "", "pkey"), columns, definition))
-        }
-        TableConstraint::Unique(unique) => {
-            let columns = or_own(unique.columns.iter().map(plain_column).collect::<Result<_, _>>()?);
-            let nulls_distinct = unique.nulls_distinct != NullsDistinctOption::NotDistinct;
-            let nulls = if nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
-            let rest = including(&unique.include) + deferring(unique.characteristics.as_ref());
-            let definition = format!("UNIQUE{nulls} ({}){rest}", list(&columns));
-            let name = named(&unique.name, &columns.join("_"), "key");
-            Ok(New { nulls_distinct, ..New::of(ConstraintKind::Unique, name, columns, definition) })
-        }
-        TableConstraint::ForeignKey(key) => {
-            let columns = or_own(key.columns.iter().map(name::meant).collect());
-            let target = Name::of(&key.foreign_table)?;
-            let mut there: Vec<String> = key.referred_columns.iter().map(name::meant).collect();
-            if there.is_empty() {
-                let parent = if target == *table { Some(taken) } else { catalog.schema.tables.get(&target.key()) };
-                let unknown = || refusal!(UnknownParentKey(target, table, key.foreign_table));
-                there.clone_from(&parent.and_then(dialect::primary_key).ok_or_else(unknown)?.1.columns);
+    let mut new = match &written.rule {
+        ConstraintRule::Key(key) => {
+            let (kind, name) = if key.is_primary {
+                (ConstraintKind::PrimaryKey, named(&[], "pkey"))
+            } else {
+                (ConstraintKind::Unique, named(&[&key.columns[..], &key.include].concat(), "key"))
+            };
+            let plain = NewConstraint::of(kind, name, key.columns.clone(), key_definition(key));
+            NewConstraint {
+                nulls_distinct: key.nulls_distinct,
+                is_temporal: key.is_temporal,
+                storage: key.storage.clone(),
+                ..plain
             }
-            let definition =
-                format!("FOREIGN KEY ({}) REFERENCES {target}({}){}", list(&columns), list(&there), rules(key));
-            let name = named(&key.name, &columns.join("_"), "fkey");
-            let new = New::of(ConstraintKind::ForeignKey, name, columns, definition);
-            Ok(New { refers_to: Some((target, there)), ..new })
         }
-        TableConstraint::Check(check) => {
-            let condition = check.expr.to_string();
-            let columns = taken.columns.iter().map(|column| column.name.clone());
+        ConstraintRule::ForeignKey(key) => {
+            let parent = Name::of(&key.parent);
+            let mut parent_columns = key.parent_columns.clone();
+            if parent_columns.is_empty() {
+                let known =
+                    if parent == *table { Some(existing) } else { catalog.schema.tables.get(&parent.key()) };
+                let unknown = || refusal!(UnknownParentKey(parent, table, key.parent));
+                parent_columns.clone_from(&known.and_then(dialect::primary_key).ok_or_else(unknown)?.1.columns);
+            }
+
+            let [own, referenced] = [&key.columns, &parent_columns].map(|columns| match columns.split_last() {
+                Some((period, others)) if key.is_temporal => {
+                    format!("{}, PERIOD {}", list(others), quote_if_needed(period))
+                }
+                _ => list(columns),
+            });
+            let definition = format!("FOREIGN KEY ({own}) REFERENCES {parent}({referenced}){}", key.actions);
+            let plain = NewConstraint::of(
+                ConstraintKind::ForeignKey,
+                named(&key.columns, "fkey"),
+                key.columns.clone(),
+                definition,
+            );
+            NewConstraint { refers_to: Some((parent, parent_columns)), is_temporal: key.is_temporal, ..plain }
+        }
+        ConstraintRule::Check { condition, no_inherit } => {
+            let condition = condition.to_string();
+            let columns = existing.columns.iter().map(|column| column.name.clone());
             let columns: Vec<String> = columns.filter(|column| references::mentions(&condition, column)).collect();
-            let column = of_column.map(str::to_owned).or_else(|| (columns.len() == 1).then(|| columns[0].clone()));
-            let inherit = if check.no_inherit { " NO INHERIT" } else { "" };
-            let name = named(&check.name, &column.unwrap_or_default(), "check");
-            let definition = format!("CHECK (({condition})){inherit}");
-            Ok(New { condition: Some(condition), ..New::of(ConstraintKind::Check, name, columns, definition) })
+            let name = named(if columns.len() == 1 { &columns[..] } else { &[] }, "check");
+            let definition = format!("CHECK (({condition})){}", if *no_inherit { " NO INHERIT" } else { "" });
+            NewConstraint {
+                condition: Some(condition),
+                ..NewConstraint::of(ConstraintKind::Check, name, columns, definition)
+            }
         }
-        TableConstraint::Exclude(exclude) => {
-            let plain = exclude.elements.iter().filter_map(|element| plain_column(&element.column).ok());
-            let mut columns: Vec<String> = plain.collect();
-            if exclude.name.is_none() && columns.len() < exclude.elements.len() {
+        ConstraintRule::Exclusion { columns, sql } => {
+            if written.name.is_none() && columns.contains(&None) {
                 return Err(Refused::UnnamedExclusion);
             }
-            let name = named(&exclude.name, &columns.join("_"), "excl");
-            columns.retain(|column| taken.columns.iter().any(|known| known.name == *column));
-            let unnamed = ExcludeConstraint { name: None, ..exclude.clone() };
-            Ok(New::of(ConstraintKind::Exclusion, name, columns, unnamed.to_string()))
+            let mut columns: Vec<String> = columns.iter().flatten().cloned().collect();
+            let name = named(&columns, "excl");
+            columns.retain(|column| existing.columns.iter().any(|known| known.name == *column));
+            NewConstraint::of(ConstraintKind::Exclusion, name, columns, sql.clone())
         }
-        other => Err(refusal!(UnknownConstraintKind(other))),
+        // These have rules of their own, for a table whose columns are known.
+        ConstraintRule::KeyUsingIndex { .. } | ConstraintRule::NotNull { .. } => return Err(Unreadable),
+    };
+
+    new.definition.push_str(written.deferral.sql());
+    if written.not_enforced {
+        new.definition.push_str(" NOT ENFORCED");
     }
+    Ok(new)
 }
 
-/// What follows the columns that a foreign key points at, without what is the default.
-fn rules(key: &ForeignKeyConstraint) -> String {
-    let action =
-        |event, action: Option<_>| clause(event, action.filter(|action| *action != ReferentialAction::NoAction));
-    let matching = key.match_kind.as_ref().map(|kind| format!(" {kind}")).filter(|kind| !kind.ends_with("SIMPLE"));
-    let actions = action("ON UPDATE", key.on_update) + &action("ON DELETE", key.on_delete);
-    matching.unwrap_or_default() + &actions + deferring(key.characteristics.as_ref())
+/// The table that a foreign key references; `None` for another constraint.
+pub(crate) fn parent(written: &sql::Constraint) -> Option<Name> {
+    if let ConstraintRule::ForeignKey(key) = &written.rule { Some(Name::of(&key.parent)) } else { None }
 }
 
-fn plain_column(column: &IndexColumn) -> Result<String, Refused> {
-    match &column.column.expr {
-        Expr::Identifier(ident) => Ok(name::meant(ident)),
-        other => Err(refusal!(KeyOnExpression(other))),
-    }
+fn key_definition(key: &sql::Key) -> String {
+    let nulls = if key.nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
+    let period = if key.is_temporal { " WITHOUT OVERLAPS" } else { "" };
+    format!("{}{nulls} ({}{period}){}", key_keywords(key.is_primary), list(&key.columns), including(&key.include))
+}
+
+pub(crate) fn key_keywords(is_primary: bool) -> &'static str {
+    if is_primary { "PRIMARY KEY" } else { "UNIQUE" }
 }
 
 /// `a, "B"`, as the server prints it.
 pub(crate) fn list(columns: &[String]) -> String {
-    joined(columns.iter(), ", ", |column| as_printed(column))
+    joined(columns.iter(), ", ", |column| quote_if_needed(column))
 }
 
 /// The INCLUDE clause of a key or an index.
-pub(crate) fn including(columns: &[Ident]) -> String {
-    let list = joined(columns, ", ", |column| as_printed(&name::meant(column)));
-    if list.is_empty() { list } else { format!(" INCLUDE ({list})") }
-}
-
-fn deferring(characteristics: Option<&ConstraintCharacteristics>) -> &'static str {
-    match characteristics {
-        Some(how) if how.initially == Some(DeferrableInitial::Deferred) => " DEFERRABLE INITIALLY DEFERRED",
-        Some(how) if how.deferrable == Some(true) => " DEFERRABLE",
-        _ => "",
-    }
+pub(crate) fn including(columns: &[String]) -> String {
+    if columns.is_empty() { String::new() } else { format!(" INCLUDE ({})", list(columns)) }
 }
 
 /// How a key is added to a table in use: the concurrent build of its `index`, and the statement by which it takes that over.
 pub(crate) fn key_statements(found: &Found, name: &str, index: &str, definition: &str) -> [String; 2] {
     let (head, rest) = definition.split_once('(').unwrap_or((definition, ""));
-    let (columns, rest) = rest.split_once(')').unwrap_or((rest, ""));
+    let (columns, rest) = outside_quotes(rest, ")").map_or((rest, ""), |end| (&rest[..end], &rest[end + 1..]));
     let deferring = Checking::of(rest).deferral.unwrap_or_default();
     let including = rest.strip_suffix(deferring).unwrap_or(rest);
     let nulls = if head.contains("NULLS NOT DISTINCT") { " NULLS NOT DISTINCT" } else { "" };
-    let what = if head.starts_with("PRIMARY KEY") { "PRIMARY KEY" } else { "UNIQUE" };
+    let what = key_keywords(head.starts_with("PRIMARY KEY"));
     [
-        format!("CREATE UNIQUE INDEX CONCURRENTLY {} ON {} ({columns}){including}{nulls}", q(index), found.sql()),
-        found.name.add_constraint(name, format!("{what} USING INDEX {}{deferring}", q(index))),
+        format!(
+            "CREATE UNIQUE INDEX CONCURRENTLY {} ON {} ({columns}){including}{nulls}",
+            quote(index),
+            found.sql()
+        ),
+        found.name.add_constraint(name, format!("{what} USING INDEX {}{deferring}", quote(index))),
     ]
 }
 
 /// The plain columns of an index.
 pub(crate) fn columns_of(index: &Index, found: &Found) -> Vec<String> {
-    let known = |key: &str| Some(found.column(&name::folded(key)).ok()?.name.clone());
+    let known = |key: &str| Some(found.column(&sql::fold(key)).ok()?.name.clone());
     IndexDefinition::of(index).iter().flat_map(IndexDefinition::columns).filter_map(known).collect()
 }

@@ -1,20 +1,27 @@
 //! A primary key or unique constraint that is dropped for another one. The old key stays until the new index is built; then one
 //! transaction swaps them. Without a key in between, duplicates would get in, and a published table would reject UPDATE and DELETE.
 
-use crate::rules::postgres::dialect::regclass;
-use crate::rules::postgres::index::build;
-use crate::rules::postgres::prelude::*;
+use crate::catalog::postgres::is_temporal_key;
+use crate::draft::{Draft, one_by_one};
+use crate::name;
+use crate::rules::postgres::constraint;
+use crate::rules::postgres::dialect::{Found, Rule, regclass};
+
 use crate::rules::postgres::sync::unless;
-use crate::rules::postgres::{column, constraint};
+use crate::rules::postgres::table_name::Name;
+use crate::script::{Directive, Statement};
+use lockstep_core::schema::{Constraint, ConstraintKind};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAction};
 
 /// A key with its name.
 pub(crate) type Key = (String, Constraint);
 
 /// Puts the drop of a key off, if the change replaces it and nothing before that needs it gone. False: it is dropped now.
 pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
-    let is_plain = !found.is_new && !found.is_in_partition_tree();
+    let is_plain = !found.is_new && !found.is_in_partition_tree() && !is_temporal_key(&old.1.definition);
     let mut statements = [rule.statement].into_iter().chain(rule.later);
-    let is_replaced = is_plain && statements.find_map(|statement| fate(rule, found, old, statement)) == Some(true);
+    let is_replaced = is_plain && statements.find_map(|statement| fate(found, old, statement)) == Some(true);
     if is_replaced {
         rule.catalog.outgoing_keys.insert((found.name.key(), old.0.clone()));
     }
@@ -22,56 +29,58 @@ pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
 }
 
 /// True: the statement replaces the key. False: it may need the key gone. `None`: neither.
-fn fate(rule: &Rule<'_>, found: &Found, old: &Key, statement: &Statement) -> Option<bool> {
-    use ColumnOperation::{DropNotNull, SetDataType};
-    let is_of_key = |text: String| old.1.columns.iter().any(|column| references::mentions(&text, column));
-    let operations = match statement.parsed().filter(|_| !statement.says(&Directive::Opaque)) {
-        Some(Ast::AlterTable(alter)) if Name::of(&alter.name).is_ok_and(|name| name == found.name) => {
-            &alter.operations
+fn fate(found: &Found, old: &Key, statement: &Statement) -> Option<bool> {
+    let is_of_key = |column: &String| old.1.columns.contains(column);
+    let actions = match statement.parsed().filter(|_| !statement.says(&Directive::Opaque)) {
+        Some(sql::Statement::AlterTable(alter)) if Name::of(&alter.table) == found.name => &alter.actions,
+        Some(sql::Statement::CreateIndex(create)) => return (*create.name.as_ref()? == old.0).then_some(false),
+        Some(sql::Statement::Update(update)) => {
+            return update
+                .assignments
+                .iter()
+                .flat_map(|assignment| &assignment.columns)
+                .any(is_of_key)
+                .then_some(false);
         }
-        Some(Ast::CreateIndex(create)) => return (build::name_of(create)? == old.0).then_some(false),
-        Some(Ast::Update(update)) => {
-            return update.assignments.iter().any(|one| is_of_key(one.target.to_string())).then_some(false);
-        }
-        Some(Ast::AlterTable(_) | Ast::CreateTable(_) | Ast::Delete(_) | Ast::Comment { .. }) => return None,
+        Some(
+            sql::Statement::AlterTable(_)
+            | sql::Statement::CreateTable(_)
+            | sql::Statement::CreateTableAs(_)
+            | sql::Statement::Delete(_)
+            | sql::Statement::Comment(_),
+        ) => return None,
         _ => return Some(false),
     };
-    let is_replaced = operations.iter().any(|operation| match operation {
-        Operation::AddConstraint { constraint, .. } => replaces(constraint, old),
-        Operation::AddColumn { column_def, if_not_exists: false, .. } => {
-            let new = column::read(rule.target, rule.catalog, column_def);
-            new.is_ok_and(|new| new.constraints.iter().any(|constraint| replaces(constraint, old)))
+
+    let is_replaced = actions.iter().any(|action| match action {
+        TableAction::AddConstraint(constraint) => replaces(constraint, old),
+        TableAction::AddColumn { column, if_not_exists: false, .. } => {
+            column.constraints.iter().any(|constraint| replaces(constraint, old))
         }
         _ => false,
     });
-    let needs_it_gone = operations.iter().any(|operation| match operation {
-        Operation::AlterColumn { column_name, op: DropNotNull | SetDataType { .. } } => {
-            is_of_key(column_name.to_string())
-        }
-        Operation::AddColumn { column_def, .. } => is_of_key(column_def.name.to_string()),
+    let needs_it_gone = actions.iter().any(|action| match action {
+        TableAction::AlterColumn { column, change: ColumnChange::DropNotNull | ColumnChange::SetType { .. } | ColumnChange::SetCollatedType { .. } } => is_of_key(column),
+        TableAction::AddColumn { column, .. } => is_of_key(&column.name),
         // Within one statement, columns are dropped last, unless it adds them again.
-        Operation::DropColumn { column_names, .. } => {
-            !is_replaced && column_names.iter().any(|column| is_of_key(column.to_string()))
-        }
-        Operation::RenameTable { .. } | Operation::RenameColumn { .. } | Operation::RenameConstraint { .. } => {
-            true
-        }
+        TableAction::DropColumn { column, .. } => !is_replaced && is_of_key(column),
+        TableAction::AddConstraint(sql::Constraint { rule: ConstraintRule::Key(key), .. }) => key.is_temporal,
+        TableAction::Rename(_) | TableAction::SetSchema(_) | TableAction::RenameColumn { .. } | TableAction::RenameConstraint { .. } => true,
         _ => false,
     });
     (is_replaced || needs_it_gone).then_some(!needs_it_gone)
 }
 
 /// A primary key replaces a primary key. Any key replaces a unique constraint whose name, or one of whose columns, it has.
-fn replaces(written: &TableConstraint, (name, old): &Key) -> bool {
-    let (is_primary, new_name) = match written {
-        TableConstraint::PrimaryKey(key) => (true, &key.name),
-        TableConstraint::PrimaryKeyUsingIndex(key) => (true, &key.name),
-        TableConstraint::Unique(key) => (false, &key.name),
-        TableConstraint::UniqueUsingIndex(key) => (false, &key.name),
+fn replaces(written: &sql::Constraint, (name, old): &Key) -> bool {
+    let (is_primary, has_column) = match &written.rule {
+        ConstraintRule::Key(key) => {
+            (key.is_primary, key.columns.iter().chain(&key.include).any(|column| old.columns.contains(column)))
+        }
+        ConstraintRule::KeyUsingIndex { is_primary, .. } => (*is_primary, false),
         _ => return false,
     };
-    let has_name = new_name.as_ref().is_some_and(|new_name| name::meant(new_name) == *name);
-    let has_column = old.columns.iter().any(|column| references::mentions(&written.to_string(), column));
+    let has_name = written.name.as_ref() == Some(name);
     match old.kind {
         ConstraintKind::PrimaryKey => is_primary,
         ConstraintKind::Unique => has_name || has_column,
@@ -80,7 +89,7 @@ fn replaces(written: &TableConstraint, (name, old): &Key) -> bool {
 }
 
 /// Takes the postponed keys that a constraint replaces out of the catalog. Returns them, and the table without them.
-pub(crate) fn take(rule: &mut Rule<'_>, found: &Found, written: &TableConstraint) -> (Vec<Key>, Found) {
+pub(crate) fn take(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint) -> (Vec<Key>, Found) {
     let (mut outgoing, mut without) = (Vec::new(), found.clone());
     for old in found.table.constraints.clone() {
         if replaces(written, &old) && rule.catalog.outgoing_keys.remove(&(found.name.key(), old.0.clone())) {

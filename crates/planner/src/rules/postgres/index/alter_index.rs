@@ -1,42 +1,51 @@
 //! ALTER INDEX and REINDEX.
 
+use crate::draft::{Draft, EVERYTHING, one_by_one};
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::index::partition_index;
 use crate::rules::postgres::object::expand;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{AlterObject, ObjectChange, ReindexTarget};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (if_exists, name, change) = (words.word("IF EXISTS"), words.full_name()?, words.text());
+pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
+    let name = Name::of(&alter.object.name);
     let table = rule.table_of_index(&name);
-    if table.is_none() && if_exists && rule.catalog.is_complete {
+    if table.is_none() && alter.if_exists && rule.catalog.is_complete {
         return Ok(nothing_at_all(hazard!(Absent("index", name))));
     }
     let online = |step: Draft| vec![step.holds_all(&table, SHARE_UPDATE_EXCLUSIVE).can_follow_release()];
-    match words.one_of(&["RENAME TO", "ATTACH PARTITION", "SET TABLESPACE", "SET", "RESET"]).ok_or(Unreadable)? {
-        "RENAME TO" => {
-            let to = words.last_name()?;
+    match &alter.change {
+        ObjectChange::Rename(to) => {
             // The index of a key has its name, and the key gets the new one with it.
-            table.iter().for_each(|table| rule.rename_index_or_constraint(table, &name.name, &to));
-            let (forward, revert) = (name.rename_index(&to), name.beside(&to).rename_index(&name.name));
+            table.iter().for_each(|table| rule.rename_index_or_constraint(table, &name.name, to));
+            let (forward, revert) = (name.rename_index(to), name.beside(to).rename_index(&name.name));
             let why = "No statement of a client says an index's name.";
             let steps = online(expand(format!("rename index {name}"), forward, revert, why));
             Ok(on(table.map_or(EVERYTHING.to_owned(), |table| table.name.key()), steps))
         }
-        "ATTACH PARTITION" => partition_index::attach(rule, &name, &words.full_name()?),
-        "SET TABLESPACE" => Err(refusal!(RewritesTable("SET TABLESPACE"))),
-        _ => {
-            words.group().ok_or(Unreadable)?;
-            let (forward, revert) = undo_log::settings(rule, "INDEX", &name, &change);
+        ObjectChange::AttachIndex(partition) => partition_index::attach(rule, &name, &Name::of(partition)),
+        ObjectChange::SetTablespace => Err(refusal!(RewritesTable("SET TABLESPACE"))),
+        ObjectChange::Parameters { .. } => {
+            let (forward, revert) = undo_log::settings(rule, "INDEX", &name, &alter.change_sql);
             let why = "It counts for what is written from here on.";
             Ok(anywhere(online(expand(format!("settings of index {name}"), forward, revert, why))))
         }
+        _ => Err(Unreadable),
     }
 }
 
 /// REINDEX, always online.
-pub(crate) fn reindex(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let what = words.one_of(&["INDEX", "TABLE"]).ok_or(Refused::ReindexMany)?;
-    let name = words.after("CONCURRENTLY").unwrap_or(words).full_name()?;
+pub(crate) fn reindex(rule: &mut Rule<'_>, target: &ReindexTarget) -> Planned {
+    let (what, name) = match target {
+        ReindexTarget::Index(index) => ("INDEX", Name::of(index)),
+        ReindexTarget::Table(table) => ("TABLE", Name::of(table)),
+        ReindexTarget::Many => return Err(Refused::ReindexMany),
+    };
     let found =
         rule.table_of_index(&name).filter(|_| what == "INDEX").unwrap_or_else(|| rule.assumed(name.clone()));
     let parts = partition_index::partitions(rule, &found)?;

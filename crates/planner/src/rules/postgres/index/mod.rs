@@ -4,19 +4,27 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 pub(crate) mod partition_index;
 
+use crate::catalog::Known;
+use crate::catalog::postgres::IndexDefinition;
+use crate::draft::{Draft, Drafts, Role, assertion, one_by_one, step};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::SHARE;
-use crate::rules::postgres::index::build::{body, columns_in_name, concurrently, duplicates_of};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE, clause, is_key,
+};
+use crate::rules::postgres::index::build::{Manner, body, columns_in_name, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, kept};
-use sqlparser::ast::CreateIndex;
+use crate::rules::rule::{Planned, anywhere, nothing, on};
+use crate::wording::{Hazard, Refused, hazard};
+use lockstep_core::schema::Index;
+use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
 
-pub(crate) fn create(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
-    let Some(Ast::CreateIndex(create)) = &syntax::tree(rule.statement)? else { return Err(Unreadable) };
-    let found = rule.assumed(Name::of(&create.table_name)?);
+pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
+    let found = rule.assumed(Name::of(&create.table));
     if found.is_new && !found.is_known {
-        let index = found.name.beside(&build::name_of(create).ok_or(Refused::UnnamedIndex)?);
+        let index = found.name.beside(create.name.as_ref().ok_or(Refused::UnnamedIndex)?);
         let revert = format!("DROP INDEX {}", index.sql());
         return Ok(unknown_columns::as_written(rule, &found, revert, Vec::new()));
     }
@@ -30,7 +38,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, _: Reader<'_>) -> Planned {
 
 fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planned {
     let unnamed = || found.name.default_index_name(&found.table, &columns_in_name(create), "idx");
-    let index = found.name.beside(&build::name_of(create).unwrap_or_else(unnamed));
+    let index = found.name.beside(&create.name.clone().unwrap_or_else(unnamed));
     let known = found.table.indexes.get(&index.name);
     if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
         return Ok(match known.filter(|known| !known.valid) {
@@ -38,17 +46,17 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
             None => nothing(found, hazard!(Exists("index", index))),
         });
     }
-    let written = build::named(create, &index, &found.name);
+
     let is_whole = found.table.is_partitioned();
-    let is_only = is_whole && syntax::without_only(&lex(&rule.statement.sql)).is_some();
+    let is_only = is_whole && create.is_only;
     let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
-    let (name, table, unique) = (as_printed(&index.name), found.name.key(), create.unique);
+    let (name, table, unique) = (quote_if_needed(&index.name), found.name.key(), create.is_unique);
     let definition = IndexDefinition { unique, name, is_only: is_whole, table, body: body(create) };
     let made = Index { unique, valid: true, definition: definition.to_string() };
     let drafts = if is_only {
-        partition_index::create_only(found, &index, &written)
+        partition_index::create_only(found, &index, create)
     } else {
-        drafts(found, &partitions, &index, &made, written)
+        drafts(found, &partitions, &index, &made, create)
     };
     partition_index::put(rule, &partitions, &made, &columns_in_name(create));
     rule.table_mut(found).indexes.insert(index.name, made);
@@ -66,35 +74,40 @@ fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> D
     on(found, vec![step])
 }
 
-fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, mut written: CreateIndex) -> Drafts {
+fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, written: &CreateIndex) -> Drafts {
     // A whole without partitions has no row.
     if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
-        written.concurrently = false;
+        let forward = build::statement(written, index, &found.name, Manner::Plain);
         let revert = format!("DROP INDEX {}", index.sql());
-        let step =
-            step(format!("index {index}"), Phase::Expand, written.to_string(), revert).role(Role::Attribute);
+        let step = step(format!("index {index}"), Phase::Expand, forward, revert).role(Role::Attribute);
         return on(found, vec![step.holds(found, SHARE).why("The table is new: nobody waits for it.")]);
     }
-    let as_written = (!written.concurrently).then(|| SHARE.scanning(found, found.rows));
-    written.concurrently = true;
+    let as_written = (!written.is_concurrent).then(|| SHARE.scanning(found, found.rows));
+
     let mut step = if partitions.is_empty() {
         let why = "Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.";
-        build::build(&found.name, written.to_string(), index).scans(found.rows).why(why)
+        build::build(&found.name, build::statement(written, index, &found.name, Manner::Concurrent), index)
+            .scans(found.rows)
+            .why(why)
     } else {
-        partition_index::create(found, partitions, (index, made), &written)
+        partition_index::create(found, partitions, (index, made), written)
     };
-    let keys: Vec<String> = written.columns.iter().map(|column| column.column.expr.to_string()).collect();
+    let keys: Vec<String> = written
+        .keys
+        .iter()
+        .map(|key| format!("{}{}", key.expression, clause("COLLATE", key.collation.as_ref())))
+        .collect();
     let condition = written.predicate.as_ref().map(|predicate| format!("({predicate})"));
-    let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct != Some(false));
-    step.require(written.unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
-    let hazard = written.unique.then_some(Hazard::DuplicatesFail);
+    let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct);
+    step.require(written.is_unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
+    let hazard = written.is_unique.then_some(Hazard::DuplicatesFail);
     on(found, vec![step])
-        .can_follow_release_if(!written.unique)
+        .can_follow_release_if(!written.is_unique)
         .instead_of(as_written)
         .with_hazards(hazard)
         .touching(partitions)
         // The indexes of partitions may take names that a drop has freed.
-        .of_index(found.building(&index.name, written.unique).filter(|_| partitions.is_empty()))
+        .of_index(found.building(&index.name, written.is_unique).filter(|_| partitions.is_empty()))
         .of_columns(&[])
 }
 

@@ -2,12 +2,21 @@
 //! the whole takes them in. The server has no way to do so in one statement, nor to take one partition's out again: what undoes it
 //! drops the whole, which takes a moment.
 
-use crate::draft::Lock;
-use crate::rules::postgres::constraint;
-use crate::rules::postgres::dialect::SHARE;
-use crate::rules::postgres::index::build;
-use crate::rules::postgres::prelude::*;
-use sqlparser::ast::CreateIndex;
+use crate::catalog::Catalog;
+use crate::catalog::postgres::IndexDefinition;
+use crate::draft::{Draft, Drafts, Lock, Role, one_by_one, step};
+use crate::name::{self, quote};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE, children, literal,
+};
+use crate::rules::postgres::index::build::{self, Manner};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{constraint, sync};
+use crate::rules::rule::{Planned, anywhere, on};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{ConstraintKind, Index};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
 
 /// The partitions, all of which must be known; none of a plain table.
 pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, Refused> {
@@ -97,7 +106,6 @@ fn in_place_of(index: &Name, again: &Name) -> String {
 }
 
 /// An index over all partitions; one that a partition has already is taken in, as the server does it.
-/// `written` is its concurrent build over the whole.
 pub(crate) fn create(
     whole: &Found,
     partitions: &[Found],
@@ -116,24 +124,33 @@ pub(crate) fn create(
         }
         let index =
             table.beside(&table.default_index_name(&partition.table, &build::columns_in_name(written), "idx"));
-        Part { make: vec![build::named(written, &index, &table).to_string()], index, table, kept: None }
+        Part {
+            make: vec![build::statement(written, &index, &table, Manner::Concurrent)],
+            index,
+            table,
+            kept: None,
+        }
     };
-    built(whole, index, false, on_only(index, written), &Vec::from_iter(partitions.iter().map(part)))
-}
-
-/// The index of the whole, without those of its partitions.
-fn on_only(index: &Name, written: &CreateIndex) -> String {
-    let plain = CreateIndex { concurrently: false, ..written.clone() };
-    let head = format!("INDEX {} ON ", q(&index.name));
-    plain.to_string().replacen(&head, &format!("{head}ONLY "), 1)
+    built(
+        whole,
+        index,
+        false,
+        build::statement(written, index, &whole.name, Manner::Only),
+        &Vec::from_iter(partitions.iter().map(part)),
+    )
 }
 
 /// `CREATE INDEX ... ON ONLY`: the file goes on with the partitions by itself.
 pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) -> Drafts {
     let revert = vec![format!("DROP INDEX {}", index.sql())];
-    let step = step(format!("index {index}"), Phase::Expand, on_only(index, written), revert)
-        .holds(&whole.name, SHARE)
-        .why("Over the whole alone it reads no row.");
+    let step = step(
+        format!("index {index}"),
+        Phase::Expand,
+        build::statement(written, index, &whole.name, Manner::Only),
+        revert,
+    )
+    .holds(&whole.name, SHARE)
+    .why("Over the whole alone it reads no row.");
     on(whole, vec![step]).with_hazard(hazard!(IndexIncomplete(index)))
 }
 
@@ -150,7 +167,7 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
 pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, columns_in_name: &str) {
     for partition in partitions.iter().filter(|partition| part_of(partition, made).is_none()) {
         let own = partition.name.default_index_name(&partition.table, columns_in_name, "idx");
-        let (name, table) = (as_printed(&own), partition.name.key());
+        let (name, table) = (quote_if_needed(&own), partition.name.key());
         let index =
             IndexDefinition::edited(made, |index| (index.name, index.table, index.is_only) = (name, table, false));
         rule.table_mut(partition).indexes.insert(own, index);
@@ -158,15 +175,15 @@ pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, colum
 }
 
 /// A key over all partitions.
-pub(crate) fn key(whole: &Found, partitions: &[Found], new: &constraint::New) -> Draft {
+pub(crate) fn key(whole: &Found, partitions: &[Found], new: &constraint::NewConstraint) -> Draft {
     let is_primary = new.kind == ConstraintKind::PrimaryKey;
     let (columns, label) = if is_primary { (String::new(), "pkey") } else { (new.columns.join("_"), "key") };
     let part = |partition: &Found| {
         let own = partition.name.default_index_name(&partition.table, &columns, label);
-        let make = constraint::key_statements(partition, &own, &own, &new.definition).to_vec();
+        let make = new.key_statements(partition, &own, &own).to_vec();
         Part { table: partition.name.clone(), index: partition.name.beside(&own), make, kept: None }
     };
-    let only = format!("ALTER TABLE ONLY {} ADD CONSTRAINT {} {}", whole.sql(), q(&new.name), new.definition);
+    let only = format!("ALTER TABLE ONLY {} ADD CONSTRAINT {} {}", whole.sql(), quote(&new.name), new.sql());
     built(whole, &whole.name.beside(&new.name), true, only, &Vec::from_iter(partitions.iter().map(part)))
 }
 

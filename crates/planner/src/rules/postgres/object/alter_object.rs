@@ -1,43 +1,49 @@
 //! ALTER of what is no table: owners, new names and schemas, and the rules for each kind.
 
+use crate::draft::{Drafts, step, switch};
+use crate::name::quote;
+use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::index::alter_index;
 use crate::rules::postgres::object::{self, NOTED, Object, one_step, sequence, user_type};
-use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::rename_table;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere};
+use crate::rules::strategy::removal;
+use crate::wording::Refused::Unreadable;
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{AlterObject, ObjectChange, ObjectKind};
 
-/// The words behind ALTER.
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let old = &Object::read(rule.catalog, &mut words)?;
-    if !name::is_listed("function schema sequence type view", old.kind) && old.keywords != "MATERIALIZED VIEW" {
-        return Err(Unreadable);
+pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
+    let old = &Object::of(rule.catalog, &alter.object, alter.if_exists);
+    match old.kind {
+        ObjectKind::Index => return alter_index::plan(rule, alter),
+        ObjectKind::ForeignTable => return Err(Unreadable),
+        _ => {}
     }
     if let Some(skipped) = old.skipped(rule) {
         return Ok(skipped);
     }
-    if words.is_word("OWNER TO") {
-        let revert = rule.statement.directed_revert();
-        return one_step(format!("owner of {old}"), old.alter(words.text()), revert, NOTED);
-    }
-    let mut new = old.clone();
-    if words.word("RENAME TO") {
-        new.name.name = words.last_name()?;
-        return renamed(rule, old, &new);
-    }
-    // Clients name the schema, or find it by their search path: a move is like a rename.
-    if !matches!(old.kind, "table" | "schema") && words.word("SET SCHEMA") {
-        new.name.schema = words.last_name()?;
-        return renamed(rule, old, &new);
-    }
-    match old.keywords {
-        "DOMAIN" => user_type::domain(rule, old, words),
-        "TYPE" => user_type::alter(rule, old, words),
-        "SEQUENCE" => sequence::alter(rule, old, words),
-        "VIEW" if words.is_word("RENAME") => Err(refusal!(RenameViewColumn(old.key()))),
-        // Defaults of columns that are written through a view, and its options.
-        "VIEW" if words.find(&["ALTER", "SET", "RESET"]) == Some(0) => {
+
+    let forward = old.alter(&alter.change_sql);
+    match (old.kind, &alter.change) {
+        (_, ObjectChange::SetOwner(_)) => {
+            one_step(format!("owner of {old}"), forward, rule.statement.directed_revert(), NOTED)
+        }
+        (_, ObjectChange::Rename(to)) => renamed(rule, old, &Object { name: old.name.beside(to), ..old.clone() }),
+        // Clients name the schema, or find it by their search path: a move is like a rename.
+        (_, ObjectChange::SetSchema(to)) if !old.is_table() => {
+            renamed(rule, old, &Object { name: Name::new(to, &old.name.name), ..old.clone() })
+        }
+        (_, ObjectChange::Domain(change)) => user_type::domain(rule, old, change, forward),
+        (_, ObjectChange::Sequence(options)) => sequence::alter(rule, old, options, forward),
+        (ObjectKind::Type, change) => user_type::alter(rule, old, change, forward),
+        (ObjectKind::View, ObjectChange::RenameColumn) => Err(refusal!(RenameViewColumn(old.key()))),
+        (ObjectKind::View, ObjectChange::ColumnDefault | ObjectChange::Parameters { .. }) => {
             let why =
                 "The server notes it in its catalog. It counts for what is written through the view from here on.";
-            let revert = rule.revert_of("view", old.key())?;
-            let step = object::expand(format!("settings of {old}"), old.alter(words.text()), revert, why);
+            let step =
+                object::expand(format!("settings of {old}"), forward, rule.revert_of("view", old.key())?, why);
             Ok(anywhere(vec![old.made_by(step)]))
         }
         _ => Err(Unreadable),
@@ -48,23 +54,23 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
     let is_moved = old.name.schema != new.name.schema;
     let rename = |from: &Object, to: &Object| match is_moved {
-        true => from.alter(format!("SET SCHEMA {}", q(&to.name.schema))),
-        false => from.alter(format!("RENAME TO {}", q(&to.name.name))),
+        true => from.alter(format!("SET SCHEMA {}", quote(&to.name.schema))),
+        false => from.alter(format!("RENAME TO {}", quote(&to.name.name))),
     };
-    if old.kind == "type" && new.definition(rule).is_some() {
+    if old.catalog_kind() == "type" && new.definition(rule).is_some() {
         return Err(refusal!(ObjectExists("type", new.key())));
     }
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
         .why("No client is left that says the old name.");
     let drafts = if old.is_new(rule) {
         anywhere(vec![new.made_by(object::at_once(renamed))])
-    } else if old.keywords == "TYPE" && !is_moved {
+    } else if old.kind == ObjectKind::Type && !is_moved {
         with_both_names(old, new, [rename(old, new), rename(new, old)])
     } else {
         anywhere(vec![removal::do_without(format!("the name of {old}")), renamed.restored_at_once()])
             .with_hazard(hazard!(NeitherName(old.key(), new.key())))
     };
-    let is_unsaid = old.kind == "sequence" && !is_moved && sequence::numbers_a_column(rule, &old.name);
+    let is_unsaid = old.kind == ObjectKind::Sequence && !is_moved && sequence::numbers_a_column(rule, &old.name);
     rename_in_catalog(rule, old, new);
     Ok(drafts.can_follow_release_if(is_unsaid))
 }
@@ -87,18 +93,19 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
 /// Columns follow a type to its new name, and defaults follow a type or a sequence.
 fn rename_in_catalog(rule: &mut Rule<'_>, old: &Object, new: &Object) {
     let (from, to) = (&old.key(), &new.key());
-    if old.kind == "table" {
+    if old.is_table() {
         return rename_table::rename_in_catalog(rule, &old.name, &new.name);
     }
     if old.is_new(rule) {
-        rule.catalog.create_object(old.kind, to);
+        rule.catalog.create_object(old.catalog_kind(), to);
     }
-    if let Some(definition) = rule.catalog.drop_object(old.kind, from) {
-        rule.catalog.put_object(old.kind, to, definition);
+    if let Some(definition) = rule.catalog.drop_object(old.catalog_kind(), from) {
+        rule.catalog.put_object(old.catalog_kind(), to, definition);
     }
-    let said = |key: &str| if old.kind == "type" { format!("::{key}") } else { format!("nextval('{key}'::") };
+    let said =
+        |key: &str| if old.catalog_kind() == "type" { format!("::{key}") } else { format!("nextval('{key}'::") };
     for column in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.columns) {
-        if old.kind == "type" && column.data_type.trim_end_matches("[]") == from {
+        if old.catalog_kind() == "type" && column.data_type.trim_end_matches("[]") == from {
             column.data_type = column.data_type.replacen(from, to, 1);
         }
         column.default = column.default.take().map(|default| default.replace(&said(from), &said(to)));

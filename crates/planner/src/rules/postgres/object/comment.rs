@@ -1,18 +1,18 @@
 //! COMMENT ON: a remark for people, on which nothing depends.
 
-use crate::rules::postgres::prelude::*;
+use crate::draft::{Draft, Role, step, together};
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::Hazard;
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::CommentTarget;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let kind = words.one_of(&["TABLE", "COLUMN", "DATABASE", "ROLE", "TABLESPACE"]);
-    let mut name = words.take_until(&["IS"]);
-    let table = match kind {
-        Some("TABLE") => Some(name.full_name()?),
-        Some("COLUMN") => Some(name.take(name.rest.len().saturating_sub(2)).full_name()?),
-        _ => None,
-    };
+pub(crate) fn plan(rule: &mut Rule<'_>, target: &CommentTarget) -> Planned {
+    let table = if let CommentTarget::Table(table) = target { Some(Name::of(table)) } else { None };
     // What belongs to the whole server is not noted in one of its databases.
-    let is_shared = kind.is_some() && table.is_none();
+    let is_shared = *target == CommentTarget::Server;
     let is_new = table.as_ref().is_some_and(|table| rule.catalog.is_created_here(&table.key()));
     let is_kept = (is_new || is_shared) && rule.statement.directed_revert().is_none();
     let step = if is_kept {

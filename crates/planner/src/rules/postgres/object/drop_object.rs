@@ -1,25 +1,30 @@
 //! DROP of one or several objects of a kind.
 
+use crate::draft::{Drafts, step};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index;
 use crate::rules::postgres::object::{self, Object, function, statistics, view};
-use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::table::drop_table;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::removal;
+use crate::wording::Refused::Unreadable;
+use crate::wording::{Hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{DropObjects, ObjectKind};
 
-/// The words behind DROP.
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let mut all = vec![Object::read(rule.catalog, &mut words)?];
-    while words.symbol(",") {
-        all.push(all[0].next(rule.catalog, &mut words)?);
-    }
-    let cascade = words.cascade()?;
-    if all[0].keywords.ends_with("VIEW") {
+pub(crate) fn plan(rule: &mut Rule<'_>, drop: &DropObjects) -> Planned {
+    let all: Vec<Object> =
+        drop.objects.iter().map(|written| Object::of(rule.catalog, written, drop.if_exists)).collect();
+    let cascade = drop.cascade;
+    if all.iter().any(Object::is_view) {
         return view::drop(rule, &all, cascade);
     }
     let together: Vec<Name> = all.iter().map(|old| old.name.clone()).collect();
-    let one = |old: &Object| match old.keywords {
-        "TABLE" => drop_table::plan(rule, old, &together, cascade),
-        "INDEX" | "INDEX CONCURRENTLY" => index::drop(rule, &old.name, old.is_optional, all.len() == 1),
-        "SCHEMA" | "FOREIGN TABLE" if cascade => Err(refusal!(Cascade(old.key()))),
+    let one = |old: &Object| match old.kind {
+        ObjectKind::Table => drop_table::plan(rule, old, &together, cascade),
+        ObjectKind::Index => index::drop(rule, &old.name, old.is_optional, all.len() == 1),
+        ObjectKind::Schema | ObjectKind::ForeignTable if cascade => Err(refusal!(Cascade(old.key()))),
         _ => old.skipped(rule).map_or_else(|| existing(rule, old, cascade), Ok),
     };
     all.iter().map(one).collect()
@@ -27,28 +32,28 @@ pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
 
 fn existing(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {
     let (key, create) = (old.key(), |rest: String| vec![format!("CREATE {}{rest}", old.sql())]);
-    let drafts = match old.keywords {
-        "FUNCTION" => function::drop(rule, old, cascade)?,
-        "STATISTICS" => statistics::drop(rule, old)?,
-        "FOREIGN TABLE" => foreign_table(rule, old),
-        "SCHEMA" => object::dropping(rule, old, old.drop(), Some(create(String::new()))),
-        "EXTENSION" => {
+    let drafts = match old.kind {
+        ObjectKind::Function => function::drop(rule, old, cascade)?,
+        ObjectKind::Statistics => statistics::drop(rule, old)?,
+        ObjectKind::ForeignTable => foreign_table(rule, old),
+        ObjectKind::Schema => object::dropping(rule, old, old.drop(), Some(create(String::new()))),
+        ObjectKind::Extension => {
             let back = old.definition(rule).map(|schema| create(format!(" WITH SCHEMA {schema}")));
             object::dropping(rule, old, old.drop(), back)
         }
-        "SEQUENCE" => {
+        ObjectKind::Sequence => {
             // Only one that this change made can be restored: of others it is not known where they stand.
             let was = rule.catalog.sequence(&key).filter(|_| old.is_new(rule));
             let back = was.map(|was| create(format!(" AS {} {}", was.data_type, was.options())));
-            object::dropping_known(rule, old.kind, &key, old.drop(), back)
+            object::dropping_known(rule, old.catalog_kind(), &key, old.drop(), back)
         }
-        "TYPE" | "DOMAIN" => {
+        ObjectKind::Type | ObjectKind::Domain => {
             let back = rule.catalog.labels(&key).map(|labels| create(format!(" AS ENUM ({})", labels.join(", "))));
-            object::dropping_known(rule, old.kind, &key, old.drop(), back)
+            object::dropping_known(rule, old.catalog_kind(), &key, old.drop(), back)
         }
         _ => return Err(Unreadable),
     };
-    rule.catalog.drop_object(old.kind, &key);
+    rule.catalog.drop_object(old.catalog_kind(), &key);
     Ok(drafts)
 }
 

@@ -1,12 +1,19 @@
 //! Functions and procedures.
 
+use crate::draft::{Drafts, Sql};
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, Object, expand, trigger};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::references;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::refusal;
+use lockstep_sql::postgres::CreateObject;
 
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Planned {
+pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject) -> Planned {
+    let (sql, replaces) = (create.sql.clone(), create.or_replace);
     let revert =
         new.replaced(rule, replaces)?.map_or_else(|| new.unmade(rule, replaces), |old| Ok(Some(vec![old])))?;
-    let sql = syntax::qualified(&rule.statement.sql, new.keywords)?;
+
     let again = if replaces { sql.clone() } else { format!("CREATE OR REPLACE{}", &sql["CREATE".len()..]) };
     object::put(rule, "function", &new.key(), again);
     let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";

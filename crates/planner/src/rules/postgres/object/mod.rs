@@ -16,35 +16,21 @@ pub(crate) mod trigger;
 pub(crate) mod user_type;
 pub(crate) mod view;
 
+use crate::catalog::Catalog;
 use crate::catalog::table::DEFINITION;
+use crate::draft::{Draft, Drafts, Revert, Sql, step};
+use crate::name::{joined, quote};
 use crate::rules::postgres::column::{conversion, types};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
-
-/// Kinds of objects, as statements write them and as the catalog has them.
-const KINDS: [(&str, &str); 21] = [
-    ("AGGREGATE", "aggregate"),
-    ("COLLATION", "collation"),
-    ("DOMAIN", "type"),
-    ("EXTENSION", "extension"),
-    ("FOREIGN TABLE", "table"),
-    ("FUNCTION", "function"),
-    ("INDEX CONCURRENTLY", "index"),
-    ("INDEX", "index"),
-    ("MATERIALIZED VIEW", "table"),
-    ("PROCEDURE", "function"),
-    ("ROUTINE", "function"),
-    ("SCHEMA", "schema"),
-    ("SEQUENCE", "sequence"),
-    ("STATISTICS", "statistics"),
-    ("TABLE", "table"),
-    ("TEXT SEARCH CONFIGURATION", "text search configuration"),
-    ("TEXT SEARCH DICTIONARY", "text search dictionary"),
-    ("TEXT SEARCH PARSER", "text search parser"),
-    ("TEXT SEARCH TEMPLATE", "text search template"),
-    ("TYPE", "type"),
-    ("VIEW", "view"),
-];
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::removal;
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::Table;
+use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::postgres::{ObjectKind, ObjectName, Signature, quote_if_needed};
+use std::fmt::Display;
 
 /// The statements that revert a step, if any do.
 type Back = Option<Vec<String>>;
@@ -55,9 +41,7 @@ pub(crate) const NOTED: &str = "The server notes it in its catalog.";
 /// An object that a statement names. It displays as in a message: `domain public.email`.
 #[derive(Clone)]
 pub(crate) struct Object {
-    pub(crate) keywords: &'static str,
-    /// As the catalog has it.
-    pub(crate) kind: &'static str,
+    pub(crate) kind: ObjectKind,
     /// The statement says IF EXISTS, or IF NOT EXISTS.
     pub(crate) is_optional: bool,
     pub(crate) name: Name,
@@ -66,41 +50,71 @@ pub(crate) struct Object {
 }
 
 impl Object {
-    /// Takes its kind and its name.
-    pub(crate) fn read(catalog: &Catalog, words: &mut Reader<'_>) -> Result<Self, Refused> {
-        let (keywords, kind) = KINDS.into_iter().find(|(keywords, _)| words.word(keywords)).ok_or(Unreadable)?;
-        let is_optional = words.one_of(&["IF EXISTS", "IF NOT EXISTS"]).is_some();
-        words.word("ONLY");
-        Self { keywords, kind, is_optional, name: Name::new("", ""), arguments: String::new() }
-            .next(catalog, words)
+    pub(crate) fn of(catalog: &Catalog, written: &ObjectName, is_optional: bool) -> Self {
+        let name = Name::of(&written.name);
+        let arguments = match (written.kind, &written.signature) {
+            (ObjectKind::Aggregate, Some(signature)) => signature.sql.clone(),
+            (_, Some(signature)) => printed_signature(catalog, signature),
+            (ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine, None) => {
+                known_arguments(catalog, &name)
+            }
+            (_, None) => String::new(),
+        };
+        Self { kind: written.kind, is_optional, name, arguments }
     }
 
-    /// Takes the name of another one of the same kind.
-    pub(crate) fn next(&self, catalog: &Catalog, words: &mut Reader<'_>) -> Result<Self, Refused> {
-        let name = words.full_name()?;
-        let arguments = match self.kind {
-            "aggregate" => format!("({})", words.group().ok_or(Unreadable)?.on_one_line()),
-            "function" => {
-                words.group().map_or_else(|| known_arguments(catalog, &name), |list| signature(catalog, list))
-            }
-            _ => String::new(),
-        };
-        Ok(Self { name, arguments, ..*self })
+    /// Its kind as the catalog has it.
+    pub(crate) fn catalog_kind(&self) -> &'static str {
+        match self.kind {
+            ObjectKind::Aggregate => "aggregate",
+            ObjectKind::Collation => "collation",
+            ObjectKind::Domain | ObjectKind::Type => "type",
+            ObjectKind::Extension => "extension",
+            ObjectKind::ForeignTable | ObjectKind::MaterializedView | ObjectKind::Table => "table",
+            ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine => "function",
+            ObjectKind::Index => "index",
+            ObjectKind::Schema => "schema",
+            ObjectKind::Sequence => "sequence",
+            ObjectKind::Statistics => "statistics",
+            ObjectKind::TextSearchConfiguration => "text search configuration",
+            ObjectKind::TextSearchDictionary => "text search dictionary",
+            ObjectKind::TextSearchParser => "text search parser",
+            ObjectKind::TextSearchTemplate => "text search template",
+            ObjectKind::View => "view",
+        }
+    }
+
+    /// True when the catalog has it among its tables.
+    pub(crate) fn is_table(&self) -> bool {
+        self.catalog_kind() == "table"
+    }
+
+    pub(crate) fn is_view(&self) -> bool {
+        matches!(self.kind, ObjectKind::View | ObjectKind::MaterializedView)
+    }
+
+    /// Its kind as a message has it.
+    pub(crate) fn noun(&self) -> String {
+        self.kind.keywords().to_lowercase()
     }
 
     /// Its name in the catalog.
     pub(crate) fn key(&self) -> String {
         match self.kind {
-            "extension" => self.name.name.clone(),
-            "schema" => as_printed(&self.name.name),
+            ObjectKind::Extension => self.name.name.clone(),
+            ObjectKind::Schema => quote_if_needed(&self.name.name),
             _ => self.name.key() + &self.arguments,
         }
     }
 
     /// Its kind and its name, as a statement writes them.
     pub(crate) fn sql(&self) -> String {
-        let name = if matches!(self.kind, "extension" | "schema") { q(&self.name.name) } else { self.name.sql() };
-        format!("{} {name}{}", self.keywords, self.arguments)
+        let name = if matches!(self.kind, ObjectKind::Extension | ObjectKind::Schema) {
+            quote(&self.name.name)
+        } else {
+            self.name.sql()
+        };
+        format!("{} {name}{}", self.kind.keywords(), self.arguments)
     }
 
     pub(crate) fn alter(&self, change: impl Display) -> String {
@@ -113,32 +127,32 @@ impl Object {
 
     /// What the catalog has of it.
     pub(crate) fn definition(&self, rule: &Rule<'_>) -> Option<String> {
-        rule.object(self.kind, &self.key())
+        rule.object(self.catalog_kind(), &self.key())
     }
 
     /// Says that the step creates it. A materialized view counts as a view.
     pub(crate) fn made_by(&self, step: Draft) -> Draft {
-        step.makes(if self.keywords.ends_with("VIEW") { "view" } else { self.kind }, &self.key(), None)
+        step.makes(if self.is_view() { "view" } else { self.catalog_kind() }, &self.key(), None)
     }
 
     /// True when this change made it.
     pub(crate) fn is_new(&self, rule: &Rule<'_>) -> bool {
         let key = &self.key();
-        rule.catalog.is_object_created_here(self.kind, key)
-            || (self.kind == "table" && rule.catalog.is_created_here(key))
+        rule.catalog.is_object_created_here(self.catalog_kind(), key)
+            || (self.is_table() && rule.catalog.is_created_here(key))
     }
 
     /// The plan, if IF EXISTS passes over it.
     pub(crate) fn skipped(&self, rule: &Rule<'_>) -> Option<Drafts> {
-        let is_there = self.definition(rule).is_some() || (self.kind == "table" && rule.has_table(&self.name));
+        let is_there = self.definition(rule).is_some() || (self.is_table() && rule.has_table(&self.name));
         let is_skipped = self.is_optional && !is_there && rule.catalog.is_complete;
-        is_skipped.then(|| nothing_at_all(hazard!(Absent(self.keywords.to_lowercase(), self.key()))))
+        is_skipped.then(|| nothing_at_all(hazard!(Absent(self.noun(), self.key()))))
     }
 
     /// What CREATE OR REPLACE replaces, if that is known.
     pub(crate) fn replaced(&self, rule: &Rule<'_>, replaces: bool) -> Result<Option<String>, Refused> {
         match self.definition(rule) {
-            Some(_) if !replaces => Err(refusal!(NeedsReplace(self.kind, self.key()))),
+            Some(_) if !replaces => Err(refusal!(NeedsReplace(self.catalog_kind(), self.key()))),
             old => Ok(old),
         }
     }
@@ -146,7 +160,7 @@ impl Object {
     /// What reverts its creation, where it replaces nothing that is known.
     pub(crate) fn unmade(&self, rule: &Rule<'_>, replaces: bool) -> Result<Back, Refused> {
         if replaces && !rule.catalog.is_complete {
-            rule.revert_of(self.kind, self.key())
+            rule.revert_of(self.catalog_kind(), self.key())
         } else {
             Ok(Some(vec![self.drop()]))
         }
@@ -155,26 +169,15 @@ impl Object {
 
 impl Display for Object {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "{} {}", self.keywords.to_lowercase(), self.key())
+        write!(formatter, "{} {}", self.noun(), self.key())
     }
 }
 
 /// The types of a function's arguments, as `regprocedure` prints them.
-fn signature(catalog: &Catalog, list: Reader<'_>) -> String {
-    let type_of = |mut argument: Reader<'_>| {
-        argument.one_of(&["IN", "INOUT", "VARIADIC"]);
-        let is_default = |token: &Token| token.is_word("DEFAULT") || token.is_symbol("=");
-        let typed = argument.rest.split(is_default).next().unwrap_or_default();
-        // It may have a name, and its mode behind that.
-        let parsed = (0..typed.len().min(3)).find_map(|at| syntax::data_type(&Reader::new(&typed[at..]).text()));
-        // Lengths do not count.
-        parsed.map_or_else(
-            || Reader::new(typed).on_one_line(),
-            |parsed| conversion::parts(&types::printed(catalog, &parsed)).0,
-        )
-    };
-    let given = list.items().into_iter().filter(|argument| argument.find(&["OUT"]).is_none());
-    format!("({})", joined(given, ",", type_of))
+fn printed_signature(catalog: &Catalog, signature: &Signature) -> String {
+    // Lengths do not count.
+    let without_length = |data_type| conversion::parts(&types::printed(catalog, data_type)).0;
+    format!("({})", joined(&signature.input_types, ",", without_length))
 }
 
 /// Those of the only function of this name.

@@ -1,43 +1,41 @@
 //! Publications: what subscribers get.
 
+use crate::name::quote;
+use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::Hazard;
+use lockstep_sql::postgres::{AlterPublication, QualifiedName};
 
-/// The tables of a list, which may say TABLE before each.
-fn tables(list: Reader<'_>) -> impl Iterator<Item = Name> {
-    list.items().into_iter().filter_map(|mut item| {
-        item.one_of(&["TABLE ONLY", "TABLE", "ONLY"]);
-        item.full_name().ok()
-    })
-}
-
-pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let name = words.bare_name()?;
-    let revert = format!("DROP PUBLICATION {}", q(&name));
+pub(crate) fn create(rule: &mut Rule<'_>, name: &str, tables: &[QualifiedName]) -> Planned {
+    let revert = format!("DROP PUBLICATION {}", quote(name));
     let step =
         expand(format!("publication {name}"), rule.sql(), revert, "Nobody subscribes to what was not there.");
-    let named = words.after("FOR TABLE").into_iter().flat_map(tables);
+    let named = tables.iter().map(Name::of);
     Ok(anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]).with_hazard(Hazard::PublishedWithoutKey))
 }
 
-pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let name = words.bare_name()?;
-    let verb = words.one_of(&["ADD TABLE", "DROP TABLE"]).ok_or(Unreadable)?;
-    let back = if verb == "ADD TABLE" { "DROP TABLE" } else { "ADD TABLE" };
+pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPublication) -> Planned {
+    let (verb, opposite) = if alter.is_add { ("ADD", "DROP") } else { ("DROP", "ADD") };
+    let change = |verb: &str| format!("ALTER PUBLICATION {} {verb} {}", quote(&alter.name), alter.objects_sql);
     // Which rows and columns of a table were published is not known.
-    let is_plain = !words.rest.iter().any(|token| token.is_symbol("("));
-    let change = |verb: &str| format!("ALTER PUBLICATION {} {verb} {}", q(&name), words.text());
-    let revert = rule.statement.directed_revert().or(is_plain.then(|| vec![change(back)]));
-    let step =
-        expand(format!("publication {name}"), change(verb), revert, "Subscribers see it at their next refresh.");
-    Ok(anywhere(vec![step.holds_all(tables(words), SHARE_UPDATE_EXCLUSIVE)])
-        .with_hazards((verb == "DROP TABLE").then_some(Hazard::SubscribersMissRows)))
+    let revert = rule.statement.directed_revert().or((!alter.is_filtered).then(|| vec![change(opposite)]));
+
+    let step = expand(
+        format!("publication {}", alter.name),
+        change(verb),
+        revert,
+        "Subscribers see it at their next refresh.",
+    );
+    Ok(anywhere(vec![step.holds_all(alter.tables.iter().map(Name::of), SHARE_UPDATE_EXCLUSIVE)])
+        .with_hazards((!alter.is_add).then_some(Hazard::SubscribersMissRows)))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let condition = if words.word("IF EXISTS") { "IF EXISTS " } else { "" };
-    let name = words.last_name()?;
+pub(crate) fn drop(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
+    let condition = if if_exists { "IF EXISTS " } else { "" };
+
     let (forward, revert) =
-        (format!("DROP PUBLICATION {condition}{}", q(&name)), rule.revert_of("publication", &name)?);
+        (format!("DROP PUBLICATION {condition}{}", quote(name)), rule.revert_of("publication", name)?);
     Ok(object::dropping(rule, format!("publication {name}"), forward, revert))
 }

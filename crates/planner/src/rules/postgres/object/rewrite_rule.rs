@@ -1,24 +1,26 @@
 //! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
 
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
-use crate::rules::postgres::prelude::*;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::TableObject;
 
-pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (name, found) = rule.name_and_table(&mut words, "TO")?;
+pub(crate) fn create(rule: &mut Rule<'_>, created: &TableObject) -> Planned {
+    let (name, found) = (&created.name, rule.table_of(created)?);
     if !found.is_new {
         return Err(refusal!(RuleOnUsedTable(name, found)));
     }
     object::put(rule, "rule", &format!("{name} of {found}"), rule.sql());
-    let drop = found.name.on_table("DROP RULE", &name);
+    let drop = found.name.on_table("DROP RULE", name);
     let step = found.ddl(format!("rule {name} of {found}"), Phase::Expand, rule.sql(), drop);
     Ok(anywhere(vec![step.why("The table is new: nobody waits for it.")]))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let if_exists = words.word("IF EXISTS");
-    let (name, found) = rule.name_and_table(&mut words, "ON")?;
-    words.cascade()?;
-    let (key, drop) = (format!("{name} of {found}"), found.name.on_table("DROP RULE", &name));
+pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
+    let (name, found) = (&dropped.name, rule.table_of(dropped)?);
+    let (key, drop) = (format!("{name} of {found}"), found.name.on_table("DROP RULE", name));
     let back = match rule.catalog.drop_object("rule", &key) {
         Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
         None if if_exists && rule.catalog.is_complete => return Ok(nothing_at_all(hazard!(Absent("rule", key)))),

@@ -1,22 +1,34 @@
 //! ALTER SEQUENCE.
 
+use crate::catalog::column::Attributes;
+use crate::draft::step;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, Object};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::hazard;
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::SequenceOption;
 
 /// What a sequence counts by, and to whom it belongs.
-pub(crate) fn alter(rule: &mut Rule<'_>, sequence: &Object, change: Reader<'_>) -> Planned {
-    let (key, is_restart) = (sequence.key(), change.find(&["RESTART"]).is_some());
+pub(crate) fn alter(
+    rule: &mut Rule<'_>,
+    sequence: &Object,
+    options: &[SequenceOption],
+    forward: String,
+) -> Planned {
+    let (key, is_restart) = (sequence.key(), options.contains(&SequenceOption::Restart));
     // Where it stands and to whom it belongs is not known.
-    let known = rule.catalog.sequence(&key).filter(|_| change.find(&["RESTART", "OWNED", "SET"]).is_none());
+    let known = rule.catalog.sequence(&key).filter(|_| !is_restart && !options.contains(&SequenceOption::Other));
     let back = known.map(|was| vec![sequence.alter(format!("AS {} {}", was.data_type, was.options()))]);
-    if let Some(after) = known.and_then(|was| was.altered(&change.on_one_line())) {
+    if let Some(after) = known.and_then(|was| was.altered(options)) {
         object::put(rule, "sequence", &key, after);
     }
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
-    let step = step(sequence, phase, sequence.alter(change.text()), rule.statement.directed_revert().or(back))
+    let step = step(sequence, phase, forward, rule.statement.directed_revert().or(back))
         .why("It counts for the numbers that are given from here on.");
     Ok(anywhere(vec![step])
-        .can_follow_release_if(change.is_word("AS") && change.rest.len() == 2)
+        .can_follow_release_if(matches!(options, [SequenceOption::Type(_)]))
         .with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
 }
 

@@ -1,8 +1,17 @@
 //! ANALYZE and extended statistics, also as they are carried over to a second column.
 
+use crate::draft::{Draft, one_by_one};
+use crate::name::{self, quote};
+use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
 use crate::rules::postgres::object::{self, Object};
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::undo_log;
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{references, sync, undo_log};
+use crate::rules::rule::{Planned, anywhere, on};
+use crate::tokens::Reader;
+use crate::wording::{Refused, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{AnalyzedTable, QualifiedName};
 
 /// Statistics that are made like others.
 #[derive(Clone, Debug)]
@@ -26,7 +35,7 @@ impl Statistics {
              EXECUTE line;\n  END LOOP;\nEND ",
             name = literal(&self.name.sql()),
             like = literal(&self.like.name),
-            schema = literal(&q(&self.like.schema)),
+            schema = literal(&quote(&self.like.schema)),
         );
         [format!("CREATE STATISTICS {} {}", self.name.sql(), self.definition), sync::do_block(&body)]
     }
@@ -38,7 +47,7 @@ impl Statistics {
 
     /// Gives them the name of `other`.
     pub(crate) fn renamed(&self, other: &Self) -> String {
-        format!("ALTER STATISTICS {} RENAME TO {}", self.name.sql(), q(&other.name.name))
+        format!("ALTER STATISTICS {} RENAME TO {}", self.name.sql(), quote(&other.name.name))
     }
 }
 
@@ -73,12 +82,12 @@ pub(crate) fn of(
     Ok(all)
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, mut words: Reader<'_>) -> Planned {
-    object::put(rule, new.kind, &new.key(), rule.sql());
+pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, table: &QualifiedName) -> Planned {
+    object::put(rule, new.catalog_kind(), &new.key(), rule.sql());
     let step =
         object::expand(new, rule.sql(), new.drop(), "The server notes it in its catalog; ANALYZE fills it.");
-    words.skip_past("FROM");
-    Ok(anywhere(vec![step.can_follow_release().holds(words.full_name()?, SHARE_UPDATE_EXCLUSIVE)]))
+
+    Ok(anywhere(vec![step.can_follow_release().holds(Name::of(table), SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// Nobody says the name of statistics; queries may be planned in another way.
@@ -95,13 +104,12 @@ pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object) -> Planned {
 }
 
 /// ANALYZE: each table in a statement of its own.
-pub(crate) fn analyze(_: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    words.word("VERBOSE");
-    let one = |mut table: Reader<'_>| {
-        let (forward, name) = (format!("ANALYZE {}", table.text()), table.full_name()?);
+pub(crate) fn analyze(tables: &[AnalyzedTable]) -> Planned {
+    let one = |table: &AnalyzedTable| {
+        let (forward, name) = (format!("ANALYZE {}", table.sql), Name::of(&table.name));
         let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
             .why("The server looks at a sample of the rows, online.");
         Ok(on(&name, vec![step.holds(&name, SHARE_UPDATE_EXCLUSIVE).can_follow_release()]))
     };
-    if words.is_empty() { Err(Refused::AnalyzeAll) } else { words.items().into_iter().map(one).collect() }
+    if tables.is_empty() { Err(Refused::AnalyzeAll) } else { tables.iter().map(one).collect() }
 }

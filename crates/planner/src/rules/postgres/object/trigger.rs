@@ -1,37 +1,38 @@
 //! Triggers of the application.
 
 use crate::catalog::trigger::State;
+use crate::draft::Drafts;
+use crate::name::quote;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{NOTED, expand};
-use crate::rules::postgres::prelude::*;
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{CreateTrigger, TableObject, quote_if_needed};
 
-pub(crate) fn create(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (trigger, found) = rule.name_and_table(&mut words, "ON")?;
-    let sql = syntax::qualified(&rule.statement.sql, "ON")?;
-    let tokens = lex(&sql);
-    let replacing = Reader::new(&tokens).after("CREATE OR REPLACE");
-    let revert = match found.table.triggers.get(&trigger) {
+pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
+    let (trigger, found) = (&create.trigger.name, rule.table_of(&create.trigger)?);
+    let revert = match found.table.triggers.get(trigger) {
         // From PostgreSQL 14 on.
-        Some(old) if replacing.is_some() => {
-            restored(&found, &trigger, &format!("CREATE OR REPLACE{}", &old["CREATE".len()..]))
+        Some(old) if create.or_replace => {
+            restored(&found, trigger, &format!("CREATE OR REPLACE{}", &old["CREATE".len()..]))
         }
         Some(_) => return Err(refusal!(TriggerExists(trigger, found))),
-        None => vec![found.name.on_table("DROP TRIGGER", &trigger)],
+        None => vec![found.name.on_table("DROP TRIGGER", trigger)],
     };
-    let definition = replacing.map_or_else(|| sql.clone(), |rest| format!("CREATE{}", rest.tail()));
-    rule.table_mut(&found).triggers.insert(trigger.clone(), definition);
+
+    rule.table_mut(&found).triggers.insert(trigger.clone(), create.definition.clone());
     let why = "From here on it fires for every client, whatever release it is of.";
-    let step =
-        expand(format!("trigger {trigger} of {found}"), sql, revert, why).holds(&found, SHARE_ROW_EXCLUSIVE);
-    Ok(anywhere(vec![step.makes("trigger", &trigger, Some(&found.name.key()))])
+    let step = expand(format!("trigger {trigger} of {found}"), create.sql.clone(), revert, why)
+        .holds(&found, SHARE_ROW_EXCLUSIVE);
+    Ok(anywhere(vec![step.makes("trigger", trigger, Some(&found.name.key()))])
         .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll(found)))))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let if_exists = words.word("IF EXISTS");
-    let (trigger, found) = rule.name_and_table(&mut words, "ON")?;
-    words.cascade()?;
-    match found.table.triggers.get(&trigger) {
-        Some(_) => Ok(without(rule, &found, &trigger)),
+pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
+    let (trigger, found) = (&dropped.name, rule.table_of(dropped)?);
+    match found.table.triggers.get(trigger) {
+        Some(_) => Ok(without(rule, &found, trigger)),
         None if if_exists => Ok(nothing_at_all(hazard!(Absent("trigger", format!("{trigger} of {found}"))))),
         None => Err(refusal!(NoTrigger(trigger, found))),
     }
@@ -55,25 +56,30 @@ pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Draf
 }
 
 /// No client says a trigger's name.
-pub(crate) fn alter(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (from, found) = rule.name_and_table(&mut words, "ON")?;
-    let to = words.after("RENAME TO").ok_or(Refused::UnknownAlterTrigger)?.last_name()?;
+pub(crate) fn rename(rule: &mut Rule<'_>, renamed: &TableObject, to: &str) -> Planned {
+    let (from, found) = (&renamed.name, rule.table_of(renamed)?);
     let triggers = &mut rule.table_mut(&found).triggers;
-    if let Some(definition) = triggers.remove(&from) {
-        let head = |name: &str| format!("TRIGGER {} ", as_printed(name));
-        triggers.insert(to.clone(), definition.replacen(&head(&from), &head(&to), 1));
+    if let Some(definition) = triggers.remove(from) {
+        let head = |name: &str| format!("TRIGGER {} ", quote_if_needed(name));
+        triggers.insert(to.to_owned(), definition.replacen(&head(from), &head(to), 1));
     }
-    let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &q(to);
+    let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &quote(to);
     let why = "No client says a trigger's name. Triggers fire in the order of their names.";
-    let step = expand(format!("rename trigger {from} of {found}"), rename(&from, &to), rename(&to, &from), why);
+    let step = expand(format!("rename trigger {from} of {found}"), rename(from, to), rename(to, from), why);
     let lock = if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
     Ok(anywhere(vec![step.holds(&found, lock).can_follow_release()]))
 }
 
-/// ENABLE and DISABLE TRIGGER.
-pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>, after: State) -> Planned {
-    let (written, trigger, table) = (words.text(), words.last_name()?, found.name.key());
-    let before = match rule.table_mut(found).triggers.get_mut(&trigger) {
+/// ENABLE and DISABLE TRIGGER. `written` is its name, ALL or USER; the last two have no `name`.
+pub(crate) fn switch(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    name: Option<&str>,
+    written: &str,
+    after: State,
+) -> Planned {
+    let (trigger, table) = (name.unwrap_or(written), found.name.key());
+    let before = match name.and_then(|name| rule.table_mut(found).triggers.get_mut(name)) {
         Some(definition) => State::split(&std::mem::replace(definition, after.mark(definition))).1,
         // ALL and USER.
         None if after == State::Enabled => State::Disabled,
@@ -83,8 +89,8 @@ pub(crate) fn switched(rule: &mut Rule<'_>, found: &Found, words: Reader<'_>, af
     let step = expand(format!("trigger {written} of {found}"), say(after), say(before), NOTED);
     let (fires, stops) = (hazard!(TriggerFiresForAll(found)), hazard!(TriggersOff(written, found)));
     let (step, hazard) = match after {
-        State::Enabled => (step.makes("trigger", &trigger, Some(&table)), fires),
-        State::Disabled => (step.drops_object("trigger", &trigger, Some(&table)), stops),
+        State::Enabled => (step.makes("trigger", trigger, Some(&table)), fires),
+        State::Disabled => (step.drops_object("trigger", trigger, Some(&table)), stops),
         State::Always => (step, fires),
         State::Replica => (step, stops),
     };

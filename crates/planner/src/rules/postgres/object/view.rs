@@ -1,32 +1,22 @@
 //! Views and materialised views.
 
+use crate::catalog::table::Options;
+use crate::draft::{Draft, Drafts, Role, catalog_assertion};
+use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::object::{self, Object, expand};
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::undo_log;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{references, undo_log};
+use crate::rules::rule::{Planned, anywhere};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::Schema;
+use lockstep_core::step::{Action, Assertion, Phase};
+use lockstep_sql::postgres::{CreateObject, QualifiedName};
 
-/// The query of the statement, as the catalog has it.
-fn query(rule: &Rule<'_>) -> Result<String, Refused> {
-    let (tokens, view) = (lex(&rule.statement.sql), syntax::tree(rule.statement)?);
-    // The parser does not know every option of a view.
-    let mut words = Reader::new(&tokens);
-    let without_options = || {
-        words.skip_past("AS");
-        let options = ["WITH CHECK", "WITH LOCAL CHECK", "WITH CASCADED CHECK", "WITH DATA", "WITH NO DATA"];
-        let query = words.take_until(&options);
-        syntax::statement(&format!("CREATE VIEW v AS {}", query.text()))?.parsed().cloned()
-    };
-    match view.or_else(without_options) {
-        Some(Ast::CreateView(create)) => Ok(create.query.to_string()),
-        _ => Err(Unreadable),
-    }
-}
-
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Planned {
-    let (key, query, old) = (new.key(), query(rule)?, new.replaced(rule, replaces)?);
+pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
+    let (key, old) = (new.key(), new.replaced(rule, create.or_replace)?);
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     // The server takes no column away from a view, and drops no view that another one reads.
-    let directed = rule.revert_of(new.kind, &key).ok();
+    let directed = rule.revert_of("view", &key).ok();
     let recreated = if old.is_some() && directed.is_none() { with_users(rule, &new.name) } else { Vec::new() };
     for name in &recreated {
         let (drop, back) = drop_and_back(rule, name, false);
@@ -34,9 +24,10 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, replaces: bool) -> Plann
         forward.extend(keep);
         revert = [vec![drop], revert, back].concat();
     }
-    let revert = if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, replaces)? };
-    object::put(rule, "view", &key, query);
-    forward.push(syntax::qualified(&rule.statement.sql, "VIEW")?);
+    let revert =
+        if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, create.or_replace)? };
+    object::put(rule, "view", &key, query.to_owned());
+    forward.push(create.sql.clone());
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     let mut made = new.made_by(expand(new, forward, revert, why));
     made.require(recreated.iter().skip(1).map(may_recreate));
@@ -61,10 +52,10 @@ fn attached(rule: &Rule<'_>, view: &Name) -> Vec<(&'static str, String, String)>
     ["trigger", "rule"].into_iter().flat_map(of_kind).filter(|(_, key, _)| key.ends_with(&suffix)).collect()
 }
 
-pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object) -> Planned {
-    object::put_table(rule, new, query(rule)?);
+pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
+    object::put_table(rule, new, query.to_owned());
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let made = new.made_by(expand(new, syntax::qualified(&rule.statement.sql, "VIEW")?, new.drop(), why));
+    let made = new.made_by(expand(new, create.sql.clone(), new.drop(), why));
     let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait(new.name)));
     Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }
@@ -86,7 +77,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
             return Err(refusal!(Cascade(old.name)));
         }
         users.iter().rev().for_each(|user| all.append(drop_one(rule, user, false)));
-        all.append(drop_one(rule, &old.name, old.kind == "table"));
+        all.append(drop_one(rule, &old.name, old.is_table()));
         gone.extend(users);
     }
     Ok(all)
@@ -143,8 +134,8 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
 }
 
 /// REFRESH MATERIALIZED VIEW.
-pub(crate) fn refresh(rule: &mut Rule<'_>, words: Reader<'_>) -> Planned {
-    let view = rule.assumed(words.after("CONCURRENTLY").unwrap_or(words).full_name()?);
+pub(crate) fn refresh(rule: &mut Rule<'_>, name: &QualifiedName) -> Planned {
+    let view = rule.assumed(Name::of(name));
     let (label, sql) = (format!("refresh {view}"), view.sql());
     let step = if view.is_new {
         // One without data cannot be refreshed concurrently.

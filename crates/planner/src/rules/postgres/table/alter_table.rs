@@ -1,102 +1,199 @@
-//! ALTER TABLE: operation by operation, in order.
+//! ALTER TABLE: action by action, in the order in which the server takes them.
 
-use crate::name::meant;
+use crate::catalog::Known;
+use crate::catalog::postgres::is_temporal_key;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
-use crate::rules::postgres::constraint::add_constraint::{self, Place};
-use crate::rules::postgres::constraint::drop_constraint;
+use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
+use crate::rules::postgres::dialect::{Found, Rule, children};
 use crate::rules::postgres::kept;
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::table::{table_option, unknown_columns};
-use sqlparser::ast::{AlterTable, DropBehavior};
+use crate::rules::postgres::object::trigger;
+use crate::rules::postgres::table::{partition, rename_table, row_security, table_option, unknown_columns};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, nothing};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (if_exists, only) = (words.word("IF EXISTS"), if words.word("ONLY") { "ONLY " } else { "" });
-    let found = rule.assumed(words.full_name()?);
+pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
+    let found = rule.assumed(Name::of(&alter.table));
+
     // The server accepts ALTER TABLE for a sequence, a view or an index, too.
     let other = ["sequence", "view"].into_iter().find(|kind| rule.object(kind, &found.name.key()).is_some());
     if !found.is_known
         && let Some(kind) = other.or_else(|| rule.table_of_index(&found.name).map(|_| "index"))
     {
-        return rule.plan_text(&format!("ALTER {} {} {}", kind.to_uppercase(), found.sql(), words.text()));
+        return rule.plan_text(&format!("ALTER {} {} {}", kind.to_uppercase(), found.sql(), alter.actions_sql));
     }
-    if if_exists && rule.lacks_table(&found) {
+    if alter.if_exists && rule.lacks_table(&found) {
         return Ok(nothing(&found, hazard!(Absent("table", found))));
     }
-    let Some(Ast::AlterTable(alter)) = &syntax::tree(rule.statement)? else {
-        // The parser does not know one of its operations: each is planned by itself.
-        let [_, _, ..] = words.items()[..] else {
-            return table_option::plan(rule, &rule.found(found.name)?, words);
+    let is_formless = found.is_new && rule.catalog.table(&found.name.key()) == Known::Unknown;
+    if is_formless && !alter.actions.iter().all(needs_no_columns) {
+        return unknown_columns::alter(rule, &found, &alter.actions);
+    }
+
+    let mut actions: Vec<_> = alter.actions.iter().collect();
+    actions.retain(|action| !alter_type::takes_along(action, &alter.actions));
+    actions.sort_by_key(|action| Pass::of(action, &alter.actions));
+    actions.into_iter().map(|action| plan_action(rule, alter, &found.name, action)).collect()
+}
+
+fn needs_no_columns(action: &TableAction) -> bool {
+    matches!(
+        action,
+        TableAction::SetSchema(_)
+            | TableAction::AttachPartition { .. }
+            | TableAction::DetachPartition(_)
+            | TableAction::Rewrite(_)
+            | TableAction::Parameters(_)
+    )
+}
+
+/// The server does not go through the actions in their order, but in passes.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Pass {
+    Drop,
+    SetType,
+    AddColumn,
+    AlterColumn,
+    AddConstraint,
+    Other,
+    /// The server drops columns first. Here those that go for good come last, so that nothing else waits for them.
+    DropColumn,
+}
+
+impl Pass {
+    fn of(action: &TableAction, all: &[TableAction]) -> Self {
+        let is_added = |name: &str| {
+            all.iter().any(|other| matches!(other, TableAction::AddColumn { column, .. } if column.name == name))
         };
-        let alone =
-            |part: Reader<'_>| rule.plan_text(&format!("ALTER TABLE {only}{} {}", found.sql(), part.text()));
-        return words.items().into_iter().map(alone).collect();
-    };
-    if found.is_new && rule.catalog.table(&found.name.key()) == Known::Unknown {
-        return unknown_columns::alter(rule, &found, &alter.operations);
-    }
-    let mut operations: Vec<_> = alter.operations.iter().collect();
-    operations.retain(|operation| !alter_type::takes_along(operation, &alter.operations));
-    operations.sort_by_key(|operation| pass(operation, &alter.operations));
-    operations.into_iter().map(|operation| one(rule, alter, &found.name, operation)).collect()
-}
-
-/// The server does not go through the operations in their order, but in passes. What is dropped for good comes last here, when
-/// nothing else depends on it: everything else need not wait for it.
-fn pass(operation: &Operation, all: &[Operation]) -> u8 {
-    use ColumnOperation::{DropDefault, DropNotNull, SetDataType};
-    let is_added = |column: &Ident| {
-        all.iter().any(|other| matches!(other, Operation::AddColumn { column_def: new, .. } if meant(&new.name) == meant(column)))
-    };
-    match operation {
-        Operation::DropColumn { column_names, .. } if column_names.iter().any(is_added) => 0,
-        Operation::DropColumn { .. } => 6,
-        Operation::DropConstraint { .. } | Operation::AlterColumn { op: DropNotNull | DropDefault, .. } => 0,
-        Operation::AlterColumn { op: SetDataType { .. }, .. } => 1,
-        Operation::AddColumn { .. } => 2,
-        Operation::AlterColumn { .. } => 3,
-        Operation::AddConstraint { .. } => 4,
-        _ => 5,
+        match action {
+            TableAction::DropColumn { column, .. } if is_added(column) => Self::Drop,
+            TableAction::DropColumn { .. } => Self::DropColumn,
+            TableAction::DropConstraint { .. } => Self::Drop,
+            TableAction::AlterColumn { change, .. } => match change {
+                ColumnChange::DropNotNull
+                | ColumnChange::DropDefault
+                | ColumnChange::DropIdentity { .. }
+                | ColumnChange::DropExpression { .. } => Self::Drop,
+                ColumnChange::SetType { .. } | ColumnChange::SetCollatedType { .. } => Self::SetType,
+                _ => Self::AlterColumn,
+            },
+            TableAction::AddColumn { .. } => Self::AddColumn,
+            TableAction::AddConstraint(_) => Self::AddConstraint,
+            _ => Self::Other,
+        }
     }
 }
 
-fn one(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, operation: &Operation) -> Planned {
-    use TableConstraint::{Check, ForeignKey, Unique};
-    // These can be planned for a table of which nothing is known: it is taken to be large and in use.
-    if let Operation::AddColumn { .. }
-    | Operation::AddConstraint { constraint: Check(_) | ForeignKey(_) | Unique(_), .. } = operation
-        && rule.catalog.table(&name.key()) == Known::Unknown
-    {
-        return rule.on_unknown(name, |rule, found| of_kind(rule, alter, found, operation));
+fn plan_action(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, action: &TableAction) -> Planned {
+    if suits_any_table(action) && rule.catalog.table(&name.key()) == Known::Unknown {
+        return rule.on_unknown(name, |rule, found| dispatch(rule, alter, found, action));
     }
     let found = rule.found(name.clone())?;
-    if alter.only && found.table.is_partitioned() {
-        return Err(refusal!(OnlyOnPartitioned(name)));
+    if alter.is_only {
+        refuse_only(rule, &found, action)?;
     }
-    kept::foreign_key(rule, &found, operation).map_or_else(|| of_kind(rule, alter, &found, operation), Ok)
+    refuse_temporal_key(&found, action)?;
+    kept::foreign_key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
 }
 
-fn of_kind(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, operation: &Operation) -> Planned {
-    match operation {
-        Operation::AddColumn { column_def, if_not_exists, .. } => {
-            add_column::plan(rule, found, column_def, *if_not_exists)
+/// True when it can be planned for a table of which nothing is known, which is taken to be large and in use.
+fn suits_any_table(action: &TableAction) -> bool {
+    match action {
+        TableAction::AddColumn { .. } => true,
+        TableAction::AddConstraint(constraint) => matches!(
+            constraint.rule,
+            ConstraintRule::Check { .. }
+                | ConstraintRule::ForeignKey(_)
+                | ConstraintRule::Key(sql::Key { is_primary: false, .. })
+        ),
+        _ => false,
+    }
+}
+
+/// No step says ONLY. Refuses an action whose steps would reach partitions or heirs. Those of a new table get the same from a dump.
+fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(), Refused> {
+    let is_setting = match action {
+        TableAction::AlterColumn {
+            change: ColumnChange::Statistics(_) | ColumnChange::Storage(_) | ColumnChange::Parameters(_),
+            ..
+        } => true,
+        TableAction::AddColumn { .. }
+        | TableAction::AlterColumn { .. }
+        | TableAction::DropColumn { .. }
+        | TableAction::RenameColumn { .. }
+        | TableAction::AddConstraint(_)
+        | TableAction::AlterConstraint { .. }
+        | TableAction::ValidateConstraint(_)
+        | TableAction::DropConstraint { .. }
+        | TableAction::RenameConstraint { .. }
+        | TableAction::SetTrigger { .. } => false,
+        _ => return Ok(()),
+    };
+    if found.table.is_partitioned() && !(is_setting && found.is_new) {
+        return Err(refusal!(OnlyOnPartitioned(found)));
+    }
+
+    let reaches_heirs = matches!(
+        action,
+        TableAction::AlterColumn { .. } | TableAction::DropColumn { .. } | TableAction::DropConstraint { .. }
+    );
+    if reaches_heirs && !found.is_new && !children(rule.catalog, &found.name.key()).is_empty() {
+        return Err(refusal!(OnlyWithHeirs(found)));
+    }
+    Ok(())
+}
+
+/// A second column would need a twin of the key, which cannot be built online.
+fn refuse_temporal_key(found: &Found, action: &TableAction) -> Result<(), Refused> {
+    let (TableAction::RenameColumn { from: column, .. }
+    | TableAction::AlterColumn { column, change: ColumnChange::SetType { .. } }) = action
+    else {
+        return Ok(());
+    };
+    let mut constraints = found.table.constraints.iter();
+    match constraints.find(|(_, key)| key.columns.contains(column) && is_temporal_key(&key.definition)) {
+        Some((name, _)) if !found.is_new => Err(refusal!(ExclusionBlocks(name, found))),
+        _ => Ok(()),
+    }
+}
+
+fn dispatch(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, action: &TableAction) -> Planned {
+    match action {
+        TableAction::AddColumn { column, if_not_exists, sql } => {
+            add_column::plan(rule, found, column, *if_not_exists, sql)
         }
-        Operation::AddConstraint { constraint, not_valid } => {
-            add_constraint::plan(rule, found, constraint, Place::Alone { not_valid: *not_valid })
+        TableAction::AlterColumn { column, change } => {
+            alter_column::plan(rule, found, column, change, &alter.actions)
         }
-        Operation::ValidateConstraint { name } => add_constraint::validate(rule, found, name),
-        Operation::DropConstraint { if_exists, name, drop_behavior } => {
-            drop_constraint::plan(rule, found, name, *if_exists, *drop_behavior == Some(DropBehavior::Cascade))
+        TableAction::DropColumn { column, if_exists, cascade } => {
+            drop_column::plan(rule, found, column, *if_exists, *cascade)
         }
-        Operation::AlterColumn { .. } => alter_column::plan(rule, found, operation, &alter.operations),
-        Operation::RenameColumn { old_column_name, new_column_name } => {
-            rename_column::plan(rule, found, old_column_name, new_column_name)
+        TableAction::RenameColumn { from, to } => rename_column::plan(rule, found, from, to),
+
+        TableAction::AddConstraint(constraint) => add_constraint::plan(rule, found, constraint),
+        TableAction::AlterConstraint { name, deferral, is_enforced } => {
+            alter_constraint::plan(rule, found, name, *deferral, *is_enforced)
         }
-        Operation::DropColumn { column_names, if_exists, drop_behavior, .. } => {
-            let cascade = *drop_behavior == Some(DropBehavior::Cascade);
-            let drop =
-                |column| drop_column::plan(rule, &rule.found(found.name.clone())?, column, *if_exists, cascade);
-            column_names.iter().map(drop).collect()
+        TableAction::ValidateConstraint(name) => add_constraint::validate(rule, found, name),
+        TableAction::DropConstraint { name, if_exists, cascade } => {
+            drop_constraint::plan(rule, found, name, *if_exists, *cascade)
         }
-        other => table_option::plan(rule, found, Reader::new(&lex(&other.to_string()))),
+        TableAction::RenameConstraint { from, to } => alter_constraint::rename(rule, found, from, to),
+
+        TableAction::Rename(to) => rename_table::plan(rule, found, &found.name.beside(to)),
+        TableAction::SetSchema(to) => rename_table::plan(rule, found, &Name::new(to, &found.name.name)),
+        TableAction::AttachPartition { partition, bound } => partition::attach(rule, found, partition, bound),
+        TableAction::DetachPartition(partition) => partition::detach(rule, found, partition),
+
+        TableAction::SetTrigger { name, target_sql, state } => {
+            trigger::switch(rule, found, name.as_deref(), target_sql, (*state).into())
+        }
+        TableAction::RowSecurity(change) => row_security::plan(rule, found, *change),
+        TableAction::SetOwner(role) => table_option::owner(rule, found, role),
+        TableAction::ReplicaIdentity(identity) => table_option::replica_identity(rule, found, identity),
+        TableAction::Cluster(change) => table_option::cluster(rule, found, change),
+        TableAction::Parameters(change) => table_option::parameters(rule, found, change),
+        TableAction::Rewrite(keywords) => Err(refusal!(RewritesTable(keywords))),
     }
 }

@@ -1,48 +1,84 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
+use crate::catalog::Known;
 use crate::catalog::table::{INHERITS, PARTITION_BY, PARTITION_FOR};
-use crate::rules::postgres::column;
+use crate::draft::{Draft, Drafts, EVERYTHING, Sql, step};
+use crate::name::joined;
+use crate::rules::postgres::column::{self, types};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, is_key, literal,
+};
+use crate::rules::postgres::sync;
 use crate::rules::postgres::table::partition;
-use sqlparser::ast::{ColumnOption, CreateTable};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::{Action, Phase};
+use lockstep_sql::postgres::{self as sql, ConstraintRule, CreateTable, CreateTableAs, Persistence};
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut words: Reader<'_>) -> Planned {
-    let (if_not_exists, name) = (words.word("IF NOT EXISTS"), words.full_name()?);
-    let mut drafts = on(&name, Vec::new());
-    match rule.catalog.table(&name.key()) {
-        Known::Table(_) if if_not_exists => return Ok(nothing(&name, hazard!(Exists("table", name)))),
-        Known::Table(_) => return Err(refusal!(TableExists(name))),
-        Known::Unknown if if_not_exists => drafts.warn(hazard!(IfNotExistsIgnored(name))),
-        Known::Absent | Known::Unknown => {}
-    }
-    let is_write = |near: &[Token]| {
-        near[0].is_symbol("(") && name::is_listed("delete insert merge update", &near[1].text.to_lowercase())
+pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
+    let name = Name::of(&create.name);
+    let mut drafts = match check_name(rule, &name, create.if_not_exists, create.persistence)? {
+        ControlFlow::Continue(drafts) => drafts,
+        ControlFlow::Break(skipped) => return Ok(skipped),
     };
-    if words.find(&["AS"]).is_some() && words.rest.windows(2).any(is_write) {
-        return Err(Refused::CreateTableWrites);
+
+    let parents = create.inherits.iter().chain(create.partition_of.iter().map(|(parent, _)| parent));
+    let parents = parents.map(|parent| rule.found(Name::of(parent))).collect::<Result<Vec<_>, _>>()?;
+    if create.copies_columns {
+        let step = locking(creating(&name, rule.sql()), &name, create, &parents);
+        return Ok(formless(rule, &name, drafts, step));
     }
-    let is_tied = words.rest.iter().any(|word| word.is_word("REFERENCES") || word.is_word("INHERITS"));
-    let create = &match syntax::tree(rule.statement)? {
-        Some(Ast::CreateTable(create)) if create.query.is_none() && create.like.is_none() => create,
-        Some(Ast::CreateTable(create)) => return Ok(as_written(rule, &name, drafts, create.query.is_some())),
-        // What it points at, or belongs to, would be locked.
-        _ if is_tied || words.is_word("PARTITION OF") => return Err(Unreadable),
-        _ => return Ok(as_written(rule, &name, drafts, words.find(&["AS"]).is_some())),
-    };
-    let parents =
-        create.inherits.iter().flatten().chain(&create.partition_of).map(|one| rule.found(Name::of(one)?));
-    let parents = parents.collect::<Result<Vec<_>, _>>()?;
+
     let table = in_catalog(rule, &name, create, &parents)?;
-    let step = created(&name, create, &parents, syntax::toast_settings(words.rest).map(|(_, toast)| toast))?;
+    let step = locking(creating(&name, create.sql.clone()), &name, create, &parents);
     drafts.steps.push(match (&create.partition_of, parents.as_slice()) {
         (Some(_), [parent]) => partition::with_default(rule, parent, keeping_rows(&name, parent, step)),
         _ => step,
     });
     drafts.touches.extend(parents.iter().map(|parent| parent.name.key()));
     rule.catalog.create_table(&name.key(), table);
-    Ok(if create.partition_of.is_none() && create.inherits.is_none() { drafts.of_columns(&[]) } else { drafts })
+    Ok(if parents.is_empty() { drafts.of_columns(&[]) } else { drafts })
+}
+
+/// CREATE TABLE AS.
+pub(crate) fn from_query(rule: &mut Rule<'_>, create: &CreateTableAs) -> Planned {
+    let name = Name::of(&create.name);
+    let drafts = match check_name(rule, &name, create.if_not_exists, create.persistence)? {
+        ControlFlow::Continue(drafts) => drafts,
+        ControlFlow::Break(skipped) => return Ok(skipped),
+    };
+    if create.writes_rows {
+        return Err(Refused::CreateTableWrites);
+    }
+
+    let mut step = creating(&name, rule.sql());
+    // Beside the lock of another step, its query would hold others up.
+    step.impact.scans = true;
+    Ok(formless(rule, &name, drafts, step).with_hazard(Hazard::LongTransaction))
+}
+
+/// The whole plan if IF NOT EXISTS skips the statement, and otherwise its beginning.
+fn check_name(
+    rule: &Rule<'_>,
+    name: &Name,
+    if_not_exists: bool,
+    persistence: Persistence,
+) -> Result<ControlFlow<Drafts, Drafts>, Refused> {
+    let drafts = on(name, Vec::new());
+    match rule.catalog.table(&name.key()) {
+        _ if persistence == Persistence::Temporary => Err(refusal!(Temporary("table"))),
+        Known::Table(_) if if_not_exists => Ok(ControlFlow::Break(nothing(name, hazard!(Exists("table", name))))),
+        Known::Table(_) => Err(refusal!(TableExists(name))),
+        Known::Unknown if if_not_exists => {
+            Ok(ControlFlow::Continue(drafts.with_hazard(hazard!(IfNotExistsIgnored(name)))))
+        }
+        Known::Absent | Known::Unknown => Ok(ControlFlow::Continue(drafts)),
+    }
 }
 
 /// Clients of every release write to a new partition through its parent, so a revert drops it only while it is empty.
@@ -64,42 +100,53 @@ fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
 }
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
-fn as_written(rule: &mut Rule<'_>, name: &Name, drafts: Drafts, reads: bool) -> Drafts {
-    let mut step = creating(name, rule.sql());
-    // Beside the lock of another step, its query would hold others up.
-    step.impact.scans = reads;
+fn formless(rule: &mut Rule<'_>, name: &Name, drafts: Drafts, step: Draft) -> Drafts {
     rule.catalog.create_formless_table(&name.key());
-    Drafts { steps: vec![step], ..drafts }
-        .touching([EVERYTHING])
-        .with_hazards(reads.then_some(Hazard::LongTransaction))
+    Drafts { steps: vec![step], ..drafts }.touching([EVERYTHING])
 }
 
 /// The table as it will be. Constraints are named as the server names them.
 fn in_catalog(rule: &mut Rule<'_>, name: &Name, create: &CreateTable, bases: &[Found]) -> Result<Table, Refused> {
     let mut table = inherited(name, bases);
     // Columns first: a constraint may name one that comes after it.
-    let mut of_columns: Vec<(String, TableConstraint)> = Vec::new();
     for written in &create.columns {
-        let mut new = column::read(rule.target, rule.catalog, written)?;
-        of_columns.extend(std::mem::take(&mut new.constraints).into_iter().map(|made| (new.name.clone(), made)));
-        column::put(rule.catalog, name, &mut table, &new)?;
+        if written.data_type.is_some() {
+            let new =
+                column::NewColumn { constraints: Vec::new(), ..column::read(rule.target, rule.catalog, written)? };
+            column::put(rule.catalog, name, &mut table, &new)?;
+            continue;
+        }
+        // A partition only adds to the column of its parent.
+        let own = own_column(&mut table, name, &written.name)?;
+        own.nullable &= !written.not_null;
+        if let Some(default) = &written.default {
+            own.default = types::kept_default(default, &own.data_type);
+        }
     }
-    let of_columns = of_columns.iter().map(|(column, written)| (Some(column.as_str()), written));
-    let mut all: Vec<_> = of_columns.chain(create.constraints.iter().map(|written| (None, written))).collect();
+
     // The server names checks first, then keys, then foreign keys.
-    all.sort_by_key(|(_, written)| match written {
-        TableConstraint::Check(_) => 0,
-        TableConstraint::ForeignKey(_) => 2,
+    let mut all: Vec<_> = constraints(create).collect();
+    all.sort_by_key(|written| match written.rule {
+        ConstraintRule::Check { .. } => 0,
+        ConstraintRule::ForeignKey(_) => 2,
         _ => 1,
     });
-    for (column, written) in all {
-        let made = constraint::read(rule.catalog, name, &table, written, column)?;
+    for written in all {
+        if let ConstraintRule::NotNull { column } = &written.rule {
+            own_column(&mut table, name, column)?.nullable = false;
+            rule.catalog
+                .not_null_names
+                .extend(written.name.iter().map(|own| ((name.key(), own.clone()), column.clone())));
+            continue;
+        }
+        let made = constraint::read(rule.catalog, name, &table, written)?;
         constraint::put(&mut table, &made.name, made.in_catalog());
     }
+
     let options = [
-        ("persistence", create.unlogged.then(|| "unlogged".to_owned())),
-        (PARTITION_BY, create.partition_by.as_ref().map(ToString::to_string)),
-        (PARTITION_FOR, create.for_values.as_ref().map(ToString::to_string)),
+        ("persistence", (create.persistence == Persistence::Unlogged).then(|| "unlogged".to_owned())),
+        (PARTITION_BY, create.partition_by.clone()),
+        (PARTITION_FOR, create.partition_of.as_ref().map(|(_, bound)| bound.sql.clone())),
         (INHERITS, (!bases.is_empty()).then(|| joined(bases, ", ", ToString::to_string))),
     ];
     table.options.extend(options.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))));
@@ -125,37 +172,23 @@ fn creating(name: &Name, forward: impl Sql) -> Draft {
     step.why("Nobody uses a table that was not there.").creates(&name.key())
 }
 
-fn created(name: &Name, create: &CreateTable, parents: &[Found], toast: Option<String>) -> Result<Draft, Refused> {
-    let mut qualified = CreateTable { name: name.object(), if_not_exists: false, ..create.clone() };
-    qualified.partition_of = create.partition_of.as_ref().map(Name::of).transpose()?.map(|parent| parent.object());
-    qualified.inherits =
-        create.inherits.as_ref().map(|_| parents.iter().map(|parent| parent.name.object()).collect());
-    let mut referred = BTreeSet::new();
-    for key in foreign_tables(&mut qualified) {
-        let target = Name::of(key)?;
-        *key = target.object();
-        referred.insert(target);
-    }
-    let mut forward = vec![qualified.to_string()];
-    forward.extend(toast.map(|settings| name.alter(format!("SET ({settings})"))));
-    referred.remove(name);
-    let mut step = creating(name, forward).holds_all(referred, SHARE_ROW_EXCLUSIVE);
+/// Adds the locks on the tables that the new one references, or belongs to.
+fn locking(step: Draft, name: &Name, create: &CreateTable, parents: &[Found]) -> Draft {
+    let referenced: BTreeSet<Name> =
+        constraints(create).filter_map(constraint::parent).filter(|parent| parent != name).collect();
+    let mut step = step.holds_all(referenced, SHARE_ROW_EXCLUSIVE);
     for parent in parents {
         let mode = if create.partition_of.is_some() { ACCESS_EXCLUSIVE } else { SHARE_UPDATE_EXCLUSIVE };
         step = step.holds(parent, mode).holds_all(foreign_key::targets(&parent.table), SHARE_ROW_EXCLUSIVE);
     }
-    Ok(step)
+    step
 }
 
-fn foreign_tables(create: &mut CreateTable) -> Vec<&mut ObjectName> {
-    let options = create.columns.iter_mut().flat_map(|column| &mut column.options);
-    let of_columns = options.filter_map(|option| match &mut option.option {
-        ColumnOption::ForeignKey(key) => Some(&mut key.foreign_table),
-        _ => None,
-    });
-    let of_table = create.constraints.iter_mut().filter_map(|constraint| match constraint {
-        TableConstraint::ForeignKey(key) => Some(&mut key.foreign_table),
-        _ => None,
-    });
-    of_columns.chain(of_table).collect()
+/// Those beside columns, and the others.
+fn constraints(create: &CreateTable) -> impl Iterator<Item = &sql::Constraint> {
+    create.columns.iter().flat_map(|column| &column.constraints).chain(&create.constraints)
+}
+
+fn own_column<'a>(table: &'a mut Table, name: &Name, column: &str) -> Result<&'a mut Column, Refused> {
+    table.columns.iter_mut().find(|own| own.name == column).ok_or_else(|| refusal!(NoColumn(name, column)))
 }

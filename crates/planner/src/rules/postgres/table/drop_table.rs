@@ -1,10 +1,17 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
+use crate::catalog::Known;
+
+use crate::name;
 use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dependents;
+use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::Object;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, nothing};
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
 
 /// One of the tables that a statement drops `together`.
 pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade: bool) -> Planned {

@@ -5,5 +5,6 @@ pub(crate) mod create_table;
 pub(crate) mod drop_table;
 pub(crate) mod partition;
 pub(crate) mod rename_table;
+pub(crate) mod row_security;
 pub(crate) mod table_option;
 pub(crate) mod unknown_columns;

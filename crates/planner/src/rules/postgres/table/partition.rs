@@ -1,30 +1,50 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
-use crate::catalog::table::{INHERITS, Method, PARTITION_FOR};
-use crate::rules::postgres::prelude::*;
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::{INHERITS, Options, PARTITION_FOR};
+use crate::draft::{Draft, assertion};
+use crate::name::{self, joined, quote};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, literal,
+};
+use crate::rules::postgres::sync;
+use crate::rules::postgres::table_name::Name;
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::{Constraint, ConstraintKind};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{self as sql, BoundValues, PartitionBound, QualifiedName};
 
-/// ATTACH PARTITION. `words` are those behind it.
-pub(crate) fn attach(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
-    let child = rule.found(words.full_name()?)?;
-    let bound = words.on_one_line();
+/// ATTACH PARTITION.
+pub(crate) fn attach(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    partition: &QualifiedName,
+    bound: &PartitionBound,
+) -> Planned {
+    let child = rule.found(Name::of(partition))?;
     let attaching =
         |forward, revert| Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert);
     let step = if child.is_new || child.is_empty_here() {
-        let step = attaching(vec![attached(found, &child, &bound)], vec![detached(found, &child)])
+        let step = attaching(vec![attached(found, &child, &bound.sql)], vec![detached(found, &child)])
             .why("The partition is empty: there is no row that its bounds could be compared with.");
         if child.is_new { step } else { step.with_precondition(child.without_rows()) }
     } else {
         refuse_without_indexes(found, &child)?;
-        let condition = condition(found, &bound)?;
+        let condition = condition(found, bound).ok_or_else(|| refusal!(UnprovableBound(bound.sql)))?;
         let name = format!("every row of {child} is within its bounds");
-        attaching(proven(found, &child, &bound, &condition), vec![detached(found, &child), without_check(&child)])
-            .with_precondition(child.no_row(name, format!("({condition}) IS NOT TRUE")))
-            .why("The bounds are proven online first: with that proof the server looks at no row.")
+        attaching(
+            proven(found, &child, &bound.sql, &condition),
+            vec![detached(found, &child), without_check(&child)],
+        )
+        .with_precondition(child.no_row(name, format!("({condition}) IS NOT TRUE")))
+        .why("The bounds are proven online first: with that proof the server looks at no row.")
     };
     let step =
         with_default(rule, found, step.holds(found, SHARE_UPDATE_EXCLUSIVE).holds(&child, ACCESS_EXCLUSIVE));
     let table = rule.table_mut(&child.name);
-    table.options.insert(PARTITION_FOR.to_owned(), bound);
+    table.options.insert(PARTITION_FOR.to_owned(), bound.sql.clone());
     table.options.insert(INHERITS.to_owned(), found.name.key());
     if !child.is_new {
         rule.catalog.put_in_use(&found.name.key());
@@ -41,7 +61,7 @@ fn detached(parent: &Found, child: &Found) -> String {
 }
 
 fn check_of(child: &Found) -> String {
-    q(&name::own("bounds", &[&child.name.schema, &child.name.name]))
+    quote(&name::own("bounds", &[&child.name.schema, &child.name.name]))
 }
 
 fn without_check(child: &Found) -> String {
@@ -84,39 +104,26 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> 
 }
 
 /// What holds of the rows within the bounds: of one column, by list or range.
-fn condition(parent: &Found, bound: &str) -> Result<String, Refused> {
-    let unknown = || refusal!(UnprovableBound(bound));
-    let by = Options::of(&parent.table).partitioning.ok_or_else(unknown)?;
-    let column = by.key.ok_or_else(unknown)?;
-    let known =
-        parent.table.columns.iter().find(|known| as_printed(&known.name) == column || known.name == column);
-    let column = q(&known.ok_or_else(unknown)?.name);
-    let tokens = lex(bound);
-    let after = |word: &str| {
-        let mut words = Reader::new(&tokens);
-        words.skip_past(word);
-        words.group().map(Reader::text).ok_or_else(unknown)
-    };
-    match by.method {
-        Method::List => Ok(format!("{column} IS NOT NULL AND {column} IN ({})", after("IN")?)),
-        Method::Range => {
-            let (from, to) = (after("FROM")?, after("TO")?);
-            let lower = (!from.eq_ignore_ascii_case("minvalue")).then(|| format!("{column} >= {from}"));
-            let higher = (!to.eq_ignore_ascii_case("maxvalue")).then(|| format!("{column} < {to}"));
-            let parts = [Some(format!("{column} IS NOT NULL")), lower, higher];
-            Ok(parts.into_iter().flatten().collect::<Vec<_>>().join(" AND "))
+fn condition(parent: &Found, bound: &PartitionBound) -> Option<String> {
+    let key = sql::fold(Options::of(&parent.table).partitioning?.key?);
+    let column = quote(&parent.column(&key).ok()?.name);
+    let limits = match &bound.values {
+        BoundValues::List(values) => format!(" AND {column} IN ({})", joined(values, ", ", ToString::to_string)),
+        BoundValues::Range { from, to } => {
+            clause(&format!("AND {column} >="), from.as_ref()) + &clause(&format!("AND {column} <"), to.as_ref())
         }
-        Method::Hash => Err(unknown()),
-    }
+        BoundValues::Other => return None,
+    };
+    Some(format!("{column} IS NOT NULL{limits}"))
 }
 
-/// DETACH PARTITION. `words` are those behind it.
-pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, mut words: Reader<'_>) -> Planned {
-    let child = rule.found(words.full_name()?)?;
+/// DETACH PARTITION.
+pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, partition: &QualifiedName) -> Planned {
+    let child = rule.found(Name::of(partition))?;
     let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition(child)))?;
-    let mut back = match condition(found, bound) {
-        Ok(condition) => proven(found, &child, bound, &condition),
-        Err(_) => vec![attached(found, &child, bound)],
+    let mut back = match PartitionBound::parse(bound).ok().and_then(|bound| condition(found, &bound)) {
+        Some(condition) => proven(found, &child, bound, &condition),
+        None => vec![attached(found, &child, bound)],
     };
     // Concurrently from PostgreSQL 14 on, unless there is a default partition; it leaves a check of the bounds behind.
     let is_concurrent = rule.target.version >= 14 && default_of(rule, found).is_none();

@@ -1,9 +1,18 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::Options;
+use crate::draft::{Drafts, catalog_assertion, step, switch};
+use crate::name::quoted_list;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dependents;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, children, literal};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{dependents, sync};
+use crate::rules::rule::Planned;
+use crate::rules::strategy::removal;
+use crate::wording::{Hazard, refusal};
+use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
@@ -40,7 +49,7 @@ fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String
     }
     let invoker = if is_invoker { " WITH (security_invoker = true)" } else { "" };
     let view = vec![
-        format!("CREATE VIEW {}{invoker} AS SELECT {} FROM {}", from.sql(), q_list(&columns), to.sql()),
+        format!("CREATE VIEW {}{invoker} AS SELECT {} FROM {}", from.sql(), quoted_list(&columns), to.sql()),
         copy_of_rights(from, to),
     ];
     let drop_view = format!("DROP VIEW {}", from.sql());

@@ -1,0 +1,126 @@
+//! ALTER CONSTRAINT and RENAME CONSTRAINT.
+
+use crate::catalog::postgres::Checking;
+use crate::draft::{Drafts, one_by_one, together};
+use crate::name::quote;
+use crate::rules::postgres::constraint::{add_constraint, foreign_key};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal};
+use crate::rules::postgres::sync;
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::Refused::{self, Unreadable};
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
+
+pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+    rule.rename_index_or_constraint(found, from, to);
+    if let Some(column) = rule.catalog.not_null_names.remove(&(found.name.key(), from.to_owned())) {
+        rule.catalog.not_null_names.insert((found.name.key(), to.to_owned()), column);
+    }
+
+    let (forward, revert) = (found.name.rename_constraint(from, to), found.name.rename_constraint(to, from));
+    let step = found.ddl(format!("name {to} of {found}"), Phase::Expand, forward, revert).can_follow_release();
+    Ok(on(found, vec![step.why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.")]))
+}
+
+/// Changes when a foreign key is checked, and whether it is.
+pub(crate) fn plan(
+    rule: &mut Rule<'_>,
+    found: &Found,
+    name: &str,
+    deferral: Option<Deferral>,
+    is_enforced: Option<bool>,
+) -> Planned {
+    let mut drafts = Drafts::default();
+    if deferral.is_some() || is_enforced.is_none() {
+        drafts.append(defer(rule, found, name, deferral.ok_or(Unreadable)?)?);
+    }
+    if let Some(is_enforced) = is_enforced {
+        drafts.append(enforce(rule, &rule.found(found.name.clone())?, name, is_enforced)?);
+    }
+    Ok(drafts)
+}
+
+fn defer(rule: &mut Rule<'_>, found: &Found, name: &str, deferral: Deferral) -> Planned {
+    let known = found.constraint(name)?;
+    let before = Checking::of(&known.definition);
+    let validity = &known.definition[before.bare.len() + before.deferral.map_or(0, str::len)..];
+    let after = format!("{}{}{validity}", before.bare, deferral.sql());
+
+    let say = |definition: &str| {
+        let deferral = Checking::of(definition).deferral.unwrap_or(" NOT DEFERRABLE");
+        found.name.alter(format!("ALTER CONSTRAINT {}{deferral}", quote(name)))
+    };
+    let step = found
+        .ddl(format!("when {name} is checked"), Phase::Expand, say(&after), say(&known.definition))
+        .why("The server notes it in its catalog: no row is looked at.")
+        .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
+    rule.redefine_constraint(found, name, after);
+    Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime(name))))
+}
+
+/// As written, ENFORCED reads every row under its lock. So the key is added again as NOT VALID, and then validated online.
+fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) -> Planned {
+    let known = found.constraint(name)?;
+    // The server can change this of foreign keys only.
+    let parent = foreign_key::target_of(known).ok_or(Unreadable)?;
+    let before = Checking::of(&known.definition);
+    if before.is_enforced == is_enforced {
+        return Ok(nothing(found, hazard!(Already(name, if is_enforced { "enforced" } else { "not enforced" }))));
+    }
+
+    let enforced = format!("{}{}", before.bare, before.deferral.unwrap_or_default());
+    let for_new_rows = added_again(found, name, &format!("{enforced} NOT VALID"));
+    let stop = found.name.alter(format!("ALTER CONSTRAINT {} NOT ENFORCED", quote(name)));
+    if !is_enforced {
+        rule.redefine_constraint(found, name, format!("{enforced} NOT ENFORCED"));
+        let mut revert = vec![for_new_rows];
+        revert.extend(before.is_valid.then(|| found.name.alter_part("VALIDATE CONSTRAINT", name)));
+        let step = found
+            .ddl(format!("stop enforcing {name} of {found}"), Phase::Expand, stop, None)
+            .reverted_by(one_by_one(revert))
+            .holds(parent, ACCESS_EXCLUSIVE)
+            .why("Less is checked from here on: no row is looked at.");
+        let acts = foreign_key::ForeignKey::of(known).is_some_and(|key| key.has_actions());
+        return Ok(on(found, vec![step])
+            .with_hazards(acts.then(|| hazard!(KeyActionsStop(name))))
+            .with_hazard(hazard!(ViolationsBlockRollback(name))));
+    }
+
+    if found.table.is_partitioned() {
+        return Err(refusal!(ForeignKeyOverPartitions(found)));
+    }
+    let start = found
+        .ddl(format!("check {name} for new rows"), Phase::Validate, for_new_rows.clone(), stop)
+        .holds(&parent, ACCESS_EXCLUSIVE)
+        .with_precondition(add_constraint::no_orphans(found, &as_new(rule, found, name, &enforced)?)?)
+        .can_follow_release()
+        .why("From here on the server checks rows as they are written; it looks at no other row.");
+    let validation = add_constraint::validation(found, name, &enforced).reverted_by(together(for_new_rows));
+    rule.redefine_constraint(found, name, enforced);
+    Ok(on(found, vec![start, validation])
+        .touching([parent])
+        .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
+        .with_hazard(hazard!(ViolationsFail(name))))
+}
+
+/// A constraint of the catalog, as if a statement added it.
+fn as_new(rule: &Rule<'_>, found: &Found, name: &str, definition: &str) -> Result<super::NewConstraint, Refused> {
+    if let Ok(sql::Statement::AlterTable(alter)) = sql::parse(&found.name.add_constraint(name, definition))
+        && let [TableAction::AddConstraint(written)] = alter.actions.as_slice()
+    {
+        return super::read(rule.catalog, &found.name, &found.table, written);
+    }
+    Err(refusal!(UnreadableDefinition(name)))
+}
+
+/// One statement that drops a constraint and adds it with another definition. It keeps its comment.
+fn added_again(found: &Found, name: &str, definition: &str) -> String {
+    let replace = found.name.alter(format!("DROP CONSTRAINT {0}, ADD CONSTRAINT {0} {definition}", quote(name)));
+    let (table, name) = (literal(&found.sql()), literal(name));
+    sync::do_block(&format!(
+        "\nDECLARE\n  remark text := (SELECT pg_catalog.obj_description(oid, 'pg_constraint') FROM pg_catalog.pg_constraint\n    \
+         WHERE conrelid = {table}::pg_catalog.regclass AND conname = {name});\nBEGIN\n  {replace};\n  \
+         EXECUTE pg_catalog.format('COMMENT ON CONSTRAINT %I ON %s IS %L', {name}, {table}, remark);\nEND "
+    ))
+}

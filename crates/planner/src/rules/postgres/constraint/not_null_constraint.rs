@@ -1,0 +1,191 @@
+//! NOT NULL as a constraint with a name, from PostgreSQL 18 on.
+//!
+//! A schema tells which columns are NOT NULL, but not what their constraints are called: its hashes are those of older servers. So the
+//! steps for such a name look it up on each node, when they run.
+
+use crate::draft::{Draft, Drafts, Role, catalog_assertion, one_by_one, together};
+use crate::name::{joined, quote};
+use crate::rules::postgres::column::alter_column;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{sync, undo_log};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::backfill;
+use crate::wording::{hazard, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::{Assertion, Phase};
+use lockstep_sql::postgres::{self as sql, ConstraintRule, TableAction};
+
+/// The first release that has them.
+pub(crate) const SINCE: u32 = 18;
+
+/// True when a name that the catalog lacks may be that of a NOT NULL constraint. Those of a primary key cannot be dropped.
+pub(crate) fn may_be(rule: &Rule<'_>, found: &Found, name: &str) -> bool {
+    let is_candidate = |column: &Column| !column.nullable && found.primary_key_over(&column.name).is_none();
+    let is_possible =
+        column_of(rule, found, name).is_some() || (!found.is_new && found.table.columns.iter().any(is_candidate));
+    rule.target.version >= SINCE && found.constraint(name).is_err() && is_possible
+}
+
+/// The column, if a statement gave its constraint this name, or if the server would choose it.
+fn column_of(rule: &Rule<'_>, found: &Found, name: &str) -> Option<String> {
+    let named = rule.catalog.not_null_names.get(&(found.name.key(), name.to_owned()));
+    named.cloned().or_else(|| by_default_name(found, name))
+}
+
+fn by_default_name(found: &Found, name: &str) -> Option<String> {
+    let has_it = |column: &&Column| {
+        !column.nullable && found.name.default_name(&column.name, "not_null", |_| false) == name
+    };
+    found.table.columns.iter().find(has_it).map(|column| column.name.clone())
+}
+
+/// True for the plan of [`drop`].
+pub(crate) fn is_decided_on_node(drafts: &Drafts) -> bool {
+    !drafts.steps.is_empty() && drafts.steps.iter().all(|draft| draft.role == Some(Role::AnyColumn))
+}
+
+/// FROM and WHERE of a query for the table's NOT NULL constraints and their columns.
+fn constraints_of(found: &Found) -> String {
+    format!(
+        "FROM pg_catalog.pg_constraint JOIN pg_catalog.pg_attribute ON attrelid = conrelid AND attnum = conkey[1] \
+         WHERE conrelid = {}::pg_catalog.regclass AND contype = 'n'",
+        literal(&found.sql())
+    )
+}
+
+fn exists(found: &Found, name: &str) -> Assertion {
+    let query = format!(
+        "SELECT 'there is no such constraint' AS problem, 'correct the name' AS remedy WHERE NOT EXISTS (SELECT {} AND conname = {})",
+        constraints_of(found),
+        literal(name)
+    );
+    catalog_assertion(format!("{found} has a constraint {name}"), query)
+}
+
+/// `ADD [CONSTRAINT name] NOT NULL column [NOT VALID]`.
+pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, written: &sql::Constraint) -> Planned {
+    if rule.target.version < SINCE {
+        return Err(refusal!(NotNullConstraint(SINCE, quote(column))));
+    }
+    let (is_nullable, shown) = (found.column(column)?.nullable, found.shown(column));
+    let mut drafts = if written.not_valid && is_nullable {
+        rule.edit_column(found, column, |mine| mine.nullable = false);
+        let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));
+        let step = found
+            .ddl(
+                format!("not null {shown} for new rows"),
+                Phase::Validate,
+                forward,
+                found.name.alter_column(column, "DROP NOT NULL"),
+            )
+            .can_follow_release()
+            .why("From here on the server checks rows as they are written; it looks at no other row.");
+        let notify = (!found.is_new).then(|| backfill::forbid_null(&shown));
+        on(found, notify.into_iter().chain([step]).collect())
+    } else {
+        alter_column::set_not_null(rule, found, column)?
+    };
+
+    if let Some(name) = &written.name {
+        // The server does not rename the constraint of a column that is NOT NULL already: it rejects another name.
+        let nothing_to_do = || {
+            Draft::proof(format!("check {name} of {found}"), vec![exists(found, name)])
+                .why("The column is NOT NULL already.")
+        };
+        drafts.steps.push(if is_nullable { naming(found, column, name) } else { nothing_to_do() });
+        rule.catalog.not_null_names.insert((found.name.key(), name.clone()), column.to_owned());
+    }
+    Ok(drafts)
+}
+
+/// The step that names the constraint which earlier steps gave a column. Their reverts drop it under any name.
+pub(crate) fn naming(found: &Found, column: &str, name: &str) -> Draft {
+    let rename = sync::do_block(&format!(
+        "\nDECLARE\n  given name := (SELECT conname {} AND attname = {});\nBEGIN\n  IF given <> {name} THEN\n    \
+         EXECUTE pg_catalog.format('ALTER TABLE %s RENAME CONSTRAINT %I TO %I', {}, given, {name});\n  END IF;\nEND ",
+        constraints_of(found),
+        literal(column),
+        literal(&found.sql()),
+        name = literal(name),
+    ));
+    Draft::traceless(format!("name {name} of {found}"), Phase::Validate, together(rename))
+        .holds(found, ACCESS_EXCLUSIVE)
+        .can_follow_release()
+        .why("The NOT NULL constraint gets its name: the server changes its catalog only.")
+}
+
+/// VALIDATE CONSTRAINT. It only proves what is so, and a rollback keeps the proof.
+pub(crate) fn validate(found: &Found, name: &str) -> Drafts {
+    let step = Draft::traceless(
+        format!("validate {name}"),
+        Phase::Validate,
+        together(found.name.alter_part("VALIDATE CONSTRAINT", name)),
+    )
+    .holds(found, SHARE_UPDATE_EXCLUSIVE)
+    .scans(found.rows)
+    .with_precondition(exists(found, name))
+    .can_follow_release()
+    .why("Reads every row online.");
+    on(found, vec![step])
+}
+
+/// DROP CONSTRAINT. A rollback adds it again as NOT VALID, and validates it online if it was valid.
+pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Drafts {
+    let (drop, validate) = (found.name.drop_constraint(name), found.name.alter_part("VALIDATE CONSTRAINT", name));
+    let this = format!("{} AND conname = {}", constraints_of(found), literal(name));
+    let add_again = format!(
+        "SELECT {} || pg_catalog.replace(pg_catalog.pg_get_constraintdef(pg_constraint.oid), ' NOT VALID', '') || ' NOT VALID' {this}",
+        literal(&found.name.add_constraint(name, ""))
+    );
+    let (mut forward, mut revert) = undo_log::queried(rule, &drop, &add_again);
+    let (note, validate_again) =
+        undo_log::queried(rule, &validate, &format!("SELECT {} {this} AND convalidated", literal(&validate)));
+    forward.extend(note.into_iter().chain([sync::unless(&format!("NOT EXISTS (SELECT {this})"), &[drop])]));
+    revert.extend(validate_again);
+
+    let mut step = found
+        .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, None)
+        .reverted_by(one_by_one(revert))
+        .role(Role::AnyColumn)
+        .why("Where a NOT NULL constraint has this name, it is dropped: no row is looked at.");
+    step.require((!if_exists).then(|| exists(found, name)));
+    step.require(spares_altered_columns(rule, found, name, &this));
+
+    if let Some(column) = column_of(rule, found, name) {
+        rule.edit_column(found, &column, |mine| mine.nullable = true);
+        rule.catalog.not_null_names.remove(&(found.name.key(), name.to_owned()));
+    }
+    on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(MayAllowNull(name, found))))
+}
+
+/// The rest of the file is planned for columns that stay NOT NULL. Fails on a node where the constraint is that of one which it alters.
+fn spares_altered_columns(rule: &Rule<'_>, found: &Found, name: &str, constraint: &str) -> Option<Assertion> {
+    let mut columns = Vec::new();
+    for statement in [rule.statement].into_iter().chain(rule.later) {
+        let Some(sql::Statement::AlterTable(alter)) = statement.parsed() else { continue };
+        for action in alter.actions.iter().filter(|_| Name::of(&alter.table) == found.name) {
+            match action {
+                TableAction::AlterColumn { column, .. }
+                | TableAction::DropColumn { column, .. }
+                | TableAction::RenameColumn { from: column, .. }
+                | TableAction::AddConstraint(sql::Constraint {
+                    rule: ConstraintRule::NotNull { column }, ..
+                }) => columns.push(column),
+                _ => {}
+            }
+        }
+    }
+    let expected = by_default_name(found, name);
+    columns.retain(|column| {
+        found.column(column).is_ok_and(|known| !known.nullable) && Some(*column) != expected.as_ref()
+    });
+
+    let query = format!(
+        "SELECT pg_catalog.format('it is the NOT NULL of column %I', attname) AS problem, \
+         pg_catalog.format('write ALTER COLUMN %I DROP NOT NULL instead', attname) AS remedy {constraint} AND attname IN ({})",
+        joined(&columns, ", ", |column| literal(column))
+    );
+    (!columns.is_empty() && !found.is_new)
+        .then(|| catalog_assertion(format!("{name} is on no column that the file alters"), query))
+}
