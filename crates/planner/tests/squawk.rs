@@ -47,10 +47,11 @@ const STILL_THERE: &str = "the old name stays, as a view or a domain made in the
 const PARTS: &str = "only the whole, which has no rows of its own: its parts are built online";
 const NO_CLIENT: &str = "no statement of a client says this name";
 const EXCHANGED: &str = "another one of the same name takes its place in the same transaction";
+const UNENFORCED: &str = "it is NOT ENFORCED: no row is looked at";
 const MORE: &str = "more is accepted from there on; readers that rely on it are the author's to know";
 
 /// A rule, why what it finds is safe, and the goldens in which it finds it.
-const ALLOWED: [(&str, &str, &[&str]); 39] = [
+const ALLOWED: [(&str, &str, &[&str]); 44] = [
     (
         "ban-drop-constraint",
         OWN,
@@ -63,6 +64,8 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
             "add_column_serial",
             "add_column_volatile",
             "add_column_without_key",
+            "add_not_null_constraint",
+            "add_not_null_constraint_refused",
             "add_primary_key",
             "alter_type_with_default",
             "add_key_partitioned",
@@ -92,7 +95,7 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
         "only a failed rollback leaves the index, and the swap of keys locks the table anyway",
         &["exchange_apart", "replace_primary_key"],
     ),
-    ("ban-drop-constraint", MORE, &["drop_constraint", "foreign_key_gap"]),
+    ("ban-drop-constraint", MORE, &["alter_constraint_not_enforced", "drop_constraint", "foreign_key_gap"]),
     ("ban-drop-constraint", EXCHANGED, &["exchange"]),
     (
         "ban-drop-view",
@@ -144,6 +147,7 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
         "renaming-object",
         NO_CLIENT,
         &[
+            "add_not_null_constraint",
             "alter_domain",
             "alter_table_of_other_relations",
             "foreign_key_kept_while_renamed",
@@ -184,7 +188,20 @@ const ALLOWED: [(&str, &str, &[&str]); 39] = [
     ("constraint-missing-not-valid", NEW, &["change_what_the_change_made", "create_table_as"]),
     ("adding-serial-primary-key-field", NEW, &["create_table_as"]),
     ("adding-foreign-key-constraint", NEW, &["change_what_the_change_made", "create_table_as"]),
-    ("constraint-missing-not-valid", EMPTY, &["add_exclusion_empty"]),
+    ("constraint-missing-not-valid", EMPTY, &["add_exclusion_empty", "temporal_key_of_empty_table"]),
+    ("adding-serial-primary-key-field", EMPTY, &["temporal_key_of_empty_table"]),
+    ("constraint-missing-not-valid", UNENFORCED, &["add_constraint_not_enforced"]),
+    ("adding-foreign-key-constraint", UNENFORCED, &["add_constraint_not_enforced"]),
+    (
+        "adding-field-with-default",
+        "a virtual column is not stored: no row is written",
+        &["add_column_virtual", "add_column_virtual_refused"],
+    ),
+    (
+        "identifier-too-long",
+        "the author wrote it, and the planner cuts it as the server does",
+        &["names_folded_and_cut"],
+    ),
     ("constraint-missing-not-valid", PARTS, &["add_key_partitioned"]),
     ("disallowed-unique-constraint", PARTS, &["add_key_partitioned"]),
     ("adding-serial-primary-key-field", PARTS, &["add_key_partitioned"]),

@@ -74,9 +74,9 @@ pub enum BoundValues {
     /// `FROM (...) TO (...)` over one column.
     Range {
         /// `None` for MINVALUE.
-        from: Option<Expression>,
+        from: Option<Box<Expression>>,
         /// `None` for MAXVALUE.
-        to: Option<Expression>,
+        to: Option<Box<Expression>>,
     },
     /// `DEFAULT`, a hash, or a range over several columns.
     Other,
@@ -173,7 +173,8 @@ impl PartitionBound {
         };
 
         let unless = |limit: &str, value: &Expression| {
-            Some(value.clone()).filter(|value| !matches!(&value.kind, ExpressionKind::Name(name) if name == limit))
+            Some(Box::new(value.clone()))
+                .filter(|value| !matches!(&value.kind, ExpressionKind::Name(name) if name == limit))
         };
         let (from, to) =
             (range.need(SyntaxKind::PARTITION_FROM_VALUES)?, range.need(SyntaxKind::PARTITION_TO_VALUES)?);

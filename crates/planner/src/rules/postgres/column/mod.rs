@@ -46,8 +46,6 @@ pub(crate) struct NewColumn {
     pub(crate) is_serial: bool,
     /// As written.
     pub(crate) collation: Option<String>,
-    /// Its STORAGE and COMPRESSION clauses, as written.
-    pub(crate) storage: Vec<String>,
     /// The name of its NOT NULL constraint, where the server keeps one.
     pub(crate) not_null_name: Option<String>,
     pub(crate) constraints: Vec<sql::Constraint>,
@@ -135,7 +133,6 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDefinition
         identity: written.identity.as_ref().map(Identity::of),
         is_serial: types::is_serial(data_type),
         collation: written.collation.clone(),
-        storage: written.storage.clone(),
         not_null_name: written.not_null_name.clone().filter(|_| target.version >= not_null_constraint::SINCE),
         constraints: written.constraints.clone(),
     })
