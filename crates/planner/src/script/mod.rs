@@ -11,7 +11,6 @@ mod time_zone;
 
 pub use directive::Directive;
 pub use session::LeftOut;
-pub(crate) use statement::parser;
 pub use statement::{Kind, Statement};
 
 use lockstep_core::Engine;

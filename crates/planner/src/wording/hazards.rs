@@ -48,6 +48,8 @@ messages! {
     LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "one transaction, as long as its query takes";
     ManyRows(rows): "{rows} rows in one statement";
+    MayAllowNull(name, table):
+        "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
     MisfitBecomesNull(column): "where {column} cannot hold what a running release writes, it gets NULL, and the change waits \
          until that row is corrected; a key or check of the column can still reject the write";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";

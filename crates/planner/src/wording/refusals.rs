@@ -89,7 +89,6 @@ messages! {
         "write `CREATE INDEX ... ON` the partitioned table without ONLY, and no statement for its partitions: each is \
          built online, and the whole can be dropped; or accept that nothing undoes it with `-- lockstep: \
          irreversible`";
-    BadTableName(written): "`{written}` is no name of a schema and a table", "write it as `schema.table` or `table`";
     CannotBeIdentity(column):
         "{column} allows NULL or has a value of its own already, and then the server gives it no identity",
         "write SET NOT NULL and DROP DEFAULT before, each in a statement of its own";
@@ -138,7 +137,6 @@ messages! {
     ForeignKeyOverPartitions(table):
         "{table} is partitioned, and a foreign key over all partitions reads them while writes wait",
         "add the foreign key to each partition instead";
-    ForeignKeyWithoutTable: "the foreign key points at no table", "name the table";
     ForeignTable(name): "{name} is a foreign table: its rows are another server's, which no step can fill or prove",
         "drop it and create it again, or accept the statement {AS_OPAQUE}";
     FunctionOfTrigger(trigger, table, name): "trigger {trigger} of {table} calls {name}",
@@ -148,19 +146,13 @@ messages! {
         "make a new table with partitions of its own, and move the rows";
     InheritedColumn(column, whole): "{column} comes from {whole}, and has its name and type from there",
         "change the column of {whole}";
-    KeyOnExpression(expression): "`{expression}` is no column", "a constraint names columns; use a unique index";
     HiddenRejectsNull(column, domain, table, quoted):
         "{column} is hidden before it is dropped, and domain {domain} would reject every INSERT that leaves it out",
         "give it a default before: `ALTER TABLE {table} ALTER COLUMN {quoted} SET DEFAULT ...`";
-    KeyWithoutColumns(name): "{name} names no column", "name its columns";
     LossyCast(to, from, column, name, fits, by):
         "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
         "say what becomes of every value with a line above the statement: `-- lockstep: as {name} using (CASE WHEN \
          {fits} THEN {name}{by}::{to} ELSE ... END) back {name}{by}::{from}`";
-    MoreThanTable(table, first, other): "`{table}` is more than a table", "name it after {first}, and others after {other}";
-    NamedNotNull(name, quoted):
-        "a NOT NULL with a name would be made while all rows of {name} are read and nobody can use it",
-        "write `ALTER COLUMN {quoted} SET NOT NULL`: the server gives it a name";
     NestedPartitions(nested, whole): "partition {nested} of {whole} is partitioned itself",
         "make the same index or key on {nested} before, in a statement of its own";
     NoConversionBack(column, to, name, using): "nothing says how {column} goes back from {to}",
@@ -174,9 +166,13 @@ messages! {
     NoRule: "there is no rule for this statement yet", "accept it as it is {AS_OPAQUE} above it";
     NoTrigger(trigger, table): "there is no trigger {trigger} of {table}", "correct the name";
     NotAPartition(child): "{child} is no partition", "correct the name";
+    NotNullConstraint(version, quoted): "NOT NULL is a constraint of the table only from PostgreSQL {version} on",
+        "write `ALTER COLUMN {quoted} SET NOT NULL`";
     NotNullOnUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "set NOT NULL on the column of each table instead";
     ObjectExists(kind, name): "{kind} {name} already exists", "choose another name, or leave it out";
+    OnlyWithHeirs(table): "other tables inherit from {table}, and the steps would change them in spite of ONLY",
+        "leave ONLY out, or accept the statement {AS_OPAQUE}";
     OnlyOnPartitioned(name): "ONLY on the partitioned table {name} leaves its partitions as they are", "leave ONLY out";
     OwnSchema: "schema lockstep holds the agent's ledger", "leave the statement out";
     PartOfIndex(index, name, whole): "{index} belongs to index {name} of {whole}",
@@ -229,7 +225,6 @@ messages! {
     StoredColumnRewrites(column):
         "adding {column} as a stored generated column rewrites the whole table while nobody can read it",
         "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own";
-    TableOmitted(name, keyword): "the table of {name} is missing", "name it behind {keyword}";
     TriggerExists(trigger, table): "trigger {trigger} of {table} already exists",
         "drop it first, or choose another name";
     TriggerFiresLast(trigger, trigger_sql, table_sql):
@@ -261,10 +256,6 @@ messages! {
         "name the columns in the function, in a change before";
     UnclearCondition: "the condition of this block seems false, but its statements would change the schema",
         "write the statements without the condition, or accept the block {AS_OPAQUE}";
-    UnknownAlterTrigger: "there is no rule for this form of ALTER TRIGGER", "drop the trigger, and make it again";
-    UnknownColumnOption(option, column): "there is no rule for `{option}` of column `{column}`",
-        "leave it out, or accept the statement {AS_OPAQUE}";
-    UnknownConstraintKind(constraint): "there is no rule for `{constraint}`", "write it as a statement of its own";
     UnknownParentKey(target, table, foreign_table): "the key of {target} that {table} points at is not known",
         "name its columns: `REFERENCES {foreign_table} (...)`";
     UnknownPartitionIndex(partition, index): "nothing is known of the index of {partition} that belongs to {index}",
@@ -276,9 +267,6 @@ messages! {
     UnknownTypeUsers(name): "nothing is known of the tables that use {name}", "plan against a cluster";
     UnnamedExclusion: "an exclusion constraint over an expression has no sure name", "give it a name";
     UnnamedIndex: "the index has no name, and the form of its table is not known", "give it a name";
-    UnprintableQuotes(text):
-        "`{text}` has quotation marks side by side or behind a backslash, and would not be carried over as it is",
-        "write a text between dollar quotes ($$...$$), and give a name that has no such marks";
     UnprovableBound(bound): "nothing is known of what proves that rows are within `{bound}`",
         "attach the partition while it is empty, or accept the statement {AS_OPAQUE}";
     UnsafeInCode(what): "the code, or a function that it calls, has `{what}`, which may break or block clients",
@@ -288,6 +276,8 @@ messages! {
     UpdateNotRowByRow(because): "this UPDATE cannot be done in batches of rows: {because}",
         "write what the rows get into a new column or a table of this change first, and set it from there; or accept \
          it in one transaction {AS_OPAQUE}";
+    ValidateUnenforced(name, table, quoted): "{name} is not enforced, so the server cannot validate it",
+        "write `ALTER TABLE {table} ALTER CONSTRAINT {quoted} ENFORCED`";
     ValidateUsedDomain(user, name): "{user} uses {name}, and its rows would be read while writes to it wait",
         "leave the constraint as it is: it counts for what is written; or add a CHECK to each table";
     ViewUsed(user, name): "view {user} uses {name}", "drop it before, by its name, or write CASCADE";

@@ -3,7 +3,7 @@
 use crate::name::backquote as q;
 use crate::rules::mysql::text::{self, q_list, same};
 use crate::rules::prelude::*;
-use sqlparser::ast::ReferentialAction::{self, Cascade, NoAction, Restrict, SetDefault, SetNull};
+use ReferentialAction::{Cascade, NoAction, Restrict, SetDefault, SetNull};
 
 /// The name under which the primary key stands.
 pub(crate) const PRIMARY: &str = "PRIMARY";
@@ -182,6 +182,28 @@ pub(crate) struct ForeignKey {
     /// What the server does to the rows that point; `None` where it refuses instead.
     pub(crate) on_delete: Option<ReferentialAction>,
     pub(crate) on_update: Option<ReferentialAction>,
+}
+
+/// What follows ON DELETE or ON UPDATE. It displays as SQL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ReferentialAction {
+    Cascade,
+    NoAction,
+    Restrict,
+    SetDefault,
+    SetNull,
+}
+
+impl Display for ReferentialAction {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str(match self {
+            Cascade => "CASCADE",
+            NoAction => "NO ACTION",
+            Restrict => "RESTRICT",
+            SetDefault => "SET DEFAULT",
+            SetNull => "SET NULL",
+        })
+    }
 }
 
 fn action(reader: &mut Reader<'_>) -> Option<Option<ReferentialAction>> {

@@ -7,8 +7,8 @@ use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::has_stable_value;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists: bool, cascade: bool) -> Planned {
-    let name = name::meant(column);
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool, cascade: bool) -> Planned {
+    let name = column.to_owned();
     if if_exists && found.column(&name).is_err() {
         return Ok(nothing(found, hazard!(Absent("column", found.shown(&name)))));
     }

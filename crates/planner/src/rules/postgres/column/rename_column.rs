@@ -8,8 +8,8 @@ use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::volatility::can_be_on_both;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &Ident, to: &Ident) -> Planned {
-    let (from, to) = (name::meant(from), name::meant(to));
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+    let (from, to) = (from.to_owned(), to.to_owned());
     let there = found.column(&from)?.clone();
     found.refuse_taken(&to)?;
     let drafts = if found.is_new {
