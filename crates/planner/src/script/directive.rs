@@ -1,7 +1,10 @@
 //! Directives: what a person tells the planner in a comment right above a statement.
+//!
+//! A directive is read as SQL of its engine. It is cut between tokens only, never inside a literal, a quoted name, a comment or brackets.
 
-use super::Error;
+use super::{Error, executable};
 use lockstep_core::Engine;
+use lockstep_sql::{Kind, Piece};
 
 /// How a comment begins that is a directive.
 pub(super) const PREFIX: &str = "lockstep:";
@@ -51,10 +54,10 @@ pub enum Directive {
 
 impl Directive {
     /// Reads the comment; `None` when it is no directive.
-    pub(super) fn read(line: usize, comment: &str) -> Option<Result<Self, Error>> {
+    pub(super) fn read(engine: Engine, line: usize, comment: &str) -> Option<Result<Self, Error>> {
         let text = comment.strip_prefix(PREFIX)?.trim();
         let error = || Error { line, problem: format!("`{text}` is no directive. Those that there are:{FORMS}") };
-        Some(parse(text).ok_or_else(error))
+        Some(parse(engine, text).ok_or_else(error))
     }
 
     /// The expressions that it has evaluated for each row.
@@ -67,7 +70,7 @@ impl Directive {
     }
 }
 
-fn parse(text: &str) -> Option<Directive> {
+fn parse(engine: Engine, text: &str) -> Option<Directive> {
     let (verb, rest) = text.split_once(char::is_whitespace).map_or((text, ""), |(verb, rest)| (verb, rest.trim()));
     match verb {
         "backfill" => {
@@ -77,18 +80,101 @@ fn parse(text: &str) -> Option<Directive> {
         }
         "as" => {
             let (column, rest) = name_first(rest)?;
-            let (using, back) = rest.strip_prefix("using ")?.rsplit_once(" back ")?;
+            let (using, back) = using_and_back(engine, rest)?;
             Some(Directive::As { column, using: filled(using)?, back: filled(back)? })
         }
-        "revert" => Some(Directive::Revert { statement: filled(rest.trim_end_matches(';'))? }),
+        "revert" => Some(Directive::Revert { statement: filled(without_ending(engine, rest)?)? }),
         "irreversible" if rest.is_empty() => Some(Directive::Irreversible),
         "opaque" if rest.is_empty() => Some(Directive::Opaque),
         "touches" => {
-            let names: Vec<String> = rest.split(',').filter_map(filled).collect();
+            let names = names(engine, rest)?;
             (!names.is_empty()).then_some(Directive::Touches { names })
         }
         _ => None,
     }
+}
+
+/// A token and its place in a text.
+struct Located<'a> {
+    piece: Piece<'a>,
+    start: usize,
+    /// No bracket and no `CASE` is open around it.
+    is_outermost: bool,
+}
+
+impl Located<'_> {
+    fn end(&self) -> usize {
+        self.start + self.piece.text.len()
+    }
+
+    /// True for this bare word or symbol.
+    fn is(&self, text: &str) -> bool {
+        self.piece.text.eq_ignore_ascii_case(text)
+    }
+}
+
+/// The tokens of a text. `None`: a quote or a comment is not closed.
+fn tokens(engine: Engine, text: &str) -> Option<Vec<Located<'_>>> {
+    let (mut tokens, mut start, mut depth) = (Vec::new(), 0, 0_usize);
+    for piece in lockstep_sql::pieces(engine, text) {
+        let is_any = |words: [&str; 3]| words.iter().any(|word| piece.text.eq_ignore_ascii_case(word));
+        depth = (depth + usize::from(is_any(["(", "[", "case"])))
+            .saturating_sub(usize::from(is_any([")", "]", "end"])));
+        match piece.kind {
+            _ if !piece.is_closed => return None,
+            Kind::Blank | Kind::Comment => {}
+            _ => tokens.push(Located { piece, start, is_outermost: depth == 0 }),
+        }
+        start += piece.text.len();
+    }
+    Some(tokens)
+}
+
+/// The two expressions of `using EXPRESSION back EXPRESSION`. A column may be called `back`, too: the keyword is the one that follows
+/// a complete expression.
+fn using_and_back(engine: Engine, text: &str) -> Option<(&str, &str)> {
+    const OPERATORS: [&str; 22] = [
+        "and", "between", "binary", "collate", "div", "escape", "from", "glob", "ilike", "in", "interval", "is",
+        "like", "match", "mod", "not", "or", "regexp", "rlike", "to", "xor", "zone",
+    ];
+    let tokens = tokens(engine, text)?;
+    let (using, rest) = tokens.split_first().filter(|(first, _)| first.is("using"))?;
+    let follows_operand = |pair: &&[Located<'_>]| {
+        let is_operator = pair[0].piece.kind == Kind::Symbol && !pair[0].is(")") && !pair[0].is("]");
+        pair[1].is("back") && pair[1].is_outermost && !is_operator
+    };
+    let candidates: Vec<&[Located<'_>]> = rest.windows(2).filter(follows_operand).collect();
+    // Some of those words are also names of columns.
+    let certain = candidates.iter().find(|pair| !OPERATORS.iter().any(|word| pair[0].is(word)));
+    let back = &certain.or(candidates.first())?[1];
+    Some((&text[using.end()..back.start], &text[back.end()..]))
+}
+
+/// A statement without the semicolons and comments at its end.
+fn without_ending(engine: Engine, statement: &str) -> Option<&str> {
+    let (mut end, mut at) = (0, 0);
+    for piece in lockstep_sql::pieces(engine, statement) {
+        at += piece.text.len();
+        match piece.kind {
+            _ if !piece.is_closed => return None,
+            Kind::Blank => {}
+            Kind::Comment if executable::inside(engine, piece.text).is_none() => {}
+            Kind::Symbol if piece.text == ";" => {}
+            _ => end = at,
+        }
+    }
+    Some(&statement[..end])
+}
+
+/// A list of names, as the catalog has them: on PostgreSQL with their quotes.
+fn names(engine: Engine, text: &str) -> Option<Vec<String>> {
+    let name = |tokens: &[Located<'_>]| match tokens {
+        [only] if only.piece.kind == Kind::Name && engine != Engine::Postgres => {
+            Some(lockstep_sql::unquoted(only.piece.text))
+        }
+        _ => Some(text[tokens.first()?.start..tokens.last()?.end()].to_owned()),
+    };
+    Some(tokens(engine, text)?.split(|token| token.is(",") && token.is_outermost).filter_map(name).collect())
 }
 
 fn filled(text: &str) -> Option<String> {
@@ -110,6 +196,60 @@ fn name_first(text: &str) -> Option<(String, &str)> {
 #[cfg(test)]
 mod tests {
     use super::Directive;
+    use lockstep_core::Engine::{self, Mariadb, Postgres, Sqlite};
+
+    fn read(engine: Engine, directive: &str) -> Option<Directive> {
+        Directive::read(engine, 1, &format!("lockstep: {directive}")).unwrap().ok()
+    }
+
+    #[test]
+    fn a_conversion_is_cut_at_its_keyword_only() {
+        for (engine, using, back) in [
+            (Postgres, "state = 'back'", "CASE WHEN c THEN 'sent back to shop' END"),
+            (Postgres, "a || $$ back $$", "c || E'\\' back '"),
+            (Postgres, "\"way back when\"", "c + \"way back when\""),
+            (Postgres, "a AT TIME ZONE back", "c"),
+            (Postgres, "zone", "c"),
+            (Mariadb, "concat(a, 'it\\'s back ')", "concat(c, \" back \", `go back x`)"),
+            (Sqlite, "[a back b]", "c /* and back again */ + 1"),
+            (Sqlite, "back", "back + 1"),
+            (Sqlite, "a AND back", "c OR back OR d"),
+            (Sqlite, "CASE back WHEN 1 THEN back END", "(SELECT 1 back FROM t)"),
+        ] {
+            let expected = Directive::As { column: "c".into(), using: using.into(), back: back.into() };
+            assert_eq!(read(engine, &format!("as c using {using} back {back}")), Some(expected));
+        }
+        assert_eq!(read(Postgres, "as c using 'sent back to shop'"), None);
+    }
+
+    #[test]
+    fn a_list_is_cut_at_its_commas_only() {
+        for (engine, list, expected) in [
+            (
+                Postgres,
+                "a, public.\"b,c\", f(int, text) -- and d, e",
+                &["a", "public.\"b,c\"", "f(int, text)"][..],
+            ),
+            (Mariadb, "`a,b`, c /* d, e */", &["a,b", "c"]),
+            (Sqlite, "[a,b],c,", &["a,b", "c"]),
+        ] {
+            let names = expected.iter().map(ToString::to_string).collect();
+            assert_eq!(read(engine, &format!("touches {list}")), Some(Directive::Touches { names }));
+        }
+    }
+
+    #[test]
+    fn a_revert_ends_with_its_last_token() {
+        for (written, expected) in [
+            ("DROP TABLE a; -- don't keep it;", Some("DROP TABLE a")),
+            ("UPDATE a SET b = '; -- ';;", Some("UPDATE a SET b = '; -- '")),
+            ("ALTER TABLE a /*!50100 FORCE */;", Some("ALTER TABLE a /*!50100 FORCE */")),
+            ("UPDATE a SET b = 'c;", None),
+        ] {
+            let expected = expected.map(|statement| Directive::Revert { statement: statement.into() });
+            assert_eq!(read(Mariadb, &format!("revert {written}")), expected);
+        }
+    }
 
     #[test]
     fn directives_are_read_and_others_are_refused_with_the_list() {
@@ -131,7 +271,7 @@ mod tests {
             ("lockstep: backfill a =", "is no directive"),
             ("lockstep: opaque please", "is no directive"),
         ] {
-            let shown = match Directive::read(7, comment) {
+            let shown = match Directive::read(Postgres, 7, comment) {
                 None => "None".to_owned(),
                 Some(Ok(directive)) => format!("{directive:?}"),
                 Some(Err(error)) => error.to_string(),
