@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::body::depth_after;
+use super::limits::{Exceeded, NESTING_MAX, STATEMENT_BYTES_MAX, STATEMENTS_MAX};
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, is_mysql};
 use std::borrow::Cow;
@@ -28,7 +29,14 @@ impl Piece<'_> {
 /// Cuts a text.
 pub(super) fn cut(engine: Engine, text: &str) -> Result<Vec<Piece<'_>>, Error> {
     let mut cutter = Cutter { engine, text, at: 0, line: 1, delimiter: ";" };
-    std::iter::from_fn(|| cutter.piece().transpose()).collect()
+    let mut pieces = Vec::new();
+    while let Some(piece) = cutter.piece()? {
+        if pieces.len() == STATEMENTS_MAX {
+            return Err(Exceeded::Statements.at(piece.line));
+        }
+        pieces.push(piece);
+    }
+    Ok(pieces)
 }
 
 /// White space to an engine. Other white space of Unicode is part of a statement, which the engine will not take.
@@ -70,7 +78,7 @@ impl<'a> Cutter<'a> {
         }
         let (start, line) = (self.at, self.line);
         let mut words: Vec<String> = Vec::new();
-        let mut depth = 0_usize;
+        let (mut depth, mut open_brackets) = (0_usize, 0_usize);
         while let Some(piece) = lockstep_sql::first(self.engine, self.rest()) {
             if (depth == 0 && self.rest().starts_with(self.delimiter)) || self.begins_end_of_statement() {
                 break;
@@ -91,6 +99,14 @@ impl<'a> Cutter<'a> {
                     return Err(self.not_sql(if is_mysql(self.engine) { "the mysql client" } else { "psql" }));
                 }
                 _ => self.skip(piece)?,
+            }
+            open_brackets =
+                (open_brackets + usize::from(piece.text == "(")).saturating_sub(usize::from(piece.text == ")"));
+            if open_brackets > NESTING_MAX {
+                return Err(Exceeded::Nesting.at(self.line));
+            }
+            if self.at - start > STATEMENT_BYTES_MAX {
+                return Err(Exceeded::StatementBytes.at(line));
             }
         }
         let sql = self.text[start..self.at].trim_end_matches(BLANK);
@@ -158,6 +174,10 @@ impl<'a> Cutter<'a> {
 
     /// Takes a line `DELIMITER ...`, if one begins here.
     fn takes_delimiter(&mut self) -> Result<bool, Error> {
+        // A whole file may be one line, so the end of the line is not looked for before each statement.
+        if !self.rest().get(.."delimiter".len()).is_some_and(|word| word.eq_ignore_ascii_case("delimiter")) {
+            return Ok(false);
+        }
         let line = self.rest().lines().next().unwrap_or_default();
         let said = line.split_once(BLANK).filter(|(word, _)| word.eq_ignore_ascii_case("delimiter"));
         let Some((_, delimiter)) = said else { return Ok(false) };

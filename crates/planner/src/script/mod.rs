@@ -4,6 +4,7 @@ mod body;
 mod cut;
 mod directive;
 mod executable;
+pub mod limits;
 mod session;
 mod session_mysql;
 mod statement;
@@ -45,9 +46,12 @@ pub struct Script {
 /// # Errors
 ///
 /// Quotes or comments that are not closed, directives that do not exist or stand above nothing, commands of a shell, transactions
-/// within the file, settings that later statements could depend on. A statement that the parser does not know is no error here:
+/// within the file, settings that later statements could depend on, a file beyond the [`limits`]. A statement that the parser does not know is no error here:
 /// it is [`Kind::Opaque`].
 pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
+    if text.len() > limits::FILE_BYTES_MAX {
+        return Err(limits::Exceeded::FileBytes.at(1));
+    }
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     if let Some(at) = text.find('\0') {
         let line = text[..at].matches('\n').count() + 1;
@@ -58,6 +62,7 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
         piece.sql = executable::unwrapped(engine, &piece.sql).into();
     }
     pieces.retain(|piece| !piece.sql.is_empty());
+    limits::check_tables(engine, &pieces)?;
     let (pieces, left_out) = session::leave_out(engine, pieces)?;
     let statements = pieces.iter().map(|piece| Statement::of(engine, piece)).collect::<Result<_, _>>()?;
     Ok(Script { statements, left_out, is_blank: text.trim().is_empty() })

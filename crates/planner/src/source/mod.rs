@@ -7,9 +7,13 @@ mod layout;
 
 pub use layout::LAYOUTS;
 
+use crate::script::limits::{Exceeded, FILE_BYTES_MAX};
 use layout::{Number, Part};
 use lockstep_core::Source;
 use std::collections::BTreeMap;
+
+/// Files of one folder, without those that are ignored.
+pub const FILES_MAX: usize = 20_000;
 
 /// A file that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,6 +82,14 @@ pub enum Error {
         /// What is wrong.
         problem: &'static str,
     },
+    /// This file has more than [`FILE_BYTES_MAX`].
+    #[error("{0}: {limit}", limit = Exceeded::FileBytes)]
+    TooLarge(String),
+    /// This folder has more than [`FILES_MAX`].
+    #[error(
+        "{0} has more files than the limit of {FILES_MAX}: move those that every node has applied to another folder"
+    )]
+    TooManyFiles(String),
     /// This folder has no change.
     #[error("{0} has no change in it; the layouts that there are:{LAYOUTS}")]
     Empty(String),
@@ -88,7 +100,7 @@ pub enum Error {
 ///
 /// # Errors
 ///
-/// [`Error::Down`], [`Error::NoLayout`] for what is neither SQL nor TOML, [`Error::Sections`].
+/// [`Error::Down`], [`Error::NoLayout`] for what is neither SQL nor TOML, [`Error::Sections`], [`Error::TooLarge`].
 pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     let name = file.path.clone();
     let (stem, part) = layout::kind(&name).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
@@ -110,9 +122,13 @@ type Parts = (Option<(Part, File)>, Option<File>);
 /// # Errors
 ///
 /// See [`Error`]; never retryable.
-pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
+pub fn folder(shown: &str, mut files: Vec<File>) -> Result<Vec<Change>, Error> {
+    files.retain(|file| !layout::is_ignored(&file.path));
+    if files.len() > FILES_MAX {
+        return Err(Error::TooManyFiles(shown.to_owned()));
+    }
     let mut changes: BTreeMap<(Number, String), Parts> = BTreeMap::new();
-    for file in files.into_iter().filter(|file| !layout::is_ignored(&file.path)) {
+    for file in files {
         let (number, name, part) = layout::place(&file.path).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
         let (up, down) = changes.entry((number, name)).or_default();
         let before = match part {
@@ -142,6 +158,9 @@ pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
 }
 
 fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Result<Change, Error> {
+    if file.text.len() > FILE_BYTES_MAX {
+        return Err(Error::TooLarge(file.shown));
+    }
     let source = Source::of(&file.path, file.text.as_bytes());
     if part == Part::Toml {
         let name = crate::plan_file::name(&file.text).unwrap_or_else(|| plain(name));

@@ -143,3 +143,14 @@ fn a_section_that_undoes_is_not_run() {
     }
     assert_eq!(with("SELECT 1 -- +goose Downtown").unwrap().down, None);
 }
+
+#[test]
+fn too_many_files_and_a_plan_file_that_is_too_large_are_refused() {
+    let file = |path: String, text| super::File { shown: path.clone(), path, text };
+    let files = |count| (0..count).map(|number| file(format!("{number}_a.sql"), String::new())).collect();
+    assert_eq!(super::folder("m", files(super::FILES_MAX)).unwrap().len(), super::FILES_MAX);
+    assert_eq!(super::folder("m", files(super::FILES_MAX + 1)), Err(super::Error::TooManyFiles("m".to_owned())));
+
+    let large = file("1_a.toml".to_owned(), " ".repeat(super::FILE_BYTES_MAX + 1));
+    assert_eq!(super::file(large, None).err(), Some(super::Error::TooLarge("1_a.toml".to_owned())));
+}
