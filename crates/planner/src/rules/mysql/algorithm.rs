@@ -1,6 +1,18 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
-use crate::rules::mysql::prelude::*;
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, catalog_assertion};
+use crate::rules::mysql::column::types;
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
+use crate::rules::mysql::lock::Algorithm;
+use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::Key;
+use crate::rules::mysql::syntax::text::quote;
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
 
 /// MySQL keeps so many forms of a table's rows at most, from 8.0.29 on: each column that comes or goes at once makes one.
 const ROW_VERSIONS_MAX: u32 = 64;
@@ -8,10 +20,10 @@ const ROW_VERSIONS_MAX: u32 = 64;
 /// Forms that must be free before a step: its own, its revert's, and some of other statements.
 const ROW_VERSIONS_FREE: u32 = 8;
 
-impl Rule<'_> {
+impl RuleContext<'_> {
     /// ALTER TABLE with one clause.
     pub(crate) fn alter(&self, table: impl Display, clause: impl Display, algorithm: Algorithm) -> String {
-        format!("ALTER TABLE {} {clause}, {}", q(&table.to_string()), algorithm.sql(self.target.engine))
+        format!("ALTER TABLE {} {clause}, {}", quote(&table.to_string()), algorithm.sql(self.target.engine))
     }
 
     /// What a change of the catalog needs that MySQL does without `INSTANT`.
@@ -20,26 +32,26 @@ impl Rule<'_> {
     }
 
     /// `RENAME COLUMN` or `RENAME INDEX`, and the statement that reverts it.
-    pub(crate) fn rename(&self, found: &Found, what: &str, from: &str, to: &str) -> [String; 2] {
-        let clause = |from, to| format!("RENAME {what} {} TO {}", q(from), q(to));
+    pub(crate) fn rename(&self, found: &TableInfo, what: &str, from: &str, to: &str) -> [String; 2] {
+        let clause = |from, to| format!("RENAME {what} {} TO {}", quote(from), quote(to));
         [clause(from, to), clause(to, from)].map(|clause| self.alter(found, clause, self.catalog_only()))
     }
 
     /// A step that only changes the server's catalog with one clause, and with the other on a rollback.
-    pub(crate) fn instant(&self, found: &Found, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
+    pub(crate) fn instant(&self, found: &TableInfo, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
         let [forward, revert] = clauses.map(|clause| self.alter(found, clause, Algorithm::Instant));
         found.ddl(name, phase, forward, revert)
     }
 
     /// The same, when each rewrites the table online.
-    pub(crate) fn rewrite(&self, found: &Found, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
+    pub(crate) fn rewrite(&self, found: &TableInfo, name: String, phase: Phase, clauses: [String; 2]) -> Draft {
         self.altering(found, name, phase, clauses, [Algorithm::Inplace; 2])
     }
 
     /// A step of one ALTER TABLE. Clauses and algorithms are those of the step and of its revert.
     pub(crate) fn altering(
         &self,
-        found: &Found,
+        found: &TableInfo,
         name: String,
         phase: Phase,
         [forward, revert]: [String; 2],
@@ -66,13 +78,13 @@ impl Rule<'_> {
     }
 
     /// The statement that adds a column.
-    pub(crate) fn add_column(&self, found: &Found, new: &New) -> String {
+    pub(crate) fn add_column(&self, found: &TableInfo, new: &NewColumn) -> String {
         self.alter(found, new.adding(), self.adding_column(new.position.is_some()))
     }
 
     /// The statement that drops a column without an index. It rewrites the table wherever adding one in the middle does.
-    pub(crate) fn drop_column(&self, found: &Found, column: &str) -> String {
-        self.alter(found, format!("DROP COLUMN {}", q(column)), self.adding_column(true))
+    pub(crate) fn drop_column(&self, found: &TableInfo, column: &str) -> String {
+        self.alter(found, format!("DROP COLUMN {}", quote(column)), self.adding_column(true))
     }
 
     /// True where the server makes a column NOT NULL in a copy of the table only: MariaDB takes NULL in a `timestamp` for the present time.
@@ -86,11 +98,13 @@ impl Rule<'_> {
     }
 
     /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
-    pub(crate) fn refuse_beside_virtual_index(&self, found: &Found) -> Result<(), Refused> {
+    pub(crate) fn refuse_beside_virtual_index(&self, found: &TableInfo) -> Result<(), Refused> {
         let is_virtual = |column: &Column| matches!(Attributes::of(column).generated, Some((_, false)));
         let is_on_one = |key: &Key| key.columns().iter().any(|name| found.column(name).is_ok_and(is_virtual));
         let key = schema::keys(&found.table).find(is_on_one).filter(|_| !self.is_mysql());
-        key.map_or(Ok(()), |key| Err(refusal!(IndexOnVirtualColumn(key.name, found, q(&key.name), found.sql()))))
+        key.map_or(Ok(()), |key| {
+            Err(refusal!(IndexOnVirtualColumn(key.name, found, quote(&key.name), found.sql())))
+        })
     }
 
     /// A step that makes columns come or go at once is not begun where MySQL would refuse it half-way. MariaDB has no such limit.
@@ -99,7 +113,7 @@ impl Rule<'_> {
         if !self.is_mysql() || self.is_old_mysql() || !is_plain {
             return draft;
         }
-        let (quoted, used_max) = (q(table), ROW_VERSIONS_MAX - ROW_VERSIONS_FREE);
+        let (quoted, used_max) = (quote(table), ROW_VERSIONS_MAX - ROW_VERSIONS_FREE);
         let query = format!(
             "SELECT CONCAT(TOTAL_ROW_VERSIONS, ' row versions in use') AS problem, 'ALTER TABLE {quoted} FORCE' AS remedy FROM \
              information_schema.INNODB_TABLES WHERE NAME = CONCAT(DATABASE(), '/', '{table}') AND TOTAL_ROW_VERSIONS > {used_max}"
@@ -109,7 +123,7 @@ impl Rule<'_> {
     }
 
     /// What a person should know where the server cannot be asked.
-    pub(crate) fn versions_hazard(&self, found: &Found) -> Option<Hazard> {
+    pub(crate) fn versions_hazard(&self, found: &TableInfo) -> Option<Hazard> {
         self.is_old_mysql().then(|| hazard!(RowVersions(found, ROW_VERSIONS_MAX, found.sql())))
     }
 }

@@ -1,18 +1,31 @@
 //! What a clause of ALTER TABLE makes of the catalog.
 
-use crate::catalog::column::set_collation;
+use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::table::{COLLATION, ENGINE, PARTITION_BY};
-use crate::rules::mysql::index::key::PRIMARY;
-use crate::rules::mysql::prelude::*;
+use crate::name::joined;
+use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::clause::Clause;
+use crate::rules::mysql::syntax::column::{NewColumn, default_collation};
+use crate::rules::mysql::syntax::key::{Key, PRIMARY};
+use crate::rules::mysql::syntax::table_option::{OptionKind, TableOption};
+use crate::rules::mysql::syntax::text::same;
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 
 /// Moves the table on by one clause; a clause about something that is not there changes nothing.
 pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {
     match clause {
         Clause::AddColumn { new, if_not_exists: true } if schema::column(table, &new.name).is_some() => {}
         Clause::AddColumn { new, .. } => add_column(engine, name, table, new),
+        Clause::AddKey(key) if key.if_not_exists && schema::index(table, &key.name).is_some() => {}
+        Clause::AddForeignKey(key) if key.if_not_exists && schema::constraint(table, &key.name).is_some() => {}
         Clause::AddKey(key) => _ = schema::put_key(table, key),
         Clause::AddForeignKey(key) => _ = schema::put_foreign_key(table, name, key),
-        Clause::AddCheck { name: check, expression, .. } => add_check(engine, name, table, check, expression),
+        Clause::AddCheck { name: check, expression, is_enforced } => {
+            let name = schema::name_of_check(table, engine, name, check);
+            add_check(table, name, schema::check_definition(expression, *is_enforced));
+        }
         Clause::DropColumn { name, .. } => schema::drop_column(table, name),
         Clause::DropForeignKey { name, .. } => table.constraints.retain(|known, _| !same(known, name)),
         Clause::DropConstraint { name, .. } if schema::constraint(table, name).is_some() => {
@@ -22,7 +35,7 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
         Clause::DropPrimaryKey => _ = table.constraints.remove(PRIMARY),
         // A unique constraint is an index in the catalog.
         Clause::DropIndex { name, .. } | Clause::DropConstraint { name, .. } => drop_index(table, name),
-        Clause::Change { from, new } => {
+        Clause::Change { from, new, .. } => {
             schema::change_column(table, engine, from, new);
             new.keys().for_each(|key| _ = schema::put_key(table, &key));
         }
@@ -31,29 +44,30 @@ pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Cla
         Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
         Clause::Visibility { column, is_visible } => set_visibility(table, column, *is_visible),
         Clause::Convert(collation) => convert(table, collation),
-        Clause::Option { name, value } => option(engine, table, name, value),
+        Clause::Option(changed) => option(engine, table, changed),
         Clause::Repartition { by: Some(by), .. } => _ = table.options.insert(PARTITION_BY.to_owned(), by.clone()),
         Clause::Repartition { by: None, .. } => _ = table.options.remove(PARTITION_BY),
-        Clause::RenameTable { .. } | Clause::Partition(_) | Clause::Hint | Clause::Other(_) => {}
+        Clause::RenameTable { .. } | Clause::Partition(_) | Clause::Force | Clause::Unsupported(_) => {}
     }
 }
 
 /// The column, and what its definition says of keys.
-pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &New) {
+pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &NewColumn) {
     schema::put_column(table, engine, new);
     new.keys().for_each(|key| _ = schema::put_key(table, &key));
     // MySQL reads REFERENCES and ignores it.
     match (engine, &new.references, &new.check) {
         (Engine::Mariadb, Some(key), _) => _ = schema::put_foreign_key(table, name, key),
-        (Engine::Mysql, _, Some(check)) => add_check(engine, name, table, "", check),
+        (Engine::Mysql, _, Some(check)) => {
+            let name = schema::name_of_check(table, engine, name, new.check_name.as_deref().unwrap_or_default());
+            add_check(table, name, schema::check_definition(check, true));
+        }
         _ => {}
     }
 }
 
-fn add_check(engine: Engine, table_name: &str, table: &mut Table, name: &str, expression: &str) {
-    let name = schema::name_of_check(table, engine, table_name, name);
-    let (kind, definition) = (ConstraintKind::Check, format!("CHECK ({expression})"));
-    table.constraints.insert(name, Constraint { kind, columns: Vec::new(), definition });
+fn add_check(table: &mut Table, name: String, definition: String) {
+    table.constraints.insert(name, Constraint { kind: ConstraintKind::Check, columns: Vec::new(), definition });
 }
 
 fn drop_index(table: &mut Table, name: &str) {
@@ -100,14 +114,18 @@ pub(crate) fn convert(table: &mut Table, collation: &str) {
 }
 
 /// An option of the table, as far as it belongs to the schema.
-pub(crate) fn option(engine: Engine, table: &mut Table, name: &str, value: &str) {
-    let plain = value.trim_matches(['\'', '"', '`']);
-    match name {
-        "engine" if same(plain, "innodb") => _ = table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned()),
-        "engine" => _ = table.options.insert(ENGINE.to_owned(), plain.to_owned()),
-        "charset" => new_collation(table, column::default_collation(engine, &plain.to_lowercase())),
-        "collate" => new_collation(table, plain.to_lowercase()),
-        "row_format" | "key_block_size" | "stats_persistent" | "page_compressed" | "pack_keys" | "checksum" => {
+pub(crate) fn option(engine: Engine, table: &mut Table, option: &TableOption) {
+    let (name, plain) = (option.kind.name(), option.unquoted());
+    match option.kind {
+        OptionKind::Engine => {
+            let storage_engine = if same(plain, "innodb") { "InnoDB" } else { plain };
+            table.options.insert(ENGINE.to_owned(), storage_engine.to_owned());
+        }
+        OptionKind::Charset => new_collation(table, default_collation(engine, &plain.to_lowercase())),
+        OptionKind::Collation => new_collation(table, plain.to_lowercase()),
+        OptionKind::RowFormat
+        | OptionKind::KeyBlockSize
+        | OptionKind::Other("stats_persistent" | "page_compressed" | "pack_keys" | "checksum") => {
             let known = table.options.remove("options").unwrap_or_default();
             let others = known.split_whitespace().filter(|option| !option.starts_with(&format!("{name}=")));
             let set = (!same(plain, "default")).then(|| format!("{name}={}", plain.to_uppercase()));

@@ -1,12 +1,23 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
-use crate::rules::mysql::prelude::*;
+use crate::draft::{Draft, assertion};
+use crate::name::joined;
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
+use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE};
+use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::key::{ForeignKey, Key};
+use crate::rules::mysql::syntax::text::{includes, quote, quoted_list, same};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{hazard, refusal};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
+use lockstep_core::step::{Assertion, Phase};
 
 /// The clause that adds a constraint of the catalog.
 pub(crate) fn adding(name: &str, constraint: &Constraint) -> String {
     match constraint.kind {
         ConstraintKind::PrimaryKey => format!("ADD {}", constraint.definition),
-        _ => format!("ADD CONSTRAINT {} {}", q(name), constraint.definition),
+        _ => format!("ADD CONSTRAINT {} {}", quote(name), constraint.definition),
     }
 }
 
@@ -14,13 +25,13 @@ pub(crate) fn adding(name: &str, constraint: &Constraint) -> String {
 pub(crate) fn dropping(name: &str, kind: ConstraintKind) -> String {
     match kind {
         ConstraintKind::PrimaryKey => "DROP PRIMARY KEY".to_owned(),
-        ConstraintKind::ForeignKey => format!("DROP FOREIGN KEY {}", q(name)),
-        _ => format!("DROP CONSTRAINT {}", q(name)),
+        ConstraintKind::ForeignKey => format!("DROP FOREIGN KEY {}", quote(name)),
+        _ => format!("DROP CONSTRAINT {}", quote(name)),
     }
 }
 
 /// The statements that add a foreign key without reading the table under a lock: the server believes that there are no orphans.
-pub(crate) fn unchecked(rule: &Rule<'_>, table: &str, clause: &str) -> Vec<String> {
+pub(crate) fn unchecked(rule: &RuleContext<'_>, table: &str, clause: &str) -> Vec<String> {
     without_checks(rule.target.engine, rule.alter(table, clause, Algorithm::NoCopy))
 }
 
@@ -44,7 +55,7 @@ pub(crate) fn made_for<'a>(table: &'a Table, key: &ForeignKey) -> impl Iterator<
 
 /// The clauses that make such an index again by its name. Otherwise the server would take it away for one of the key's name.
 pub(crate) fn keeping((name, index): (&String, &Index)) -> String {
-    format!("DROP KEY {}, ADD {}", q(name), index.definition)
+    format!("DROP KEY {}, ADD {}", quote(name), index.definition)
 }
 
 /// The clause that adds a foreign key of the catalog once more, and keeps its index.
@@ -54,7 +65,7 @@ fn adding_again(table: &Table, key: &ForeignKey) -> String {
 }
 
 /// The step that adds a foreign key by `clause`, to a table whose rows are known to have their parents.
-pub(crate) fn trusted(rule: &Rule<'_>, table: &str, key: &ForeignKey, clause: &str) -> Draft {
+pub(crate) fn trusted(rule: &RuleContext<'_>, table: &str, key: &ForeignKey, clause: &str) -> Draft {
     let (add, drop) = (unchecked(rule, table, clause), rule.alter(table, key.dropping(), Algorithm::NoCopy));
     let why = "What points from the old form points from the new one too: both hold the same, so nothing is checked again.";
     let step = step(format!("add {} of {table}", key.name), Phase::Validate, add, drop);
@@ -62,22 +73,30 @@ pub(crate) fn trusted(rule: &Rule<'_>, table: &str, key: &ForeignKey, clause: &s
 }
 
 /// The step that takes a foreign key of the table away, and brings it back.
-pub(crate) fn without(rule: &Rule<'_>, found: &Found, key: &ForeignKey) -> Draft {
+pub(crate) fn without(rule: &RuleContext<'_>, found: &TableInfo, key: &ForeignKey) -> Draft {
     trusted(rule, &found.name, key, &adding_again(&found.table, key)).reversed()
 }
 
 /// Rows that point at nothing.
 fn orphans(table: &str, key: &ForeignKey) -> Assertion {
-    let (child, parent, pairs) = (q(table), q(&key.target), key.columns.iter().zip(&key.target_columns));
-    let points = joined(pairs, " AND ", |(own, other)| format!("parent.{} = child.{}", q(other), q(own)));
-    let given = joined(&key.columns, " AND ", |own| format!("child.{} IS NOT NULL", q(own)));
+    let (child, parent, pairs) = (quote(table), quote(&key.target), key.columns.iter().zip(&key.target_columns));
+    let points = joined(pairs, " AND ", |(own, other)| format!("parent.{} = child.{}", quote(other), quote(own)));
+    let given = joined(&key.columns, " AND ", |own| format!("child.{} IS NOT NULL", quote(own)));
     let query = format!(
         "SELECT child.* FROM {child} AS child WHERE {given} AND NOT EXISTS (SELECT 1 FROM {parent} AS parent WHERE {points})"
     );
     assertion(format!("every row of {table} that points at {} finds it", key.target), query)
 }
 
-pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignKey) -> Planned {
+pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key: &ForeignKey) -> Planned {
+    if let Some((name, _)) =
+        schema::constraint(&found.table, &key.name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey)
+    {
+        return match key.if_not_exists {
+            true => Ok(nothing(found, hazard!(Exists("constraint", format!("{name} of {found}"))))),
+            false => Err(refusal!(NewNameExists(format!("constraint {name} of {found}"), name))),
+        };
+    }
     key.columns.iter().try_for_each(|column| found.column(column).map(drop))?;
     if rule.lacks_table(&key.target) {
         return Err(refusal!(NoParentTable(key.target)));
@@ -104,7 +123,11 @@ pub(crate) fn add_foreign_key(rule: &mut Rule<'_>, found: &Found, key: &ForeignK
 }
 
 /// DROP FOREIGN KEY, DROP CONSTRAINT and DROP CHECK, with what the catalog has under the name.
-pub(crate) fn drop_known(rule: &mut Rule<'_>, found: &Found, (name, known): (&String, &Constraint)) -> Planned {
+pub(crate) fn drop_known(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    (name, known): (&String, &Constraint),
+) -> Planned {
     let (drop, key) = (dropping(name, known.kind), ForeignKey::of(name, known));
     let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, key));
     rule.table_mut(found).constraints.remove(name);
@@ -138,10 +161,11 @@ pub(crate) fn drop_known(rule: &mut Rule<'_>, found: &Found, (name, known): (&St
 
 /// Groups of rows that are equal in these columns.
 pub(crate) fn duplicates(table: &str, columns: &[String]) -> Assertion {
-    let (list, given) = (q_list(columns), joined(columns, " AND ", |column| format!("{} IS NOT NULL", q(column))));
+    let (list, given) =
+        (quoted_list(columns), joined(columns, " AND ", |column| format!("{} IS NOT NULL", quote(column))));
     let query = format!(
         "SELECT {list}, count(*) AS how_many FROM {} WHERE {given} GROUP BY {list} HAVING count(*) > 1",
-        q(table)
+        quote(table)
     );
     assertion(format!("no two rows of {table} have the same {}", columns.join(", ")), query)
 }

@@ -1,18 +1,23 @@
 //! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
 
-use crate::name::backquote as q;
+use crate::draft::{Draft, Mode, Revert, Sql};
+use crate::rules::dialect::Dialect;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
 use crate::rules::mysql::schema;
-use crate::rules::mysql::text::same;
-use crate::rules::prelude::*;
+use crate::rules::mysql::syntax::text::{quote, same};
 use crate::rules::rule;
+use crate::wording::Refused;
+use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_core::step::Phase;
+use std::fmt::Display;
 
 /// The dialect.
 #[derive(Clone)]
 pub(crate) struct Mysql;
 
-pub(crate) type Rule<'a> = rule::Rule<'a, Mysql>;
-pub(crate) type Found = rule::Found<Mysql>;
+pub(crate) type RuleContext<'a> = rule::Rule<'a, Mysql>;
+pub(crate) type TableInfo = rule::Found<Mysql>;
 
 impl Dialect for Mysql {
     type Name = String;
@@ -31,14 +36,14 @@ impl Dialect for Mysql {
     }
 }
 
-impl Rule<'_> {
+impl RuleContext<'_> {
     /// What existing rows of a column are to get, by directive.
     pub(crate) fn backfill_of(&self, column: &str) -> Option<&str> {
-        self.statement.backfill_where(|named| same(bare(named), column))
+        self.statement.backfill_where(|named| same(&lockstep_sql::unquoted(named), column))
     }
 
     /// A table of which facts are needed.
-    pub(crate) fn found(&self, name: &str) -> Result<Found, Refused> {
+    pub(crate) fn found(&self, name: &str) -> Result<TableInfo, Refused> {
         self.known(name.to_owned())
     }
 
@@ -53,25 +58,6 @@ pub(crate) fn bare(written: &str) -> &str {
     written.trim_matches(['`', '"'])
 }
 
-/// A table's name; its database's name before it is an error that says so.
-pub(crate) fn table_name(reader: &mut Reader<'_>) -> Result<String, Refused> {
-    let name = reader.name().ok_or(Unreadable)?;
-    if !reader.symbol(".") {
-        return Ok(name);
-    }
-    let table = reader.name().ok_or(Unreadable)?;
-    Err(refusal!(NamesDatabase(name, table)))
-}
-
-/// One or more of them, with commas between.
-pub(crate) fn table_names(reader: &mut Reader<'_>) -> Result<Vec<String>, Refused> {
-    let mut names = vec![table_name(reader)?];
-    while reader.symbol(",") {
-        names.push(table_name(reader)?);
-    }
-    Ok(names)
-}
-
 /// A step whose statements run one by one.
 pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: impl Revert) -> Draft {
     Draft { joins: true, ..Draft::autocommit(name, phase, forward, revert) }
@@ -79,5 +65,5 @@ pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: 
 
 /// The statement that renames a table.
 pub(crate) fn renaming(from: &str, to: &str) -> String {
-    format!("RENAME TABLE {} TO {}", q(from), q(to))
+    format!("RENAME TABLE {} TO {}", quote(from), quote(to))
 }

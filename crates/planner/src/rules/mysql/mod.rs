@@ -1,13 +1,12 @@
 //! MySQL 8 and MariaDB 10.5 and later.
 //!
-//! Rules read statements as tokens: column definitions are taken over as they were written. Every ALTER TABLE says how it is to be
+//! Rules match on the typed statements of [`syntax`]. Every ALTER TABLE says how it is to be
 //! done (`ALGORITHM=INSTANT`, `INPLACE` or `NOCOPY` with `LOCK=NONE`), so that the server refuses instead of copying. No DDL can be
 //! undone by a transaction here: a step of several statements is run one by one, and each of them leaves the database in a state in
 //! which clients can work.
 
 mod algorithm;
 mod apply_clause;
-pub(crate) mod clause;
 pub(crate) mod column;
 mod constraint;
 mod dialect;
@@ -20,51 +19,40 @@ mod refused;
 mod revert_clause;
 pub(crate) mod schema;
 mod sync;
+mod syntax;
 mod table;
-pub(crate) mod text;
 
-use crate::rules::mysql::prelude::*;
+use crate::catalog::Catalog;
+use crate::plan::Target;
+use crate::rules::mysql::dialect::RuleContext;
+use crate::rules::mysql::syntax::Statement;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
-use crate::tokens::beginning;
+use crate::rules::rule::Planned;
+use crate::rules::strategy::opaque;
+use crate::script::{self, Directive};
 
 /// What to do for the first of the statements that are left.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> Planned {
-    of_statement(&mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement })
+pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> Planned {
+    of_statement(&mut RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement })
 }
 
-fn of_statement(rule: &mut Rule<'_>) -> Planned {
+fn of_statement(rule: &mut RuleContext<'_>) -> Planned {
     if rule.statement.says(&Directive::Opaque) {
         return opaque::plan(rule);
     }
-    let tokens = text::tokens(&rule.statement.sql);
-    match of_first_words(rule, Reader::new(&tokens)) {
-        Err(Unreadable) => Err(refusal!(NotUnderstood(beginning(&Reader::new(&tokens).text())))),
-        planned => planned,
-    }
-}
-
-/// The dispatch.
-fn of_first_words(rule: &mut Rule<'_>, whole: Reader<'_>) -> Planned {
-    let mut reader = whole;
-    match text::keyword(&mut reader).unwrap_or_default().as_str() {
-        "create" if reader.word("temporary") => Err(refusal!(Temporary("table"))),
-        "create" if reader.word("table") => create_table::plan(rule, reader),
-        "create" if reader.word("or replace table") => Err(Refused::ReplaceTable),
-        "create" => alter_table::create_index(rule, reader).unwrap_or_else(|| object::create(rule, reader)),
-        "alter" => {
-            text::flags(&mut reader, &["online", "ignore"]);
-            if reader.word("table") { alter_table::plan(rule, reader) } else { object::alter(rule, reader) }
-        }
-        "drop" if reader.one_of(&["table", "tables", "temporary table", "temporary tables"]).is_some() => {
-            drop_table::plan(rule, reader)
-        }
-        "drop" if reader.word("index") => alter_table::drop_index(rule, reader),
-        "drop" => object::dropped(rule, reader),
-        "rename" if reader.word("table") || reader.word("tables") => rename_table::plan(rule, reader),
-        verb @ ("insert" | "replace") => dml::insert(rule, reader, verb == "replace"),
-        "update" => dml::update(rule, reader),
-        "delete" => dml::delete(rule, reader),
-        "truncate" => dml::truncate(rule, reader).ok_or_else(|| refused::other(whole)),
-        _ => Err(refused::other(whole)),
+    let sql = &rule.statement.sql;
+    match syntax::parse(rule.target.engine, sql).map_err(|error| refused::syntax_error(error, sql))? {
+        Statement::CreateTable(create) => create_table::plan(rule, create),
+        Statement::AlterTable(alter) => alter_table::plan(rule, alter),
+        Statement::DropTables(drop) => drop_table::plan(rule, &drop),
+        Statement::RenameTables(rename) => rename_table::plan(rule, &rename),
+        Statement::Truncate { table } => dml::truncate(rule, &table).ok_or_else(refused::truncate),
+        Statement::Insert(insert) => Ok(dml::insert(rule, insert)),
+        Statement::ChangeRows(change) => dml::change_rows(rule, change),
+        Statement::CreateObject(create) => object::create(rule, &create),
+        Statement::CreateTrigger(create) => object::create_trigger(rule, &create),
+        Statement::AlterView(view) => object::alter_view(rule, &view),
+        Statement::DropObjects(drop) => object::drop_all(rule, &drop),
+        Statement::Unsupported(statement) => Err(refused::statement(&statement, sql)),
     }
 }

@@ -1,26 +1,55 @@
 //! What has no safe form, with the reason and what to do instead.
 
-use crate::rules::mysql::prelude::*;
-use crate::wording::statements;
+use crate::rules::mysql::syntax::clause::{Feature, Unsupported};
+use crate::rules::mysql::syntax::{self, UnsupportedStatement, text};
+use crate::tokens::{Reader, beginning};
+use crate::wording::{Refused, refusal, statements};
 
-/// A clause of ALTER TABLE or CREATE TABLE without a rule.
-pub(crate) fn clause(text: &str) -> Refused {
-    let tokens = text::tokens(text);
-    let mut reader = Reader::new(&tokens);
-    match reader.one_of(&["order by", "discard", "import"]) {
-        Some("order by") => Refused::OrderBy,
-        Some(_) => refusal!(OfTheServer(format!("`{text}`"))),
-        None if reader.find(&["system versioning", "add period"]).is_some() => refusal!(SystemVersioning(text)),
-        None => refusal!(NotUnderstood(format!("`{text}`"))),
+/// The statement `sql` cannot be read.
+pub(crate) fn syntax_error(error: syntax::Error, sql: &str) -> Refused {
+    match error {
+        syntax::Error::Unexpected => not_understood(sql),
+        syntax::Error::Clause(unsupported) => clause(&unsupported),
+        syntax::Error::NamesDatabase { database, name } => refusal!(NamesDatabase(database, name)),
     }
 }
 
-/// By the first words of the statement.
-pub(crate) fn other(reader: Reader<'_>) -> Refused {
-    statements::refusal(statements::MYSQL, |head| reader.is_word(head)).unwrap_or(Unreadable)
+/// The statement `sql` has no rule.
+pub(crate) fn statement(statement: &UnsupportedStatement, sql: &str) -> Refused {
+    let listed = match statement {
+        UnsupportedStatement::Temporary => Some(refusal!(Temporary("table"))),
+        UnsupportedStatement::ReplaceTable => Some(Refused::ReplaceTable),
+        UnsupportedStatement::AlterObject(kind) => Some(refusal!(AlterRoutine(kind.name().to_uppercase()))),
+        UnsupportedStatement::OtherObject { verb, kind } => {
+            statements::of_server(verb, |word| word.eq_ignore_ascii_case(kind))
+        }
+        UnsupportedStatement::Other { first_words } => {
+            statements::refusal(statements::MYSQL, |head| Reader::new(first_words).is_word(head))
+        }
+    };
+    listed.unwrap_or_else(|| not_understood(sql))
 }
 
-/// By what follows CREATE, ALTER or DROP.
-pub(crate) fn of_server(reader: Reader<'_>, verb: &str) -> Planned {
-    Err(statements::of_server(verb, |word| reader.is_word(word)).unwrap_or(Unreadable))
+/// TRUNCATE of a table in use.
+pub(crate) fn truncate() -> Refused {
+    statements::refusal(statements::MYSQL, |head| head == "TRUNCATE").unwrap_or(Refused::Unreadable)
+}
+
+/// A clause of ALTER TABLE or CREATE TABLE without a rule.
+pub(crate) fn clause(Unsupported { feature, text }: &Unsupported) -> Refused {
+    match feature {
+        Some(Feature::RowOrder) => Refused::OrderBy,
+        Some(Feature::SystemVersioning) => refusal!(SystemVersioning(text)),
+        Some(Feature::Tablespace) => refusal!(OfTheServer(format!("`{text}`"))),
+        None => unknown_clause(text),
+    }
+}
+
+/// The same, when there is nothing to say but its text.
+pub(crate) fn unknown_clause(text: &str) -> Refused {
+    refusal!(NotUnderstood(format!("`{text}`")))
+}
+
+fn not_understood(sql: &str) -> Refused {
+    refusal!(NotUnderstood(beginning(&Reader::new(&text::tokens(sql)).text())))
 }

@@ -1,7 +1,15 @@
 //! What undoes a clause of ALTER TABLE, as clauses: for tables that nobody uses, where each is simply done.
 
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{apply_clause, constraint, index};
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
+use crate::rules::mysql::syntax::clause::Clause;
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::table_option::OptionKind;
+use crate::rules::mysql::syntax::text::{self, quote};
+use crate::rules::mysql::{apply_clause, column, constraint, index, schema};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_sql::Kind;
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
@@ -9,17 +17,19 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
     apply_clause::clause(engine, name, &mut after, clause);
     let mut undone = match clause {
         Clause::AddColumn { new, .. } if schema::column(before, &new.name).is_none() => {
-            vec![format!("DROP COLUMN {}", q(&new.name))]
+            vec![format!("DROP COLUMN {}", quote(&new.name))]
         }
         Clause::DropColumn { name, .. } => Vec::from_iter(back(before, name)),
-        Clause::Change { from, new } => vec![old(before, schema::column(before, from)?, new).changing(&new.name)],
-        Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", q(to), q(from))],
-        Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", q(to), q(from))],
+        Clause::Change { from, new, .. } => {
+            vec![old(before, schema::column(before, from)?, new).changing(&new.name)]
+        }
+        Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", quote(to), quote(from))],
+        Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", quote(to), quote(from))],
         Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
         Clause::Visibility { column, .. } => vec![visibility(schema::column(before, column)?)],
         Clause::Convert(_) => vec![format!("CONVERT TO {}", column::with_charset(Options::of(before).collation?))],
-        Clause::Option { name, .. } => option(before, name),
-        Clause::Repartition { .. } | Clause::Partition(_) | Clause::Other(_) => return None,
+        Clause::Option(changed) => option(before, changed.kind),
+        Clause::Repartition { .. } | Clause::Partition(_) | Clause::Force | Clause::Unsupported(_) => return None,
         _ => Vec::new(),
     };
     // Keys and constraints that came or went.
@@ -31,7 +41,7 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         if is_added && let Clause::AddKey(key) = clause {
             undone.extend(index::undone(name, &index::given_up(before, key), &key.named(index), false));
         } else if is_added || (is_other && is_drop) {
-            undone.push(format!("DROP INDEX {}", q(index)));
+            undone.push(format!("DROP INDEX {}", quote(index)));
         }
     }
     let came = after.constraints.iter().filter(|(name, _)| !before.constraints.contains_key(*name));
@@ -53,17 +63,23 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
 /// The clause that brings a column back to its place.
 pub(crate) fn back(before: &Table, name: &str) -> Option<String> {
     let position = Some(schema::position(before, name));
-    Some(New { name: name.to_owned(), position, ..New::exactly(schema::column(before, name)?) }.adding())
+    Some(
+        NewColumn { name: name.to_owned(), position, ..NewColumn::exactly(schema::column(before, name)?) }
+            .adding(),
+    )
 }
 
 /// A column as it is, with its position if `new` moves it.
-pub(crate) fn old(table: &Table, column: &Column, new: &New) -> New {
-    New { position: new.position.as_ref().map(|_| schema::position(table, &column.name)), ..New::exactly(column) }
+pub(crate) fn old(table: &Table, column: &Column, new: &NewColumn) -> NewColumn {
+    NewColumn {
+        position: new.position.as_ref().map(|_| schema::position(table, &column.name)),
+        ..NewColumn::exactly(column)
+    }
 }
 
 /// The clause that gives a column the default that it has in the catalog.
 pub(crate) fn default(engine: Engine, column: &Column) -> String {
-    let modify = || New::exactly(column).modifying();
+    let modify = || NewColumn::exactly(column).modifying();
     match &column.default {
         // See `column::set_default`.
         Some(default) if default.starts_with(column::MYSQL_NOW) => modify(),
@@ -77,7 +93,7 @@ pub(crate) fn default(engine: Engine, column: &Column) -> String {
 /// The clause that makes a column as visible as it is in the catalog.
 pub(crate) fn visibility(column: &Column) -> String {
     let word = if Attributes::of(column).invisible { "INVISIBLE" } else { "VISIBLE" };
-    format!("ALTER COLUMN {} SET {word}", q(&column.name))
+    format!("ALTER COLUMN {} SET {word}", quote(&column.name))
 }
 
 /// True for an expression such as `(1)` or `('[]')`, which MySQL prints as `(_utf8mb4'[]')`.
@@ -88,15 +104,18 @@ fn is_bracketed_literal(default: &str) -> bool {
 }
 
 /// The clauses that restore an option.
-pub(crate) fn option(before: &Table, name: &str) -> Vec<String> {
+pub(crate) fn option(before: &Table, kind: OptionKind) -> Vec<String> {
+    let name = kind.name();
     let Options { collation, engine, .. } = Options::of(before);
     let mut known = before.options.get("options").into_iter().flat_map(|options| options.split(' '));
     let old = known.find_map(|option| option.strip_prefix(&format!("{name}=")));
-    Vec::from_iter(match name {
-        "charset" | "collate" => collation.map(|collation| format!("DEFAULT {}", column::with_charset(collation))),
-        "engine" => engine.map(|engine| format!("ENGINE={engine}")),
-        "row_format" => Some(format!("{name}={}", old.unwrap_or("DEFAULT"))),
-        "key_block_size" => Some(format!("{name}={}", old.unwrap_or("0"))),
+    Vec::from_iter(match kind {
+        OptionKind::Charset | OptionKind::Collation => {
+            collation.map(|collation| format!("DEFAULT {}", column::with_charset(collation)))
+        }
+        OptionKind::Engine => engine.map(|engine| format!("ENGINE={engine}")),
+        OptionKind::RowFormat => Some(format!("{name}={}", old.unwrap_or("DEFAULT"))),
+        OptionKind::KeyBlockSize => Some(format!("{name}={}", old.unwrap_or("0"))),
         _ => None,
     })
 }

@@ -1,10 +1,13 @@
 //! The catalog's tables as these engines have them: what a clause makes of one.
 
-use crate::name::backquote as q;
-use crate::rules::mysql::column::{New, Position};
-use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind, PRIMARY};
-use crate::rules::mysql::text::{includes, same, with_column};
-use crate::rules::prelude::*;
+use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
+use crate::rules::mysql::syntax::column::{NewColumn, Position};
+use crate::rules::mysql::syntax::key::{ForeignKey, Key, KeyKind, PRIMARY};
+use crate::rules::mysql::syntax::text::{self, includes, quote, same};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 
 pub(crate) fn column<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
     table.columns.iter().find(|known| same(&known.name, name))
@@ -66,7 +69,13 @@ pub(crate) fn foreign_keys_on(table: &Table, column: &str) -> impl Iterator<Item
 /// The foreign keys that point at a table, each with its own table.
 pub(crate) fn foreign_keys_to(catalog: &Catalog, target: &str) -> impl Iterator<Item = (String, ForeignKey)> {
     let tables = catalog.schema.tables.iter();
-    let keys = tables.flat_map(|(name, table)| foreign_keys(table).map(|key| (name.clone(), key)));
+    let constraints = tables.flat_map(|(name, table)| table.constraints.iter().map(move |one| (name, one)));
+    // Reading a definition costs far more than searching it.
+    let quoted = quote(target);
+    let candidates = constraints.filter(move |(_, (_, known))| {
+        known.kind == ConstraintKind::ForeignKey && known.definition.contains(&quoted)
+    });
+    let keys = candidates.filter_map(|(table, (name, known))| Some((table.clone(), ForeignKey::of(name, known)?)));
     keys.filter(move |(_, key)| key.target == target)
 }
 
@@ -86,7 +95,7 @@ fn place_of(table: &Table, name: &str) -> Option<usize> {
 }
 
 /// Notes a column at its position; without one, in the place of the column of its name, or at the end.
-pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
+pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &NewColumn) {
     let mut made = new.in_catalog(engine, Options::of(table).collation);
     // A column of the primary key is never NULL.
     made.nullable &= !is_of_key(table, &new.name);
@@ -100,7 +109,7 @@ pub(crate) fn put_column(table: &mut Table, engine: Engine, new: &New) {
 }
 
 /// Puts another definition in the place of a column's, under the name that it gives.
-pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: &New) {
+pub(crate) fn change_column(table: &mut Table, engine: Engine, from: &str, new: &NewColumn) {
     rename_column(table, from, &new.name);
     put_column(table, engine, new);
 }
@@ -126,7 +135,7 @@ pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
     if from == to {
         return;
     }
-    let renamed = |text: &str| with_column(text, from, &q(to));
+    let renamed = |sql: &str| text::with_column(sql, from, &quote(to));
     for column in &mut table.columns {
         if same(&column.name, from) {
             to.clone_into(&mut column.name);
@@ -178,7 +187,8 @@ pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &Foreign
     let last = table.constraints.keys().filter_map(number).max().unwrap_or(0);
     let name = if key.name.is_empty() { format!("{table_name}_ibfk_{}", last + 1) } else { key.name.clone() };
     let needs_index = !has_index_for(table, &key.columns, None);
-    let index = needs_index.then(|| put_key(table, &Key::on(KeyKind::Plain, &key.name, &key.columns)));
+    let index_name = key.index_name.as_ref().unwrap_or(&key.name);
+    let index = needs_index.then(|| put_key(table, &Key::on(KeyKind::Plain, index_name, &key.columns)));
     let (columns, definition) = (key.columns.clone(), key.definition());
     table.constraints.insert(name.clone(), Constraint { kind: ConstraintKind::ForeignKey, columns, definition });
     (name, index)
@@ -202,4 +212,9 @@ pub(crate) fn name_of_check(table: &Table, engine: Engine, table_name: &str, wri
     let prefix = if engine == Engine::Mysql { format!("{table_name}_chk") } else { "CONSTRAINT".to_owned() };
     let free = (1..).map(|number| format!("{prefix}_{number}")).find(|name| constraint(table, name).is_none());
     free.filter(|_| written.is_empty()).unwrap_or_else(|| written.to_owned())
+}
+
+/// A check, as the catalog has it and as a statement writes it.
+pub(crate) fn check_definition(expression: &str, is_enforced: bool) -> String {
+    format!("CHECK ({expression}){}", if is_enforced { "" } else { " NOT ENFORCED" })
 }

@@ -1,10 +1,23 @@
 //! ADD COLUMN: the server notes the column in its catalog only; values, keys and references come after.
 
-use crate::rules::mysql::column::{fill, shadow};
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{apply_clause, constraint, index};
+use crate::draft::Draft;
+use crate::rules::mysql::column::{self, fill, shadow, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::text::quote;
+use crate::rules::mysql::{apply_clause, constraint, index, schema};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::step::{Action, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists: bool) -> Planned {
+pub(crate) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    new: &NewColumn,
+    if_not_exists: bool,
+) -> Planned {
     if if_not_exists && found.column(&new.name).is_ok() {
         return Ok(nothing(found, hazard!(Exists("column", found.shown(&new.name)))));
     }
@@ -25,7 +38,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, new: &New, if_not_exists:
     Ok(drafts)
 }
 
-fn refuse_copies(rule: &Rule<'_>, found: &Found, new: &New) -> Result<(), Refused> {
+fn refuse_copies(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<(), Refused> {
     let shown = found.shown(&new.name);
     match new.generated {
         _ if new.auto_increment => return Err(refusal!(NewColumnCopies(shown, "a column that counts"))),
@@ -38,7 +51,7 @@ fn refuse_copies(rule: &Rule<'_>, found: &Found, new: &New) -> Result<(), Refuse
 }
 
 /// The column, its values and its NOT NULL.
-fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
+fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     let volatile = new.default.as_deref().filter(|default| !types::is_stable(Some(default)));
     if let Some(expression) = rule.backfill_of(&new.name).or(volatile) {
         return filled(rule, found, new, expression);
@@ -51,7 +64,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
 }
 
 /// `ADD COLUMN`, done in the server's catalog only.
-fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
+fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
     let (forward, revert) = (rule.add_column(found, new), rule.drop_column(found, &new.name));
     let added = found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, revert);
     rule.with_room_for_versions(added, &found.name)
@@ -59,23 +72,24 @@ fn added(rule: &Rule<'_>, found: &Found, new: &New) -> Draft {
 
 /// NOT NULL and no default: rows that are there get what the server itself would put in; so do those that clients of an older
 /// release write, until there are none.
-fn with_implicit(rule: &Rule<'_>, found: &Found, new: &New) -> Planned {
+fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     let shown = found.shown(&new.name);
     let value = types::implicit(rule.target.engine, &new.data_type);
-    let value = value.ok_or_else(|| refusal!(NeedsBackfill(shown, q(&new.name))))?;
+    let value = value.ok_or_else(|| refusal!(NeedsBackfill(shown, quote(&new.name))))?;
     let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
-    let add = added(rule, found, &New { default: Some(value.clone()), ..new.clone() }).why(why);
+    let add = added(rule, found, &NewColumn { default: Some(value.clone()), ..new.clone() }).why(why);
     let clauses = [None, Some(&*value)].map(|default| column::defaulting(&new.name, default));
     let strict = rule.instant(found, format!("no default for {shown}"), Phase::Contract, clauses);
     let strict = strict.why("No client is left that leaves the column out.").restored_at_once();
     let drafts = on(found, vec![add, fill::written(&shown), strict]).instead_of(EXCLUSIVE.on(found));
-    Ok(drafts.with_hazards([hazard!(BreaksOmittingClients(shown)), hazard!(ImplicitValue(value, q(&new.name)))]))
+    Ok(drafts
+        .with_hazards([hazard!(BreaksOmittingClients(shown)), hazard!(ImplicitValue(value, quote(&new.name)))]))
 }
 
 /// First without values; then they come in batches.
-fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planned {
+fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression: &str) -> Planned {
     let (shown, rows) = (found.shown(&new.name), found.rows);
-    let first = New { not_null: false, default: None, ..new.clone() };
+    let first = NewColumn { not_null: false, default: None, ..new.clone() };
     let add = added(rule, found, &first).why("First without values, so that no row is written.");
     let mut with = found.clone();
     schema::put_column(&mut with.table, rule.target.engine, &first);
@@ -88,7 +102,7 @@ fn filled(rule: &Rule<'_>, found: &Found, new: &New, expression: &str) -> Planne
         steps.push(rule.instant(found, format!("default of {shown}"), Phase::Expand, clauses).why(why));
         steps.push(fill::backfill(&with, &new.name, expression)?);
         if new.not_null {
-            let nullable = New { not_null: false, position: None, ..new.clone() };
+            let nullable = NewColumn { not_null: false, position: None, ..new.clone() };
             schema::put_column(&mut with.table, rule.target.engine, &nullable);
             steps.push(fill::not_null(rule, &with, new)?);
         }

@@ -1,19 +1,31 @@
 //! MODIFY and CHANGE COLUMN, and defaults: at once where the server only notes it or rewrites the table online;
 //! what it would copy while writes wait goes another way.
 
+use crate::catalog::column::Attributes;
 use crate::rules::mysql::column::redefinition::Redefinition;
-use crate::rules::mysql::column::{bytes_max, change_type, charset_of, conversion, fill, rename_column};
-use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::column::{
+    self, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
+};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::Key;
+use crate::rules::mysql::syntax::text::{quote, same};
 use crate::rules::mysql::table::charset;
-use crate::rules::mysql::{apply_clause, index, revert_clause};
+use crate::rules::mysql::{apply_clause, index, revert_clause, schema};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::{ClientRequirement, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, new: &New) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, new: &NewColumn) -> Planned {
     let there = found.column(from)?;
     if !same(from, &new.name) {
         found.refuse_taken(&new.name)?;
     }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
-    if new.primary && !schema::is_of_key(&found.table, from) {
+    if new.primary {
         return Err(refusal!(NotInPrimaryKey(found.shown(&there.name))));
     }
     for key in new.keys().filter(Key::is_unique) {
@@ -30,13 +42,13 @@ pub(crate) fn refuse_forgotten(change: &Redefinition<'_>) -> Result<(), Refused>
         _ if old.auto_increment && !new.auto_increment => Err(refusal!(LosesAutoIncrement(shown))),
         _ if old.srid != new.srid => Err(refusal!(ChangesSrid(shown))),
         Some(default) if made.default.is_none() && !made.nullable && !new.auto_increment => {
-            Err(refusal!(LosesDefault(shown, default, found.sql(), q(&there.name))))
+            Err(refusal!(LosesDefault(shown, default, found.sql(), quote(&there.name))))
         }
         _ => Ok(()),
     }
 }
 
-fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -> Planned {
+fn without_keys(rule: &mut RuleContext<'_>, found: &TableInfo, there: &Column, new: &NewColumn) -> Planned {
     if let Some(conversion) = rule.statement.conversion() {
         return rename_column::converted(rule, found, there, new, conversion.into());
     }
@@ -45,7 +57,7 @@ fn without_keys(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New) -
     let merging = conversion::keys_merge(found, there, schema::collation(&found.table, &change.made));
     if !same(&there.name, &new.name) {
         rename_column::refuse_other_default(&change)?;
-        let drafts = rename_column::beside(rule, found, there, new, [q(&there.name), q(&new.name)])?;
+        let drafts = rename_column::beside(rule, found, there, new, [quote(&there.name), quote(&new.name)])?;
         return Ok(drafts.with_hazards(merging));
     }
     let mut drafts =
@@ -134,7 +146,7 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     let back = if narrower.is_some() || is_copied_back { Algorithm::Copy } else { algorithm };
     let phase = if forbids_null { Phase::Validate } else { Phase::Expand };
     let why = if algorithm == Algorithm::Instant { "Changes the server's catalog only." } else { "Done online." };
-    let clause = |from: &str, to: &New| if from == to.name { to.moving() } else { to.changing(from) };
+    let clause = |from: &str, to: &NewColumn| if from == to.name { to.moving() } else { to.changing(from) };
     let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
     let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
     step.step.can_follow_release = !conversion::is_needed(there, made);
@@ -153,7 +165,7 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
-pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<&str>) -> Planned {
+pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, value: Option<&str>) -> Planned {
     let there = found.column(name)?;
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
@@ -176,7 +188,7 @@ pub(crate) fn default(rule: &mut Rule<'_>, found: &Found, name: &str, value: Opt
 }
 
 /// ALTER COLUMN SET VISIBLE, SET INVISIBLE. Unlike MODIFY, it keeps the column's comment.
-pub(crate) fn visibility(rule: &mut Rule<'_>, found: &Found, name: &str, is_visible: bool) -> Planned {
+pub(crate) fn visibility(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_visible: bool) -> Planned {
     apply_clause::set_visibility(rule.table_mut(found), name, is_visible);
     let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
     let step = rule.instant(found, format!("visibility of {}", found.shown(name)), Phase::Expand, clauses);

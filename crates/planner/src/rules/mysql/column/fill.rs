@@ -1,20 +1,30 @@
 //! A column that every row is to have a value in: triggers fill what clients leave out, batches fill the rows that are there, clients
 //! write it themselves, then it becomes NOT NULL.
 
-use crate::rules::mysql::prelude::*;
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, switch};
+use crate::name::joined;
+use crate::rules::mysql::column::types;
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::sync;
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::text::{quote, same};
+use crate::rules::strategy::backfill;
+use crate::wording::Refused;
+use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the triggers to their end. The column is there, and may be NULL; `new` has it as it is to be. `expression` is over
 /// the columns of the same row; `revert` takes the values out again.
 pub(crate) fn steps(
-    rule: &Rule<'_>,
-    found: &Found,
-    new: &New,
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    new: &NewColumn,
     expression: &str,
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
     let column = &new.name;
-    let (field, value) = (format!("NEW.{}", q(column)), sync::over_new(found, expression));
+    let (field, value) = (format!("NEW.{}", quote(column)), sync::over_new(found, expression));
     // An error of the expression must not fail the client's write.
     let body = format!("IF {field} IS NULL THEN SET {field} = {value}; END IF");
     let body = sync::attempt(&new.data_type, &body, &format!("SET {field} = NULL"));
@@ -31,10 +41,10 @@ pub(crate) fn written(shown: &str) -> Draft {
 }
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.
-pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draft, Refused> {
+pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Draft, Refused> {
     let (there, shown) = (found.column(&new.name)?, found.shown(&new.name));
     rule.refuse_copied_not_null(&shown, &there.data_type)?;
-    let clauses = [new.moving(), New::exactly(there).modifying()];
+    let clauses = [new.moving(), NewColumn::exactly(there).modifying()];
     let mut step = rule.rewrite(found, format!("not null {shown}"), Phase::Validate, clauses);
     step.step.can_follow_release = types::are_of_one_family(&there.data_type, &new.data_type);
     step.require([found.no_null(&new.name)]);
@@ -42,18 +52,18 @@ pub(crate) fn not_null(rule: &Rule<'_>, found: &Found, new: &New) -> Result<Draf
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(found: &Found, name: &str, expression: &str) -> Result<Draft, Refused> {
+pub(crate) fn backfill(found: &TableInfo, name: &str, expression: &str) -> Result<Draft, Refused> {
     let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
-    let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", q(name))));
+    let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name))));
     Ok(backfill::fill(found, &found.shown(name), batches))
 }
 
 /// What an UPDATE of Lockstep's own sets: one column, and each that the server would move to the present time to what it is. `come` is
 /// such a column that the catalog does not know yet.
-pub(crate) fn set(found: &Found, name: &str, value: &str, come: Option<&str>) -> String {
+pub(crate) fn set(found: &TableInfo, name: &str, value: &str, come: Option<&str>) -> String {
     let moving = found.table.columns.iter().filter(|column| Attributes::of(column).on_update.is_some());
     let mut kept: Vec<&str> = moving.map(|column| column.name.as_str()).collect();
     kept.extend(come.filter(|come| !kept.iter().any(|known| same(known, come))));
     kept.retain(|known| !same(known, name));
-    format!("{} = {value}{}", q(name), joined(kept, "", |known| format!(", {0} = {0}", q(known))))
+    format!("{} = {value}{}", quote(name), joined(kept, "", |known| format!(", {0} = {0}", quote(known))))
 }

@@ -1,4 +1,4 @@
-//! Column definitions: as they are written, as the catalog has them, and as statements say them again.
+//! Column definitions: as the catalog has them, and as steps write them.
 
 pub(crate) mod add_column;
 pub(crate) mod change_column;
@@ -11,124 +11,16 @@ pub(crate) mod rename_column;
 pub(crate) mod shadow;
 pub(crate) mod types;
 
-use crate::catalog::column::generated_clause;
-use crate::name::backquote as q;
-use crate::rules::mysql::index::key::{ForeignKey, Key, KeyKind, PRIMARY};
-use crate::rules::mysql::text;
-use crate::rules::prelude::*;
-use lockstep_sql::Kind;
+pub(crate) use crate::rules::mysql::syntax::column::charset_of;
 
-/// Where a column comes to stand.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Position {
-    First,
-    After(String),
-}
+use crate::catalog::column::{Attributes, generated_clause};
+use crate::rules::mysql::syntax::column::{NewColumn, Position, default_collation};
+use crate::rules::mysql::syntax::text::{self, quote};
+use crate::tokens::Reader;
+use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 
-/// A column as a statement writes it.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct New {
-    pub(crate) name: String,
-    /// As the server prints it.
-    pub(crate) data_type: String,
-    pub(crate) charset: Option<String>,
-    pub(crate) collation: Option<String>,
-    pub(crate) not_null: bool,
-    /// As written; `NULL` is none.
-    pub(crate) default: Option<String>,
-    pub(crate) on_update: Option<String>,
-    pub(crate) auto_increment: bool,
-    pub(crate) unique: bool,
-    pub(crate) primary: bool,
-    /// A string of SQL.
-    pub(crate) comment: Option<String>,
-    /// Expression, and whether it is stored.
-    pub(crate) generated: Option<(String, bool)>,
-    pub(crate) check: Option<String>,
-    pub(crate) references: Option<ForeignKey>,
-    pub(crate) invisible: bool,
-    pub(crate) srid: Option<String>,
-    pub(crate) position: Option<Position>,
-    pub(crate) is_json: bool,
-    /// `BINARY`: the binary collation of its character set.
-    pub(crate) is_binary: bool,
-}
-
-/// The name of a character set or collation, in lower case.
-pub(crate) fn charset_name(reader: &mut Reader<'_>) -> Option<String> {
-    reader.symbol("=");
-    let text = reader.literal().map(|text| text::content(&text));
-    text.or_else(|| reader.name()).map(|name| name.to_lowercase())
-}
-
-/// What may stand behind DEFAULT or ON UPDATE.
-pub(crate) fn value(reader: &mut Reader<'_>) -> Option<String> {
-    let mut all = *reader;
-    let _ = reader.symbol("-") || reader.symbol("+");
-    let first = reader.rest.first()?;
-    reader.take_if(|token| !token.is_symbol("("));
-    // b'0', _utf8'x'
-    let is_prefixed = |next: &Token| first.kind == Kind::Word && next.kind == Kind::Text && next.gap.is_empty();
-    if reader.take_if(is_prefixed).is_none() && reader.is_symbol("(") {
-        reader.group()?;
-    }
-    Some(all.take(all.rest.len() - reader.rest.len()).text())
-}
-
-impl New {
-    /// Reads a column: its name, its type, and the rest.
-    pub(crate) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<Self> {
-        let (name, is_national) = (reader.name()?, reader.word("national"));
-        let written = reader.clone().name()?.to_lowercase();
-        let mut new = Self { name, data_type: types::read(engine, reader)?, ..Self::default() };
-        match written.as_str() {
-            "json" => new.is_json = true,
-            "serial" => (new.not_null, new.auto_increment, new.unique) = (true, true, true),
-            "nchar" | "nvarchar" => new.charset = Some("utf8mb3".to_owned()),
-            _ if is_national => new.charset = Some("utf8mb3".to_owned()),
-            _ => {}
-        }
-        while !reader.is_empty() {
-            new.read_attribute(reader)?;
-        }
-        new.not_null |= new.primary;
-        Some(new)
-    }
-
-    fn read_attribute(&mut self, reader: &mut Reader<'_>) -> Option<()> {
-        match text::keyword(reader)?.as_str() {
-            "not" if reader.word("null") => self.not_null = true,
-            "null" => self.not_null = false,
-            "default" => self.default = Some(value(reader)?).filter(|value| !value.eq_ignore_ascii_case("null")),
-            "on" if reader.word("update") => self.on_update = Some(value(reader)?),
-            "auto_increment" => self.auto_increment = true,
-            "unique" if reader.word("key") => self.unique = true,
-            "unique" => self.unique = true,
-            "primary" | "key" => self.primary = true,
-            "comment" => self.comment = Some(reader.literal()?),
-            "character" if reader.word("set") => self.charset = Some(charset_name(reader)?),
-            "charset" => self.charset = Some(charset_name(reader)?),
-            "collate" => self.collation = Some(charset_name(reader)?),
-            "binary" => self.is_binary = true,
-            "generated" if reader.word("always") && reader.is_word("as") => {}
-            "as" => {
-                let (expression, kept) = (reader.group()?, reader.one_of(&["stored", "persistent", "virtual"]));
-                self.generated = Some((expression.text(), kept.is_some_and(|kept| kept != "virtual")));
-            }
-            // The name of a check or a reference is not kept.
-            "constraint" => _ = reader.take(reader.find(&["check", "references"]).filter(|at| *at <= 1)?),
-            "check" => self.check = Some(reader.group()?.text()),
-            "references" => self.references = Some(ForeignKey::read_target(reader, vec![self.name.clone()])?),
-            word @ ("invisible" | "visible") => self.invisible = word == "invisible",
-            "srid" => self.srid = Some(value(reader)?),
-            "first" => self.position = Some(Position::First),
-            "after" => self.position = Some(Position::After(reader.name()?)),
-            "column_format" | "storage" => _ = reader.name()?,
-            _ => return None,
-        }
-        Some(())
-    }
-
+impl NewColumn {
     /// A column of the catalog as a statement writes it. Its comment is not known.
     pub(crate) fn of(column: &Column) -> Self {
         let (attributes, is_json) = (Attributes::of(column), is_json(column));
@@ -172,6 +64,8 @@ impl New {
             self.auto_increment.then(|| "AUTO_INCREMENT".to_owned()),
             self.invisible.then(|| "INVISIBLE".to_owned()),
             self.comment.as_ref().map(|comment| format!("COMMENT {comment}")),
+            (!self.storage.is_empty()).then(|| self.storage.join(" ")),
+            self.check.as_ref().and(self.check_name.as_ref()).map(|name| format!("CONSTRAINT {}", quote(name))),
             self.check.as_ref().map(|check| format!("CHECK ({check})")),
         ];
         parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
@@ -181,19 +75,19 @@ impl New {
     fn place(&self) -> String {
         match &self.position {
             Some(Position::First) => " FIRST".to_owned(),
-            Some(Position::After(column)) => format!(" AFTER {}", q(column)),
+            Some(Position::After(column)) => format!(" AFTER {}", quote(column)),
             None => String::new(),
         }
     }
 
     /// The clause that adds it.
     pub(crate) fn adding(&self) -> String {
-        format!("ADD COLUMN {} {}{}", q(&self.name), self.definition(), self.place())
+        format!("ADD COLUMN {} {}{}", quote(&self.name), self.definition(), self.place())
     }
 
     /// The clause that gives it this definition, and leaves it where it is.
     pub(crate) fn modifying(&self) -> String {
-        format!("MODIFY COLUMN {} {}", q(&self.name), self.definition())
+        format!("MODIFY COLUMN {} {}", quote(&self.name), self.definition())
     }
 
     /// The same, with its position.
@@ -203,26 +97,14 @@ impl New {
 
     /// The clause that gives the column `from` this name, definition and position.
     pub(crate) fn changing(&self, from: &str) -> String {
-        format!("CHANGE COLUMN {} {} {}{}", q(from), q(&self.name), self.definition(), self.place())
-    }
-
-    /// The keys that its definition asks for.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = Key> {
-        let on_it = |kind, name| Key::on(kind, name, std::slice::from_ref(&self.name));
-        let primary = self.primary.then(|| on_it(KeyKind::Primary, PRIMARY));
-        primary.into_iter().chain(self.unique.then(|| on_it(KeyKind::Unique, "")))
-    }
-
-    /// Without keys and references, which are steps of their own.
-    pub(crate) fn without_keys(&self) -> Self {
-        Self { unique: false, primary: false, references: None, ..self.clone() }
+        format!("CHANGE COLUMN {} {} {}{}", quote(from), quote(&self.name), self.definition(), self.place())
     }
 
     /// As the catalog has it. `table_collation` is not repeated.
     pub(crate) fn in_catalog(&self, engine: Engine, table_collation: Option<&str>) -> Column {
         let printed = |value: &str| types::printed_default(engine, &self.data_type, value);
         let (collation, check) = match self.is_json && engine == Engine::Mariadb {
-            true => (Some("utf8mb4_bin".to_owned()), Some(format!("json_valid({})", q(&self.name)))),
+            true => (Some("utf8mb4_bin".to_owned()), Some(format!("json_valid({})", quote(&self.name)))),
             false => (self.chosen_collation(engine, table_collation), self.check.clone()),
         };
         let on_update = self.on_update.as_deref().map(|value| printed(value).unwrap_or_default().to_lowercase());
@@ -255,23 +137,6 @@ impl New {
     }
 }
 
-/// The collation that a character set has when none is written, on MySQL and on MariaDB 10.5 and 10.11.
-pub(crate) fn default_collation(engine: Engine, charset: &str) -> String {
-    match charset {
-        "utf8mb4" if engine == Engine::Mysql => "utf8mb4_0900_ai_ci".to_owned(),
-        "utf8" | "utf8mb3" => "utf8mb3_general_ci".to_owned(),
-        "latin1" => "latin1_swedish_ci".to_owned(),
-        "binary" => "binary".to_owned(),
-        other => format!("{other}_general_ci"),
-    }
-}
-
-/// The character set of a collation.
-pub(crate) fn charset_of(collation: &str) -> &str {
-    let charset = collation.split('_').next().unwrap_or(collation);
-    if charset == "utf8" { "utf8mb3" } else { charset }
-}
-
 /// A collation and its character set, as a statement writes them.
 pub(crate) fn with_charset(collation: &str) -> String {
     format!("CHARACTER SET {} COLLATE {collation}", charset_of(collation))
@@ -289,9 +154,9 @@ pub(crate) fn bytes_max(charset: &str) -> u32 {
 
 /// The clause that gives a column its default. MySQL takes the present time in a column's definition only; in brackets it would be another
 /// default.
-pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
+pub(crate) fn set_default(engine: Engine, new: &NewColumn, default: &str) -> String {
     if engine == Engine::Mysql && types::is_now(default) {
-        return New { default: Some(default.to_owned()), ..new.clone() }.modifying();
+        return NewColumn { default: Some(default.to_owned()), ..new.clone() }.modifying();
     }
     defaulting(&new.name, Some(&in_brackets(default)))
 }
@@ -299,14 +164,16 @@ pub(crate) fn set_default(engine: Engine, new: &New, default: &str) -> String {
 /// The clause that sets a default as it is written, or drops it.
 pub(crate) fn defaulting(column: &str, default: Option<&str>) -> String {
     let change = default.map_or("DROP DEFAULT".to_owned(), |default| format!("SET DEFAULT {default}"));
-    format!("ALTER COLUMN {} {change}", q(column))
+    format!("ALTER COLUMN {} {change}", quote(column))
 }
 
 /// True for what MariaDB makes of `json`. Said in other words it is another type to the server.
 pub(crate) fn is_json(column: &Column) -> bool {
     column.data_type == "longtext"
         && Attributes::of(column).collation == Some("utf8mb4_bin")
-        && Attributes::of(column).check.is_some_and(|check| check == format!("(json_valid({}))", q(&column.name)))
+        && Attributes::of(column)
+            .check
+            .is_some_and(|check| check == format!("(json_valid({}))", quote(&column.name)))
 }
 
 /// The present time as MySQL prints it.

@@ -1,13 +1,18 @@
 //! A column before and after a clause: what the rules that change one work with.
 
-use crate::rules::mysql::prelude::*;
+use crate::catalog::table::Options;
+use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::column::NewColumn;
+use lockstep_core::schema::Column;
 
 /// A column, and what it is to be.
 pub(crate) struct Redefinition<'a> {
-    pub(crate) rule: &'a Rule<'a>,
-    pub(crate) found: &'a Found,
+    pub(crate) rule: &'a RuleContext<'a>,
+    pub(crate) found: &'a TableInfo,
     pub(crate) there: &'a Column,
-    pub(crate) new: &'a New,
+    pub(crate) new: &'a NewColumn,
     /// `new` as the catalog will have it.
     pub(crate) made: Column,
     /// `there`, for messages.
@@ -15,7 +20,12 @@ pub(crate) struct Redefinition<'a> {
 }
 
 impl<'a> Redefinition<'a> {
-    pub(crate) fn of(rule: &'a Rule<'a>, found: &'a Found, there: &'a Column, new: &'a New) -> Self {
+    pub(crate) fn of(
+        rule: &'a RuleContext<'a>,
+        found: &'a TableInfo,
+        there: &'a Column,
+        new: &'a NewColumn,
+    ) -> Self {
         let mut made = new.in_catalog(rule.target.engine, Options::of(&found.table).collation);
         made.nullable &= !schema::is_of_key(&found.table, &there.name);
         Self { rule, found, there, new, made, shown: found.shown(&there.name) }

@@ -1,12 +1,18 @@
 //! Indexes: built and dropped online.
 
-pub(crate) mod key;
+use crate::draft::{Draft, Drafts};
+use crate::name::own;
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
+use crate::rules::mysql::lock::{Algorithm, EXCLUSIVE, ONLINE};
+use crate::rules::mysql::syntax::key::{ForeignKey, Key, KeyKind, PRIMARY};
+use crate::rules::mysql::syntax::text::{self, quote, same};
+use crate::rules::mysql::{apply_clause, constraint, schema};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Index, Table};
+use lockstep_core::step::{ClientRequirement, Phase};
 
-use crate::rules::mysql::index::key::PRIMARY;
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{apply_clause, constraint};
-
-pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
+pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> Planned {
     let key = &schema::with_name(&found.table, key);
     let (name, columns) = (&key.name, key.columns());
     let shown = format!("index {name} of {found}");
@@ -39,7 +45,7 @@ pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
 }
 
 /// Refuses an index during whose build others cannot write. For an expression, MySQL adds a hidden column.
-fn refuse_blocking(rule: &Rule<'_>, found: &Found, key: &Key) -> Result<(), Refused> {
+fn refuse_blocking(rule: &RuleContext<'_>, found: &TableInfo, key: &Key) -> Result<(), Refused> {
     if key.blocks() {
         return Err(refusal!(FulltextIndexBlocks(found)));
     }
@@ -47,7 +53,7 @@ fn refuse_blocking(rule: &Rule<'_>, found: &Found, key: &Key) -> Result<(), Refu
 }
 
 /// Completes the step that builds an index.
-fn built(found: &Found, key: &Key, mut step: Draft) -> Drafts {
+fn built(found: &TableInfo, key: &Key, mut step: Draft) -> Drafts {
     step.step.can_follow_release = key.kind == KeyKind::Plain;
     let can_be_checked = key.is_unique() && !key.has_expression();
     step.require(can_be_checked.then(|| constraint::duplicates(&found.name, &key.columns())));
@@ -55,7 +61,7 @@ fn built(found: &Found, key: &Key, mut step: Draft) -> Drafts {
 }
 
 /// How an index comes back.
-fn building(rule: &Rule<'_>, found: &Found, known: &Index) -> Algorithm {
+fn building(rule: &RuleContext<'_>, found: &TableInfo, known: &Index) -> Algorithm {
     let blocks = Key::of(known).is_some_and(|key| refuse_blocking(rule, found, &key).is_err());
     if blocks { Algorithm::Copy } else { Algorithm::NoCopy }
 }
@@ -89,16 +95,16 @@ pub(crate) fn undone(table: &str, given_up: &[(ForeignKey, &str)], key: &Key, tw
             first.push(twin.adding());
             second.push(twin.dropping());
         } else {
-            let definition = foreign.definition().replacen("KEY ", &format!("KEY {} ", q(&foreign.name)), 1);
+            let definition = foreign.definition().replacen("KEY ", &format!("KEY {} ", quote(&foreign.name)), 1);
             first.extend([foreign.dropping(), between.adding()]);
-            second.extend([between.dropping(), format!("ADD CONSTRAINT {} {definition}", q(index))]);
+            second.extend([between.dropping(), format!("ADD CONSTRAINT {} {definition}", quote(index))]);
         }
     }
     first.push(key.dropping());
     [first, second].into_iter().filter(|clauses| !clauses.is_empty()).map(|clauses| clauses.join(", ")).collect()
 }
 
-pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
+pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
     let (name, index) = match schema::index(&found.table, name) {
         Some(known) => known,
         None if if_exists => return Ok(nothing(found, hazard!(Absent("index", format!("{name} of {found}"))))),
@@ -123,8 +129,8 @@ pub(crate) fn drop_of(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists:
 }
 
 /// A step that drops an index, and builds it again when it is undone.
-pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index) -> Draft {
-    let forward = rule.alter(found, format!("DROP INDEX {}", q(name)), Algorithm::NoCopy);
+pub(crate) fn dropped(rule: &RuleContext<'_>, found: &TableInfo, name: &str, known: &Index) -> Draft {
+    let forward = rule.alter(found, format!("DROP INDEX {}", quote(name)), Algorithm::NoCopy);
     let revert = rule.alter(found, format!("ADD {}", known.definition), building(rule, found, known));
     let mut step = found.ddl(format!("drop index {name} of {found}"), Phase::Contract, forward, revert);
     if !known.unique {
@@ -135,7 +141,7 @@ pub(crate) fn dropped(rule: &Rule<'_>, found: &Found, name: &str, known: &Index)
 }
 
 /// Dropped and added under the same name, in one statement.
-pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned {
+pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> Planned {
     let is_online = refuse_blocking(rule, found, key).is_ok();
     let Some((name, known)) = schema::index(&found.table, &key.name).filter(|_| is_online) else {
         return add(rule, found, key);
@@ -149,7 +155,7 @@ pub(crate) fn replaced(rule: &mut Rule<'_>, found: &Found, key: &Key) -> Planned
     Ok(built(found, &key, step.why("The new one is built online, and replaces the old one atomically.")))
 }
 
-pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable(found, from)))?;
     apply_clause::rename_index(rule.table_mut(found), from, to);
     let [forward, revert] = rule.rename(found, "INDEX", from, to);
@@ -159,7 +165,7 @@ pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -
 }
 
 /// The primary key: added or exchanged online, in one statement.
-pub(crate) fn add_primary(rule: &mut Rule<'_>, found: &Found, key: &Key, is_replaced: bool) -> Planned {
+pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key, is_replaced: bool) -> Planned {
     let old = schema::primary_key(&found.table);
     if old.is_some() && !is_replaced {
         return Err(refusal!(HasPrimaryKey(found)));

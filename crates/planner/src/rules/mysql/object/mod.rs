@@ -2,80 +2,50 @@
 
 pub(crate) mod trigger;
 
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::refused;
+use crate::draft::Drafts;
+use crate::rules::mysql::dialect::{RuleContext, step};
+use crate::rules::mysql::lock::EXCLUSIVE;
+use crate::rules::mysql::syntax::object::{CreateObject, CreateTrigger, DropObjects, ObjectKind};
+use crate::rules::mysql::syntax::text::{self, quote};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all};
+use crate::rules::strategy::removal;
+use crate::wording::{Hazard, hazard, refusal};
+use lockstep_core::Engine;
+use lockstep_core::step::Phase;
 
-const KINDS: [&str; 6] = ["view", "trigger", "procedure", "function", "event", "sequence"];
-
-/// What is made: its kind, its name, and where its name and all behind it begin.
-struct Made<'a> {
-    kind: &'static str,
-    name: String,
-    or_replace: bool,
-    if_not_exists: bool,
-    names_definer: bool,
-    rest: Reader<'a>,
-    /// From the kind's word on.
-    definition: String,
+/// The name as the catalog spells it, or as written if the catalog has no such object.
+fn resolve(rule: &RuleContext<'_>, kind: ObjectKind, written: &str) -> String {
+    let mut names = rule.catalog.objects(kind.name()).map(|(name, _)| name.as_str());
+    names.find(|name| kind.is_same_name(name, written)).unwrap_or(written).to_owned()
 }
 
-fn made<'a>(mut reader: Reader<'a>) -> Result<Made<'a>, Refused> {
-    let or_replace = reader.word("or replace");
-    // ALGORITHM, DEFINER, SQL SECURITY, AGGREGATE may stand before the kind.
-    let before = reader.take_until(&KINDS);
-    let kind = reader.one_of(&KINDS).ok_or(Unreadable)?;
-    let if_not_exists = reader.word("if not exists");
-    let definition = format!("{}{} {}", options(before), kind.to_uppercase(), reader.text());
-    let (name, names_definer) = (table_name(&mut reader)?, before.find(&["definer"]).is_some());
-    Ok(Made { kind, name, or_replace, if_not_exists, names_definer, rest: reader, definition })
-}
-
-/// What stands between CREATE and the kind, without the definer: whom an object belongs to is no part of a schema.
-fn options(before: Reader<'_>) -> String {
-    let words = before.text().to_lowercase();
-    let has = |word: &str| words.contains(word);
-    let options = [
-        (has("algorithm") && has("merge"), "ALGORITHM=MERGE "),
-        (has("algorithm") && has("temptable"), "ALGORITHM=TEMPTABLE "),
-        (has("invoker"), "SQL SECURITY INVOKER "),
-        (has("aggregate"), "AGGREGATE "),
-    ];
-    options.into_iter().filter_map(|(is_given, option)| is_given.then_some(option)).collect()
-}
-
-pub(crate) fn create(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
-    match made(reader) {
-        Err(Unreadable) => refused::of_server(reader.after("or replace").unwrap_or(reader), "CREATE"),
-        Ok(made) if made.kind == "trigger" => trigger(rule, &made),
-        made => of_kind(rule, &made?),
-    }
-}
-
-fn of_kind(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
-    let Made { kind, name, .. } = made;
+/// Creates or replaces a view, routine, event or sequence.
+pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Planned {
+    let (kind, name) = (object.kind.name(), &resolve(rule, object.kind, &object.name));
     let old = rule.object(kind, name);
-    let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
+    let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let revert = match &old {
-        Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
-        Some(_) if !made.or_replace => return Err(refusal!(NeedsReplace(kind, name))),
+        Some(_) if object.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
+        Some(_) if !object.or_replace => return Err(refusal!(NeedsReplace(kind, name))),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
-        None if made.or_replace && !rule.catalog.is_complete => rule.revert_of(kind, name)?,
+        None if object.or_replace && !rule.catalog.is_complete => rule.revert_of(kind, name)?,
         None => Some(vec![dropping(kind, name)]),
     };
-    rule.catalog.put_object(kind, name, format!("CREATE {}", made.definition));
-    let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", made.definition), revert)
+    rule.catalog.drop_object(kind, name);
+    rule.catalog.put_object(kind, &object.name, format!("CREATE {}", object.definition));
+    let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
         .makes(kind, name, None)
         .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
-    let had_definer = made.names_definer || old.is_some();
+    let had_definer = object.names_definer || old.is_some();
     let hazards = [
         had_definer.then(|| hazard!(AgentIsDefiner(kind, name))),
-        (*kind == "event").then(|| hazard!(EventRuns(name))),
+        (object.kind == ObjectKind::Event).then(|| hazard!(EventRuns(name))),
     ];
     Ok(anywhere(vec![draft]).with_hazards(hazards.into_iter().flatten()))
 }
 
 /// The statement that puts the catalog's object in the place of what is there.
-fn again(rule: &Rule<'_>, kind: &str, definition: &str) -> String {
+fn again(rule: &RuleContext<'_>, kind: &str, definition: &str) -> String {
     let definition = text::executable(without_mode(definition));
     let replaces = kind == "view" || !rule.is_mysql();
     let lacks_it = replaces && !definition.to_uppercase().starts_with("CREATE OR REPLACE");
@@ -83,7 +53,7 @@ fn again(rule: &Rule<'_>, kind: &str, definition: &str) -> String {
 }
 
 fn dropping(kind: &str, name: &str) -> String {
-    format!("DROP {} {}", kind.to_uppercase(), q(name))
+    format!("DROP {} {}", kind.to_uppercase(), quote(name))
 }
 
 /// What the catalog says behind a definition that was not created in the default mode.
@@ -104,52 +74,52 @@ fn in_mode(engine: Engine, definition: &str, create: String) -> Vec<String> {
     vec![set, create, "SET sql_mode = @lockstep_mode".to_owned()]
 }
 
-fn trigger(rule: &mut Rule<'_>, made: &Made<'_>) -> Planned {
-    let (name, mut rest) = (&made.name, made.rest);
-    let timing = rest.one_of(&["BEFORE", "AFTER"]).ok_or(Unreadable)?;
-    let event = rest.one_of(&["INSERT", "UPDATE", "DELETE"]).ok_or(Unreadable)?;
-    let when = format!("{timing} {event}");
-    rest.expect("on")?;
-    let table = &table_name(&mut rest)?;
-    rest.expect("for each row")?;
+pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Planned {
+    let CreateTrigger { object, table, text, .. } = create;
+    let name = &object.name;
     match table_of_trigger(rule, name) {
-        Some(_) if made.if_not_exists => return Ok(nothing_at_all(hazard!(Exists("trigger", name)))),
+        Some(_) if object.if_not_exists => return Ok(nothing_at_all(hazard!(Exists("trigger", name)))),
         Some(_) => return Err(refusal!(TriggerTaken(name))),
         None if rule.lacks_table(table) => return Err(refusal!(NoTable(table))),
-        None if rule.has_table(table) => trigger::add(rule.table_mut(table), name, &when, rest),
+        None if rule.has_table(table) => trigger::add(rule.table_mut(table), create),
         None => {}
     }
-    let verb = if made.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
-    let create = format!("{verb} TRIGGER {} {}", q(name), made.rest.text());
-    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, create, dropping("trigger", name))
+    let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
+    let forward = format!("{verb} TRIGGER {} {text}", quote(name));
+    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, forward, dropping("trigger", name))
         .holds(table, EXCLUSIVE)
         .makes("trigger", name, Some(table))
         .why("The server notes it; rows that are there are not looked at.");
-    Ok(anywhere(vec![draft]).with_hazards(made.names_definer.then(|| hazard!(AgentIsDefiner("trigger", name)))))
+    Ok(anywhere(vec![draft]).with_hazards(object.names_definer.then(|| hazard!(AgentIsDefiner("trigger", name)))))
 }
 
 /// The table that has this trigger.
-fn table_of_trigger(rule: &Rule<'_>, name: &str) -> Option<String> {
+fn table_of_trigger(rule: &RuleContext<'_>, name: &str) -> Option<String> {
     let mut tables = rule.catalog.schema.tables.iter();
     tables.find(|(_, known)| known.triggers.contains_key(name)).map(|(table, _)| table.clone())
 }
 
-/// What is dropped, behind DROP.
-pub(crate) fn dropped(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let Some(kind) = reader.one_of(&KINDS) else { return refused::of_server(reader, "DROP") };
-    let may_skip = reader.word("if exists") && rule.catalog.is_complete;
-    let drop = |name: &String| {
-        let known = if kind == "trigger" { table_of_trigger(rule, name) } else { rule.object(kind, name) };
+pub(crate) fn drop_all(
+    rule: &mut RuleContext<'_>,
+    DropObjects { kind, names, if_exists }: &DropObjects,
+) -> Planned {
+    let may_skip = *if_exists && rule.catalog.is_complete;
+    let drop = |written: &String| {
+        let name = &resolve(rule, *kind, written);
+        let known = match kind {
+            ObjectKind::Trigger => table_of_trigger(rule, name),
+            _ => rule.object(kind.name(), name),
+        };
         match kind {
-            _ if may_skip && known.is_none() => Ok(nothing_at_all(hazard!(Absent(kind, name)))),
-            "trigger" => drop_trigger(rule, name, known),
-            _ => Ok(drop_one(rule, kind, name, known)),
+            _ if may_skip && known.is_none() => Ok(nothing_at_all(hazard!(Absent(kind.name(), name)))),
+            ObjectKind::Trigger => drop_trigger(rule, name, known),
+            _ => Ok(drop_one(rule, kind.name(), name, known)),
         }
     };
-    table_names(&mut reader)?.iter().map(drop).collect()
+    names.iter().map(drop).collect()
 }
 
-fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, old: Option<String>) -> Drafts {
+fn drop_one(rule: &mut RuleContext<'_>, kind: &'static str, name: &str, old: Option<String>) -> Drafts {
     rule.catalog.drop_object(kind, name);
     // The server's own print of an event says no more whether it was on.
     let old = old.filter(|old| kind != "event" || !old.contains(" ON COMPLETION "));
@@ -163,7 +133,7 @@ fn drop_one(rule: &mut Rule<'_>, kind: &'static str, name: &str, old: Option<Str
         .with_hazards(is_lost.then_some(Hazard::ObjectLost))
 }
 
-fn drop_trigger(rule: &mut Rule<'_>, name: &str, table: Option<String>) -> Planned {
+fn drop_trigger(rule: &mut RuleContext<'_>, name: &str, table: Option<String>) -> Planned {
     let drop = dropping("trigger", name);
     let Some(table) = table else {
         let revert = rule.revert_of("trigger", name)?;
@@ -179,12 +149,10 @@ fn drop_trigger(rule: &mut Rule<'_>, name: &str, table: Option<String>) -> Plann
     Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner(name))))
 }
 
-/// ALTER VIEW is CREATE OR REPLACE VIEW; others are refused.
-pub(crate) fn alter(rule: &mut Rule<'_>, reader: Reader<'_>) -> Planned {
-    match made(reader) {
-        Ok(made) if made.kind == "view" => of_kind(rule, &Made { or_replace: true, ..made }),
-        Ok(made) if made.kind != "trigger" => Err(refusal!(AlterRoutine(made.kind.to_uppercase()))),
-        Ok(_) | Err(Unreadable) => refused::of_server(reader, "ALTER"),
-        Err(refusal) => Err(refusal),
+/// ALTER VIEW is CREATE OR REPLACE VIEW of a view that exists.
+pub(crate) fn alter_view(rule: &mut RuleContext<'_>, view: &CreateObject) -> Planned {
+    if rule.catalog.is_complete && rule.object("view", &view.name).is_none() {
+        return Err(refusal!(NoObject("view", view.name)));
     }
+    create(rule, view)
 }

@@ -6,9 +6,16 @@
 //! A trigger that is created again keeps its `sql_mode`, its place in the order, its definer and its collation. The last two differ from node to
 //! node and are no part of a schema: the adapter puts them in.
 
+use crate::draft::Draft;
+use crate::name::own;
+use crate::rules::mysql::dialect::step;
+use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::object::{dropping, in_mode, without_mode};
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::text::executable;
+use crate::rules::mysql::syntax::object::{CreateTrigger, TriggerOrder};
+use crate::rules::mysql::syntax::text::{executable, literal, quote};
+use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_core::step::Phase;
 use std::collections::BTreeMap;
 
 /// While a session brings rows over: 1 for the executor's batches, and [`STATEMENT`] in a trigger.
@@ -49,12 +56,12 @@ impl<'a> Trigger<'a> {
 
     /// The statements that create it.
     fn create(&self, engine: Engine, on: &str, place: &str) -> Vec<String> {
-        self.create_as(engine, &format!("TRIGGER {}", q(self.name)), on, &format!("{place}{}", self.body()))
+        self.create_as(engine, &format!("TRIGGER {}", quote(self.name)), on, &format!("{place}{}", self.body()))
     }
 
     /// `head` is a definer, the word `TRIGGER` and a name; `action` is what follows `FOR EACH ROW`.
     fn create_as(&self, engine: Engine, head: &str, on: &str, action: &str) -> Vec<String> {
-        in_mode(engine, self.action, format!("CREATE {head} {} ON {} FOR EACH ROW {action}", self.when, q(on)))
+        in_mode(engine, self.action, format!("CREATE {head} {} ON {} FOR EACH ROW {action}", self.when, quote(on)))
     }
 
     fn name_on_copy(&self) -> String {
@@ -73,21 +80,21 @@ impl<'a> Trigger<'a> {
     /// The one that stands in for it on the copy, which has the name `on` at the moment.
     fn create_on_copy(&self, engine: Engine, on: &str, place: &str) -> Vec<String> {
         let definers = [self.name, &self.name_of_bridge()].map(same_definer).join(" ");
-        let head = format!("{definers} TRIGGER {}", q(&self.name_on_copy()));
+        let head = format!("{definers} TRIGGER {}", quote(&self.name_on_copy()));
         self.create_like(engine, &head, on, place, &format!("COALESCE({COPIES}, 0) NOT IN (1, {STATEMENT})"))
     }
 
     /// Replaces `from`, which is this trigger or its stand-in, with the other of the two. After every statement one fires, in the same place.
     fn exchange(&self, engine: Engine, on: &str, from: &str) -> Vec<String> {
         let bridge = self.name_of_bridge();
-        let [at_from, at_bridge] = [from, &bridge].map(|other| format!("FOLLOWS {} ", q(other)));
+        let [at_from, at_bridge] = [from, &bridge].map(|other| format!("FOLLOWS {} ", quote(other)));
         let [table, own, stand_in] = [on, self.name, &self.name_on_copy()].map(literal);
         // The trigger's own character set may lack characters of these names.
         let is_alone = format!(
             "NOT EXISTS (SELECT 1 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND \
              EVENT_OBJECT_TABLE = _utf8mb4{table} AND TRIGGER_NAME IN (_utf8mb4{own}, _utf8mb4{stand_in}))"
         );
-        let head = format!("{} TRIGGER {}", same_definer(from), q(&bridge));
+        let head = format!("{} TRIGGER {}", same_definer(from), quote(&bridge));
         let create = if from == self.name { Self::create_on_copy } else { Self::create };
         let first = self.create_like(engine, &head, on, &at_from, &is_alone);
         let drop = |name: &str| vec![dropping("trigger", name)];
@@ -95,7 +102,7 @@ impl<'a> Trigger<'a> {
         match engine {
             // MySQL would answer the bridge from the client's snapshot, so no client may meet it.
             Engine::Mysql => {
-                [vec![format!("LOCK TABLES {} WRITE", q(on))], all, vec!["UNLOCK TABLES".to_owned()]].concat()
+                [vec![format!("LOCK TABLES {} WRITE", quote(on))], all, vec!["UNLOCK TABLES".to_owned()]].concat()
             }
             _ => all,
         }
@@ -115,18 +122,19 @@ fn same_definer(trigger: &str) -> String {
 pub(crate) fn place(table: &Table, when: &str, number: usize) -> String {
     let mut others = Trigger::all(table).into_iter().filter(|other| !crate::name::is_helper(other.name));
     let next = others.find(|other| other.when == when && other.number > number);
-    next.map(|next| format!("PRECEDES {} ", q(next.name))).unwrap_or_default()
+    next.map(|next| format!("PRECEDES {} ", quote(next.name))).unwrap_or_default()
 }
 
-/// Puts a trigger into the catalog. `action` is what follows `FOR EACH ROW`.
-pub(crate) fn add(table: &mut Table, name: &str, when: &str, mut action: Reader<'_>) {
-    let follows = action.word("follows");
-    let other = if follows || action.word("precedes") { action.name().or_else(|| action.literal()) } else { None };
-    let (mut all, action) = (Trigger::all(table), action.text());
-    let place =
-        all.iter().position(|known| Some(known.name) == other.as_deref().map(|name| name.trim_matches('\'')));
-    let place = place.map_or(all.len(), |place| place + usize::from(follows));
-    all.insert(place, Trigger { name, when, number: 0, action: &action });
+/// Puts a trigger into the catalog.
+pub(crate) fn add(table: &mut Table, CreateTrigger { object, when, order, body, .. }: &CreateTrigger) {
+    let mut all = Trigger::all(table);
+    let position = |other: &str| all.iter().position(|known| known.name == other);
+    let place = match order {
+        Some(TriggerOrder::Follows(other)) => position(other).map(|at| at + 1),
+        Some(TriggerOrder::Precedes(other)) => position(other),
+        None => None,
+    };
+    all.insert(place.unwrap_or(all.len()), Trigger { name: &object.name, when, number: 0, action: body });
     table.triggers = numbered(&all);
 }
 
@@ -150,13 +158,13 @@ fn numbered(all: &[Trigger<'_>]) -> BTreeMap<String, String> {
 
 /// Those that stand in for a table's triggers on its copy.
 pub(crate) fn on_copy(engine: Engine, table: &Table, name: &str, copy: &str) -> Vec<String> {
-    let (all, probe) = (Trigger::all(table), q(&probe(name)));
+    let (all, probe) = (Trigger::all(table), quote(&probe(name)));
     if all.is_empty() {
         return Vec::new();
     }
     // A definer with rights on the table alone may fire no trigger of the copy. That must fail here, and not in a client's write.
     let fire = |trigger: &Trigger<'_>| {
-        let (definer, name) = (same_definer(trigger.name), q(&own("probe", &[trigger.name])));
+        let (definer, name) = (same_definer(trigger.name), quote(&own("probe", &[trigger.name])));
         format!("CREATE {definer} TRIGGER IF NOT EXISTS {name} BEFORE INSERT ON {probe} FOR EACH ROW DO 0")
     };
     let mut statements = vec![format!("CREATE TABLE IF NOT EXISTS {probe} (id int PRIMARY KEY) ENGINE = InnoDB")];
@@ -173,7 +181,7 @@ fn probe(table: &str) -> String {
 
 /// Removes what [`on_copy`] leaves behind when it fails.
 pub(crate) fn drop_probe(table: &Table, name: &str) -> Option<String> {
-    (!table.triggers.is_empty()).then(|| format!("DROP TABLE IF EXISTS {}", q(&probe(name))))
+    (!table.triggers.is_empty()).then(|| format!("DROP TABLE IF EXISTS {}", quote(&probe(name))))
 }
 
 /// What a trigger does to bring a row over, while those on the copy do nothing.

@@ -1,58 +1,50 @@
 //! ALTER TABLE: clause by clause, each as safe steps of its own.
 
-use crate::draft::Begins;
+use crate::catalog::Known;
+use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
 use crate::rules::mysql::column::redefinition::Redefinition;
-use crate::rules::mysql::column::{add_column, change_column, drop_column, rename_column};
-use crate::rules::mysql::index::{self, key};
-use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::column::{add_column, change_column, drop_column, rename_column, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming};
+use crate::rules::mysql::syntax::clause::{self, Clause};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::{Key, KeyKind};
+use crate::rules::mysql::syntax::table::AlterTable;
+use crate::rules::mysql::syntax::table_option::OptionKind;
+use crate::rules::mysql::syntax::text::same;
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
-use crate::rules::mysql::{apply_clause, constraint, refused, revert_clause};
+use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{Hazard, hazard, refusal};
+use lockstep_core::schema::{ConstraintKind, Table};
+use lockstep_core::step::{Action, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let (if_exists, name) = (reader.word("if exists"), table_name(&mut reader)?);
-    if reader.word("wait") {
-        reader.take(1);
+pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
+    let AlterTable { ref name, if_exists, ignores_errors, mut clauses } = alter;
+    if if_exists && rule.lacks_table(name) {
+        return Ok(nothing(name, hazard!(Absent("table", name))));
     }
-    reader.word("nowait");
-    let clauses = clause::read(rule.target.engine, reader).map_err(|text| refused::clause(&text))?;
-    if if_exists && rule.lacks_table(&name) {
-        return Ok(nothing(&name, hazard!(Absent("table", name))));
+    let found = rule.assumed(name.clone());
+
+    let mut hazards = Vec::new();
+    clauses.retain(|clause| match clause {
+        Clause::Change { from, if_exists: true, .. } if found.is_known && found.column(from).is_err() => {
+            hazards.push(hazard!(Absent("column", found.shown(from))));
+            false
+        }
+        _ => true,
+    });
+    if clauses.is_empty() && !hazards.is_empty() {
+        return Ok(on(name, Vec::new()).with_hazards(hazards));
     }
-    of_clauses(rule, &name, clauses)
-}
-
-/// CREATE INDEX is planned as a clause. `None`: something else is created.
-pub(crate) fn create_index(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Option<Planned> {
-    reader.one_of(&["or replace", "online"]);
-    let kind = KeyKind::read(&mut reader);
-    reader.expect("index").ok()?;
-    let (if_not_exists, name, using) = (reader.word("if not exists"), reader.name()?, key::using(&mut reader)?);
-    reader.expect("on").ok()?;
-    Some(table_name(&mut reader).and_then(|table| {
-        let mut rest = reader.take_until(&["algorithm", "lock", "wait", "nowait"]);
-        let key = Key::read_rest(&mut rest, kind, name).ok_or(Unreadable)?;
-        of_clauses(rule, &table, vec![Clause::AddKey(Key { if_not_exists, options: using + &key.options, ..key })])
-    }))
-}
-
-/// So is DROP INDEX.
-pub(crate) fn drop_index(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let (if_exists, name) = (reader.word("if exists"), reader.name().ok_or(Unreadable)?);
-    reader.expect("on")?;
-    of_clauses(rule, &table_name(&mut reader)?, vec![Clause::DropIndex { name, if_exists }])
-}
-
-/// Plans clauses for a table.
-fn of_clauses(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
-    let found = rule.assumed(name.to_owned());
-    let is_seen = |new: &New| !found.is_new && !new.invisible && found.column(&new.name).is_err();
+    let is_seen = |new: &NewColumn| !found.is_new && !new.invisible && found.column(&new.name).is_err();
     let widens = clauses.iter().any(|clause| matches!(clause, Clause::AddColumn { new, .. } if is_seen(new)));
-    Ok(by_state(rule, name, clauses)?.with_hazards(widens.then(|| hazard!(MoreColumns(name)))))
+    hazards.extend(widens.then(|| hazard!(MoreColumns(name))));
+    hazards.extend((ignores_errors && !found.is_new).then(|| hazard!(IgnoreLeftOut(name))));
+    Ok(by_state(rule, name, clauses)?.with_hazards(hazards))
 }
 
 /// The way depends on whether the table is unknown, new, empty or in use.
-fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planned {
-    clauses.retain(|clause| *clause != Clause::Hint);
+fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
     if clauses.is_empty() {
         return Ok(nothing(name, Hazard::ChangesNothing));
     }
@@ -63,15 +55,24 @@ fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planne
     if found.is_new {
         return at_once(rule, &found, &clauses);
     }
+    let keeps_primary_key =
+        schema::primary_key(&found.table).is_some() && !clauses.contains(&Clause::DropPrimaryKey);
     for clause in &clauses {
-        if let Clause::Change { from, new } = clause {
+        if let Clause::Change { from, new, .. } = clause {
+            if new.primary && keeps_primary_key {
+                return Err(refusal!(HasPrimaryKey(found)));
+            }
             change_column::refuse_forgotten(&Redefinition::of(rule, &found, found.column(from)?, new))?;
         }
     }
     let is_empty = found.is_empty_here() && clauses.iter().all(asks_nothing_of_clients);
-    let (before, may_copy) = (rule.catalog.clone(), !is_empty && rule.statement.conversion().is_none());
-    match in_use(rule, name, clauses.clone(), may_copy) {
-        Err(_) if is_empty => *rule.catalog = before,
+    if !is_empty {
+        let may_copy = rule.statement.conversion().is_none();
+        return in_use(rule, name, clauses, may_copy);
+    }
+    let before = rule.catalog.clone();
+    match in_use(rule, name, clauses.clone(), false) {
+        Err(_) => *rule.catalog = before,
         planned => return planned,
     }
     // What would copy the table does it in no time where there are no rows. Other nodes may have some: they are asked.
@@ -87,9 +88,9 @@ fn by_state(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>) -> Planne
 fn asks_nothing_of_clients(clause: &Clause) -> bool {
     match clause {
         Clause::AddColumn { new, .. } => !new.not_null || new.default.is_some() || new.auto_increment,
-        Clause::Change { from, new } => same(from, &new.name),
+        Clause::Change { from, new, .. } => same(from, &new.name),
         Clause::AddKey(_) | Clause::AddForeignKey(_) | Clause::AddCheck { .. } => true,
-        Clause::DropPrimaryKey | Clause::Convert(_) | Clause::Option { .. } | Clause::Default { .. } => true,
+        Clause::DropPrimaryKey | Clause::Convert(_) | Clause::Option(_) | Clause::Default { .. } => true,
         _ => false,
     }
 }
@@ -105,7 +106,7 @@ fn needs_no_facts(clause: &Clause) -> bool {
 }
 
 /// Plans for a table of which nothing is known, and leaves it unknown.
-fn on_unknown(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
+fn on_unknown(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
     let mut table = Table::default();
     // Keys name columns that are there: whether they are, the server knows.
     let named = clauses.iter().flat_map(|clause| match clause {
@@ -114,7 +115,9 @@ fn on_unknown(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned 
         _ => Vec::new(),
     });
     for column in named.filter(|column| !clause::adds(&clauses, column)) {
-        table.columns.push(New { name: column, ..New::default() }.in_catalog(rule.target.engine, None));
+        table
+            .columns
+            .push(NewColumn { name: column, ..NewColumn::default() }.in_catalog(rule.target.engine, None));
     }
     rule.catalog.schema.tables.insert(name.to_owned(), table);
     let planned = in_use(rule, name, clauses, false);
@@ -123,7 +126,7 @@ fn on_unknown(rule: &mut Rule<'_>, name: &str, clauses: Vec<Clause>) -> Planned 
 }
 
 /// Nobody uses the table: the statement is run just so.
-fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
+fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
     let (engine, mut now, mut undone) = (rule.target.engine, found.clone(), Vec::new());
     for clause in clauses {
         // What the clause is about must be there.
@@ -155,22 +158,26 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
 
 /// The order in which nothing is missing when its turn comes. What is dropped for good comes last, when nothing depends on it.
 fn pass(clause: &Clause, all: &[Clause]) -> u8 {
+    let converts = || all.iter().any(|other| matches!(other, Clause::Convert(_)));
     match clause {
         Clause::DropColumn { name, .. } if clause::adds(all, name) => 0,
-        Clause::DropColumn { .. } => 7,
         Clause::DropForeignKey { .. } | Clause::DropConstraint { .. } => 0,
-        Clause::AddColumn { .. } => 1,
-        Clause::Change { .. } | Clause::RenameColumn { .. } | Clause::Default { .. } => 2,
-        Clause::AddKey(_) | Clause::DropPrimaryKey => 3,
-        Clause::DropIndex { .. } | Clause::RenameIndex { .. } => 4,
-        Clause::AddForeignKey(_) | Clause::AddCheck { .. } => 5,
-        Clause::RenameTable { .. } => 8,
-        _ => 6,
+        // The columns that the statement defines get the table's new default. A collation says more than its character set.
+        Clause::Option(option) if option.kind == OptionKind::Charset && !converts() => 1,
+        Clause::Option(option) if option.kind == OptionKind::Collation && !converts() => 2,
+        Clause::AddColumn { .. } => 3,
+        Clause::Change { .. } | Clause::RenameColumn { .. } | Clause::Default { .. } => 4,
+        Clause::AddKey(_) | Clause::DropPrimaryKey => 5,
+        Clause::DropIndex { .. } | Clause::RenameIndex { .. } => 6,
+        Clause::AddForeignKey(_) | Clause::AddCheck { .. } => 7,
+        Clause::DropColumn { .. } => 9,
+        Clause::RenameTable { .. } => 10,
+        _ => 8,
     }
 }
 
 /// `may_copy`: what the server would copy the table for is not refused; the table is copied online.
-fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, may_copy: bool) -> Planned {
+fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, may_copy: bool) -> Planned {
     let mut all = Drafts::default();
     while let Some(key) = take_redefined(&mut clauses) {
         all.append(index::replaced(rule, &rule.found(name)?, &key)?);
@@ -187,10 +194,10 @@ fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, may_copy: b
     let mut is_beside = !clauses.iter().any(returns);
     for clause in order {
         let at = all.steps.len();
-        let (found, before) = (rule.found(name)?, rule.catalog.clone());
+        let found = rule.found(name)?;
         match one(rule, &found, clause, is_key_replaced) {
-            Err(_) if may_copy && rebuild::can(&found, &copied, clause) => {
-                *rule.catalog = before;
+            Err(_) if may_copy && !has_backfill(rule, clause) && rebuild::can(&found, &copied, clause) => {
+                *rule.table_mut(name) = found.table;
                 copied.push(clause.clone());
             }
             planned => all.append(planned?),
@@ -210,6 +217,11 @@ fn in_use(rule: &mut Rule<'_>, name: &str, mut clauses: Vec<Clause>, may_copy: b
     Ok(all)
 }
 
+/// True for a column that a directive fills. A copy of the table would leave it empty.
+fn has_backfill(rule: &RuleContext<'_>, clause: &Clause) -> bool {
+    matches!(clause, Clause::AddColumn { new, .. } if rule.backfill_of(&new.name).is_some())
+}
+
 /// Takes out a key that is dropped and added under the same name: the two are exchanged at once.
 fn take_redefined(clauses: &mut Vec<Clause>) -> Option<Key> {
     let (at, key) = clauses.iter().enumerate().find_map(|(at, clause)| {
@@ -224,7 +236,7 @@ fn take_redefined(clauses: &mut Vec<Clause>) -> Option<Key> {
     Some(key)
 }
 
-fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: bool) -> Planned {
+fn one(rule: &mut RuleContext<'_>, found: &TableInfo, clause: &Clause, is_key_replaced: bool) -> Planned {
     match clause {
         Clause::AddColumn { new, if_not_exists } => add_column::plan(rule, found, new, *if_not_exists),
         Clause::AddKey(key) if key.kind == KeyKind::Primary => {
@@ -250,17 +262,16 @@ fn one(rule: &mut Rule<'_>, found: &Found, clause: &Clause, is_key_replaced: boo
                 _ => Err(refusal!(NoConstraint(found, name))),
             }
         }
-        Clause::Change { from, new } => change_column::plan(rule, found, from, new),
+        Clause::Change { from, new, .. } => change_column::plan(rule, found, from, new),
         Clause::RenameColumn { from, to } => rename_column::plan(rule, found, from, to),
         Clause::RenameIndex { from, to } => index::rename(rule, found, from, to),
         Clause::RenameTable { to } => rename_table::one(rule, &found.name, to),
         Clause::Default { column, value } => change_column::default(rule, found, column, value.as_deref()),
         Clause::Visibility { column, is_visible } => change_column::visibility(rule, found, column, *is_visible),
         Clause::Convert(collation) => charset::convert(rule, found, collation),
-        Clause::Option { name, value } => table_option::plan(rule, found, name, value),
-        Clause::Partition(text) | Clause::Repartition { text, .. } => table_option::partition(found, text),
-        Clause::Hint => Ok(Drafts::default()),
-        Clause::Other(text) if same(text, "force") => table_option::rebuilt(rule, found),
-        Clause::Other(text) => Err(refused::clause(text)),
+        Clause::Option(option) => table_option::plan(rule, found, option),
+        Clause::Partition(clause) | Clause::Repartition { clause, .. } => table_option::partition(found, clause),
+        Clause::Force => table_option::rebuilt(rule, found),
+        Clause::Unsupported(clause) => Err(refused::clause(clause)),
     }
 }

@@ -1,11 +1,21 @@
 //! CONVERT TO CHARACTER SET: at once where every value stays unchanged.
 
 use crate::catalog::column::set_collation;
-use crate::rules::mysql::column::{charset_of, conversion};
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{apply_clause, revert_clause};
+use crate::catalog::table::Options;
+use crate::rules::mysql::column::{self, charset_of, conversion, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::{Algorithm, ONLINE};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::Key;
+use crate::rules::mysql::syntax::table_option::OptionKind;
+use crate::rules::mysql::syntax::text::{includes, mentions};
+use crate::rules::mysql::{apply_clause, revert_clause, schema};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::wording::{hazard, refusal};
+use lockstep_core::schema::{Column, Index, Table};
+use lockstep_core::step::Phase;
 
-pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Planned {
+pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &str) -> Planned {
     let table = &found.table;
     let texts = || table.columns.iter().filter(|column| types::is_text(&column.data_type));
     let others = || texts().filter(|column| schema::collation(table, column) != Some(wanted));
@@ -25,9 +35,10 @@ pub(crate) fn convert(rule: &mut Rule<'_>, found: &Found, wanted: &str) -> Plann
     let restore = |column: &Column| {
         let mut explicit = column.clone();
         set_collation(&mut explicit, schema::collation(table, column));
-        New::exactly(&explicit).modifying()
+        NewColumn::exactly(&explicit).modifying()
     };
-    let back = Vec::from_iter(texts().map(restore).chain(revert_clause::option(table, "charset"))).join(", ");
+    let back =
+        Vec::from_iter(texts().map(restore).chain(revert_clause::option(table, OptionKind::Charset))).join(", ");
     let clauses = [format!("CONVERT TO {}", column::with_charset(wanted)), back];
     let mut step = rule
         .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])

@@ -6,17 +6,27 @@
 //! row that is to go is put first. And none writes over a row with another key: where a unique key of the second table meets one, the
 //! key is set to NULL, which the server refuses, so that a row is never lost in silence.
 
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, assertion};
+use crate::name::{joined, own};
+use crate::plan::Target;
+use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema::collation;
-use crate::rules::mysql::sync;
+use crate::rules::mysql::syntax::text::{includes, literal, quote, quoted_list};
+use crate::rules::mysql::{schema, sync};
+use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::{Assertion, Phase, RowWrite};
 
 /// Rows that go from one table into another.
 pub(crate) struct Copy<'a> {
     pub(crate) target: Target,
     /// The table whose writes are followed.
-    pub(crate) from: &'a Found,
+    pub(crate) from: &'a TableInfo,
     /// The name of the other, and what it is like.
     pub(crate) to: String,
     pub(crate) becomes: &'a Table,
@@ -38,7 +48,7 @@ impl Copy<'_> {
 
     /// What the second table takes for a column of a row of the first, to compare it with.
     fn alike(&self, (from, to): (&Column, &Column), row: &str) -> String {
-        let value = format!("{row}.{}", q(&from.name));
+        let value = format!("{row}.{}", quote(&from.name));
         let (one, other) = (collation(&self.from.table, from), collation(self.becomes, to));
         let other =
             other.filter(|_| one != other && types::is_text(&from.data_type) && types::is_text(&to.data_type));
@@ -72,7 +82,7 @@ impl Copy<'_> {
     /// `a = NEW.a AND ...`
     fn is_row(&self, table: &str, row: &str) -> String {
         let keys = self.shared().into_iter().filter(|(_, to)| self.is_key(to));
-        joined(keys, " AND ", |pair| format!("{table}{} = {}", q(&pair.1.name), self.alike(pair, row)))
+        joined(keys, " AND ", |pair| format!("{table}{} = {}", quote(&pair.1.name), self.alike(pair, row)))
     }
 
     /// Columns that both have, as a list.
@@ -83,7 +93,8 @@ impl Copy<'_> {
     /// What happens to a row that already exists: it stays, or takes the new one's values. One with another key never replaces it.
     fn on_duplicate(&self, takes_values: bool) -> String {
         let set = |(_, to): (&Column, &Column)| {
-            let (own, new) = (format!("{}.{}", q(&self.to), q(&to.name)), format!("VALUES({})", q(&to.name)));
+            let (own, new) =
+                (format!("{}.{}", quote(&self.to), quote(&to.name)), format!("VALUES({})", quote(&to.name)));
             if self.is_key(to) {
                 let kept = if takes_values { &new } else { &own };
                 return Some(format!("{own} = IF({own} <=> {new}, {kept}, NULL)"));
@@ -96,20 +107,20 @@ impl Copy<'_> {
 
     /// Puts the row `OLD` or `NEW` there.
     fn put(&self, row: &str, takes_values: bool) -> String {
-        let values = self.list(|(from, _)| format!("{row}.{}", q(&from.name)));
+        let values = self.list(|(from, _)| format!("{row}.{}", quote(&from.name)));
         format!("{} VALUES ({values}) {}", self.insert(), self.on_duplicate(takes_values))
     }
 
     /// What comes before the values of rows.
     fn insert(&self) -> String {
-        format!("{} INTO {} ({})", self.verb("INSERT"), q(&self.to), self.list(|(_, to)| q(&to.name)))
+        format!("{} INTO {} ({})", self.verb("INSERT"), quote(&self.to), self.list(|(_, to)| quote(&to.name)))
     }
 
     /// A condition that an UPDATE did not change the row. MariaDB fires the trigger all the same, with values in `NEW` that it has not
     /// written: those that `IGNORE` skipped, or the present time in a column that moves by itself. The row is locked by who updates it.
     fn is_unchanged(&self) -> String {
-        let keys = joined(&self.key, " AND ", |key| format!("one.{0} = OLD.{0}", q(key)));
-        let same = |&(column, to): &(&Column, &Column)| match q(&column.name) {
+        let keys = joined(&self.key, " AND ", |key| format!("one.{0} = OLD.{0}", quote(key)));
+        let same = |&(column, to): &(&Column, &Column)| match quote(&column.name) {
             name if types::is_text(&column.data_type) || column.data_type == "json" => {
                 format!("CAST(one.{name} AS BINARY) <=> CAST(OLD.{name} AS BINARY)")
             }
@@ -139,7 +150,7 @@ impl Copy<'_> {
     }
 
     fn trigger(&self, event: &str) -> String {
-        let copy = q(&self.to);
+        let copy = quote(&self.to);
         let put_new = self.put("NEW", true);
         let body = match event {
             "DELETE" => self.with_old(&format!("{} FROM {copy}", self.verb("DELETE"))),
@@ -147,7 +158,7 @@ impl Copy<'_> {
                 let kept = self.shared().into_iter().filter(|(_, to)| self.is_key(to));
                 let kept = joined(kept, " AND ", |pair| self.is_same(pair, ["OLD", "NEW"]));
                 // What points at the copy follows a key that changes.
-                let set = self.list(|(from, to)| format!("{} = NEW.{}", q(&to.name), q(&from.name)));
+                let set = self.list(|(from, to)| format!("{} = NEW.{}", quote(&to.name), quote(&from.name)));
                 format!(
                     "IF NOT {} THEN IF {kept} THEN {put_new}; ELSE {}; END IF; END IF",
                     self.is_unchanged(),
@@ -160,8 +171,8 @@ impl Copy<'_> {
         let place = trigger::place(&self.from.table, &format!("AFTER {event}"), 0);
         let create = format!(
             "CREATE TRIGGER {} AFTER {event} ON {} FOR EACH ROW {place}BEGIN {body}; END",
-            q(&self.trigger_name(event)),
-            q(&self.from.name)
+            quote(&self.trigger_name(event)),
+            quote(&self.from.name)
         );
         let is_numbered = self.shared().iter().any(|(_, to)| Attributes::of(to).auto_increment);
         if is_numbered && self.target.engine == Engine::Mariadb {
@@ -181,7 +192,7 @@ impl Copy<'_> {
     /// The second table goes on counting where the first one is.
     fn same_count(&self) -> Option<String> {
         let (from, alter) =
-            (literal(&self.from.name), literal(&format!("ALTER TABLE {} AUTO_INCREMENT = ", q(&self.to))));
+            (literal(&self.from.name), literal(&format!("ALTER TABLE {} AUTO_INCREMENT = ", quote(&self.to))));
         (self.counts() && self.target.engine == Engine::Mariadb).then_some(format!(
             "BEGIN NOT ATOMIC DECLARE reached bigint unsigned; SELECT AUTO_INCREMENT INTO reached FROM \
              information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {from}; EXECUTE IMMEDIATE \
@@ -198,13 +209,13 @@ impl Copy<'_> {
     }
 
     fn made(&self) -> Draft {
-        let (from, to) = (&self.from.name, q(&self.to));
-        let mut forward = vec![format!("CREATE TABLE {to} LIKE {}", q(from))];
+        let (from, to) = (&self.from.name, quote(&self.to));
+        let mut forward = vec![format!("CREATE TABLE {to} LIKE {}", quote(from))];
         forward.extend(self.form.iter().cloned());
         forward.extend(self.same_count());
         forward.extend(trigger::on_copy(self.target.engine, &self.from.table, from, &self.to));
         forward.extend(self.triggers());
-        let drops = EVENTS.iter().rev().map(|event| format!("DROP TRIGGER {}", q(&self.trigger_name(event))));
+        let drops = EVENTS.iter().rev().map(|event| format!("DROP TRIGGER {}", quote(&self.trigger_name(event))));
         let mut revert = Vec::from_iter(drops.chain(trigger::drop_probe(&self.from.table, from)));
         revert.push(format!("DROP TABLE {to}"));
         let why = "A second table takes the other form while it is empty. Triggers bring every write over.";
@@ -212,7 +223,7 @@ impl Copy<'_> {
     }
 
     fn filled(&self) -> Draft {
-        let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| q(&from.name)));
+        let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| quote(&from.name)));
         let write = RowWrite::Insert { select, end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)) };
         let batches = self.from.batches(self.key.clone(), write, None);
         backfill::fill(self.from, &format!("a copy of {}", self.from), batches)
@@ -221,8 +232,8 @@ impl Copy<'_> {
 
     /// That the second table has every row as it is. That it has no other one is asserted once, before it takes the name.
     fn is_whole(&self) -> Assertion {
-        let (from, to, select) = (self.from.sql(), q(&self.to), self.verb("SELECT"));
-        let (key, is_row) = (q_list(&self.key), self.is_row("other.", "one"));
+        let (from, to, select) = (self.from.sql(), quote(&self.to), self.verb("SELECT"));
+        let (key, is_row) = (quoted_list(&self.key), self.is_row("other.", "one"));
         let values = joined(self.shared(), " AND ", |pair| self.equal(pair));
         // Rows are looked for one by one, which takes ten times as long, only if the checksums differ.
         let differs = self.checksum().map(|sum| format!("({sum} FROM {from}) <> ({sum} FROM {to}) AND "));
@@ -242,7 +253,7 @@ impl Copy<'_> {
             (is_integer(from) && is_integer(to)) || (is_alike && !types::is_float(&from.data_type))
         };
         let values = self.list(|(from, to)| {
-            let value = if is_integer(from) { q(&from.name) } else { format!("CRC32({})", q(&from.name)) };
+            let value = if is_integer(from) { quote(&from.name) } else { format!("CRC32({})", quote(&from.name)) };
             if from.nullable || to.nullable { format!("IFNULL({value}, '')") } else { value }
         });
         let sum = format!("SELECT CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {values}))))");
@@ -251,7 +262,8 @@ impl Copy<'_> {
 
     /// With a copy of every row, there is then no other one.
     pub(crate) fn is_as_long(&self) -> Assertion {
-        let [copied, expected] = [q(&self.to), self.from.sql()].map(|of| format!("(SELECT count(*) FROM {of})"));
+        let [copied, expected] =
+            [quote(&self.to), self.from.sql()].map(|of| format!("(SELECT count(*) FROM {of})"));
         let query = format!(
             "SELECT rows_of.* FROM (SELECT {copied} AS copied, {expected} AS expected) AS rows_of WHERE copied <> expected"
         );
@@ -261,7 +273,7 @@ impl Copy<'_> {
     /// Two columns hold the same, as far as they can be compared. To the byte where they are text.
     fn equal(&self, pair: (&Column, &Column)) -> String {
         let (from, to) = (&pair.0.data_type, &pair.1.data_type);
-        let (one, other) = (format!("one.{}", q(&pair.0.name)), format!("other.{}", q(&pair.1.name)));
+        let (one, other) = (format!("one.{}", quote(&pair.0.name)), format!("other.{}", quote(&pair.1.name)));
         if let Some(same) = types::same_members([from, to], &one, &other) {
             same
         } else if types::is_text(from) && types::is_text(to) {

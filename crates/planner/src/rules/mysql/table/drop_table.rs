@@ -1,18 +1,20 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
+use crate::name;
 use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::constraint;
-use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::dialect::{RuleContext, renaming};
+use crate::rules::mysql::syntax::table::DropTables;
+use crate::rules::mysql::syntax::text::quote;
+use crate::rules::mysql::{constraint, schema};
+use crate::rules::rule::{Planned, nothing};
+use crate::rules::strategy::removal;
+use crate::wording::{hazard, refusal};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let (if_exists, names) = (reader.word("if exists"), table_names(&mut reader)?);
-    if !reader.word("cascade") && !reader.word("restrict") {
-        reader.expect_end()?;
-    }
-    names.iter().map(|name| one(rule, name, &names, if_exists)).collect()
+pub(crate) fn plan(rule: &mut RuleContext<'_>, DropTables { names, if_exists }: &DropTables) -> Planned {
+    names.iter().map(|name| one(rule, name, names, *if_exists)).collect()
 }
 
-fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {
+fn one(rule: &mut RuleContext<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {
     if if_exists && rule.lacks_table(name) {
         return Ok(nothing(name, hazard!(Absent("table", name))));
     }
@@ -23,7 +25,7 @@ fn one(rule: &mut Rule<'_>, name: &str, together: &[String], if_exists: bool) ->
             key.name,
             other,
             name,
-            format!("ALTER TABLE {} {}", q(&other), key.dropping())
+            format!("ALTER TABLE {} {}", quote(&other), key.dropping())
         )));
     }
     if let Some(what) = shadow::used_by(rule, name, None) {

@@ -8,28 +8,43 @@
 //! Triggers that bring writes back to the old form would have to be there before the rename, and name a table that is not. With tables
 //! that stand in for it until then, MariaDB tells clients in the moment of the rename that one of them does not exist.
 
-use crate::rules::mysql::column::conversion;
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
+use crate::draft::{Draft, catalog_assertion};
+use crate::name::own;
 use crate::rules::mysql::column::shadow::Keys;
+use crate::rules::mysql::column::{self, conversion, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::syntax::clause::{self, Clause};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::{ForeignKey, KeyKind};
+use crate::rules::mysql::syntax::text::{self, literal, mentions, quote, same};
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::{apply_clause, constraint};
+use crate::rules::mysql::{apply_clause, constraint, schema};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::shadow_column;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 use std::collections::BTreeMap;
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.
-pub(crate) fn can(found: &Found, others: &[Clause], clause: &Clause) -> bool {
+pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool {
     match clause {
         Clause::AddColumn { new, .. } => {
             let has_value =
                 !new.not_null || new.generated.is_some() || new.default.is_some() || new.auto_increment;
             new.references.is_none() && has_value && found.column(&new.name).is_err()
         }
-        Clause::Change { from, new } => {
+        Clause::Change { from, new, .. } => {
             // NULL would be refused in the copy, or become the present time, while clients may still write it.
             let may_be_null =
                 types::is_timestamp(&new.data_type) || found.column(from).is_ok_and(|old| old.nullable);
-            same(from, &new.name) && !new.unique && new.references.is_none() && !(new.not_null && may_be_null)
+            same(from, &new.name) && !new.unique && !(new.not_null && may_be_null)
         }
         Clause::AddKey(key) => {
             let is_on_new = key.columns().iter().any(|column| clause::adds(others, column));
@@ -40,7 +55,7 @@ pub(crate) fn can(found: &Found, others: &[Clause], clause: &Clause) -> bool {
     }
 }
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
     let key = found.batch_key()?;
     refuse(rule, found)?;
     let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
@@ -92,7 +107,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
 }
 
 /// Columns whose type clients can tell, as they are shown.
-fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
+fn changed_types(found: &TableInfo, becomes: &Table) -> Vec<String> {
     let is_other = |column: &&Column| {
         let old = schema::column(&found.table, &column.name);
         let is_text = |old: &str| types::is_text(old) && types::is_text(&column.data_type);
@@ -102,7 +117,7 @@ fn changed_types(found: &Found, becomes: &Table) -> Vec<String> {
 }
 
 /// True when the new release cannot work before the copy has the name. `MATCH` fails without its index.
-fn is_needed(found: &Found, becomes: &Table, clauses: &[Clause]) -> bool {
+fn is_needed(found: &TableInfo, becomes: &Table, clauses: &[Clause]) -> bool {
     let is_kept = |made: &Column| found.column(&made.name).is_ok_and(|there| !conversion::is_needed(there, made));
     let is_fulltext = |clause: &Clause| matches!(clause, Clause::AddKey(key) if key.kind == KeyKind::Fulltext);
     !becomes.columns.iter().all(is_kept) || clauses.iter().any(is_fulltext)
@@ -122,7 +137,7 @@ fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
-fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
+fn refuse(rule: &RuleContext<'_>, found: &TableInfo) -> Result<(), Refused> {
     let name = &found.name;
     let options = Options::of(&found.table);
     if options.engine.is_some_and(|engine| !same(engine, "InnoDB")) {
@@ -139,7 +154,11 @@ fn refuse(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
 }
 
 /// Foreign keys of other tables that point at this one, with their tables. Refused where the copy's columns would not fit them.
-fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<(String, ForeignKey)>, Refused> {
+fn children(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    becomes: &Table,
+) -> Result<Vec<(String, ForeignKey)>, Refused> {
     let changes = |column: &&String| {
         let text = |table, known: &Column| {
             collation(table, known).filter(|_| types::is_text(&known.data_type)).map(str::to_owned)
@@ -157,7 +176,7 @@ fn children(rule: &Rule<'_>, found: &Found, becomes: &Table) -> Result<Vec<(Stri
 }
 
 /// The copy must tell rows apart as the table does, and nothing else may make two rows one.
-fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Refused> {
+fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(), Refused> {
     let is_computed = |name: &&String| schema::column(becomes, name).is_some_and(|made| made.generated.is_some());
     if let Some(column) = key.iter().find(is_computed) {
         return Err(refusal!(CopyByComputedKey(found, column)));
@@ -184,7 +203,12 @@ fn refuse_keys(found: &Found, becomes: &Table, key: &[String]) -> Result<(), Ref
 
 /// What the table becomes, and the statements that make it of the empty `copy`. They have the names that the server would make up
 /// of that of the table.
-fn form(engine: Engine, found: &Found, clauses: &[Clause], copy: &str) -> Result<(Table, Vec<String>), Refused> {
+fn form(
+    engine: Engine,
+    found: &TableInfo,
+    clauses: &[Clause],
+    copy: &str,
+) -> Result<(Table, Vec<String>), Refused> {
     let (mut now, mut partitions) = (found.clone(), None);
     let keys = Vec::from_iter(schema::foreign_keys(&found.table));
     let indexes: BTreeMap<_, _> = keys.iter().flat_map(|key| constraint::made_for(&found.table, key)).collect();
@@ -193,9 +217,9 @@ fn form(engine: Engine, found: &Found, clauses: &[Clause], copy: &str) -> Result
         match clause {
             Clause::AddColumn { new, .. } => {
                 written.push(new.adding());
-                written.extend(new.keys().map(|key| format!("ADD {} ({})", key.kind.sql(), q(&new.name))));
+                written.extend(adding_keys(new));
             }
-            Clause::Change { from, new } => {
+            Clause::Change { from, new, .. } => {
                 let (there, shown) = (now.column(from)?, found.shown(from));
                 let key = schema::foreign_keys_on(&now.table, from).find(|_| there.data_type != new.data_type);
                 if there.nullable && new.not_null {
@@ -204,28 +228,35 @@ fn form(engine: Engine, found: &Found, clauses: &[Clause], copy: &str) -> Result
                     return Err(refusal!(ForeignKeyNeedsType(key.name, shown, key.target)));
                 }
                 written.push(new.changing(from));
+                written.extend(adding_keys(new));
             }
             Clause::AddKey(key) => written.push(schema::with_name(&now.table, key).adding()),
-            Clause::AddCheck { name, expression, behind } => {
-                let name = q(&schema::name_of_check(&now.table, engine, &found.name, name));
-                written.push(format!("ADD CONSTRAINT {name} CHECK ({expression}) {behind}").trim_end().to_owned());
+            Clause::AddCheck { name, expression, is_enforced } => {
+                let name = quote(&schema::name_of_check(&now.table, engine, &found.name, name));
+                written
+                    .push(format!("ADD CONSTRAINT {name} {}", schema::check_definition(expression, *is_enforced)));
             }
             Clause::DropPrimaryKey => written.push("DROP PRIMARY KEY".to_owned()),
             Clause::Convert(collation) => written.push(format!("CONVERT TO {}", column::with_charset(collation))),
             // It stands in a statement of its own.
-            Clause::Repartition { text, .. } => partitions = Some(text.clone()),
+            Clause::Repartition { clause, .. } => partitions = Some(clause.text.clone()),
             _ => {}
         }
         apply_clause::clause(engine, &found.name, &mut now.table, clause);
     }
     let statements = (!written.is_empty()).then(|| written.join(", ")).into_iter().chain(partitions);
-    Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", q(copy))).collect()))
+    Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", quote(copy))).collect()))
+}
+
+/// The clauses that add the keys which a column's definition asks for.
+fn adding_keys(new: &NewColumn) -> impl Iterator<Item = String> {
+    new.keys().map(|key| format!("ADD {} ({})", key.kind.sql(), quote(&new.name)))
 }
 
 /// What must hold of the rows before anything is copied.
-fn conditions(found: &Found, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
+fn conditions(found: &TableInfo, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
     clauses.iter().filter_map(move |clause| {
-        let Clause::AddCheck { expression, .. } = clause else { return None };
+        let Clause::AddCheck { expression, is_enforced: true, .. } = clause else { return None };
         Some(found.no_row(format!("every row of {found} fulfils the new check"), format!("NOT ({expression})")))
     })
 }
@@ -248,7 +279,7 @@ impl Names {
     }
 
     fn noted(&self) -> Draft {
-        let since = q(&self.since);
+        let since = quote(&self.since);
         let (make, drop) = (format!("CREATE TABLE {since} (id int)"), format!("DROP TABLE {since}"));
         step(format!("note that the copy of {} is whole", self.table), Phase::Validate, make, drop)
             .why("Transactions that are older than this table would not see all rows of the copy.")
@@ -256,7 +287,7 @@ impl Names {
     }
 
     /// The step that points a foreign key of another table at the copy, and the one that gives it its name back after the swap.
-    fn follow(&self, rule: &Rule<'_>, child: &str, key: &ForeignKey) -> (Draft, Draft) {
+    fn follow(&self, rule: &RuleContext<'_>, child: &str, key: &ForeignKey) -> (Draft, Draft) {
         // In one statement, so that at every moment the server checks the key against a table that has all rows.
         let exchange = |name: String, from: &ForeignKey, to: &ForeignKey| {
             let clauses =
@@ -274,7 +305,8 @@ impl Names {
 
     fn swap(&self, come: &Copy<'_>) -> Draft {
         let Self { table, copy, old, .. } = self;
-        let rename = format!("RENAME TABLE {} TO {}, {} TO {}", q(table), q(old), q(copy), q(table));
+        let rename =
+            format!("RENAME TABLE {} TO {}, {} TO {}", quote(table), quote(old), quote(copy), quote(table));
         let why = "One statement: no client finds the name missing, and no write falls in between. What is written from then on is not \
                    in the old form any more.";
         let mut swap = self.for_good(&format!("a copy of {table} takes the name"), rename, why);
@@ -300,7 +332,7 @@ impl Names {
 
     fn gone(&self) -> Draft {
         let why = "Nobody uses the old form; until this is approved, its rows are there as they were when the copy took the name.";
-        let drop = format!("DROP TABLE {}, {}", q(&self.old), q(&self.since));
+        let drop = format!("DROP TABLE {}, {}", quote(&self.old), quote(&self.since));
         self.for_good(&format!("drop the old form of {}", self.table), drop, why)
     }
 

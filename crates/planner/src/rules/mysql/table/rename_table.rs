@@ -5,27 +5,30 @@
 //! `RENAME TABLE` renames several tables and views in one moment: the table and the view change places without one in which a name
 //! is missing.
 
+use crate::catalog::column::Attributes;
+use crate::draft::{Draft, Drafts, switch};
+use crate::name::{self, joined};
 use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::prelude::*;
+use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming, step};
+use crate::rules::mysql::lock::EXCLUSIVE;
+use crate::rules::mysql::syntax::key::ForeignKey;
+use crate::rules::mysql::syntax::table::{Rename, RenameTables};
+use crate::rules::mysql::syntax::text::quote;
+use crate::rules::rule::{Planned, nothing};
+use crate::rules::strategy::removal;
+use crate::wording::{Hazard, hazard, refusal};
+use lockstep_core::step::Phase;
 use std::mem::take;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, mut reader: Reader<'_>) -> Planned {
-    let if_exists = reader.word("if exists");
-    let mut pairs = Vec::new();
-    while pairs.is_empty() || reader.symbol(",") {
-        let from = table_name(&mut reader);
-        reader.expect("to")?;
-        pairs.push((from?, table_name(&mut reader)?));
-    }
-    reader.expect_end()?;
-    let rename = |(from, to): &(String, String)| match if_exists && rule.lacks_table(from) {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, RenameTables { renames, if_exists }: &RenameTables) -> Planned {
+    let rename = |Rename { from, to }: &Rename| match *if_exists && rule.lacks_table(from) {
         true => Ok(nothing(from, hazard!(Absent("table", from)))),
         false => one(rule, from, to),
     };
-    pairs.iter().map(rename).collect()
+    renames.iter().map(rename).collect()
 }
 
-pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
+pub(crate) fn one(rule: &mut RuleContext<'_>, from: &str, to: &str) -> Planned {
     let found = rule.found(from)?;
     if rule.has_table(to) || rule.object("view", to).is_some() {
         return Err(refusal!(NewNameExists(to, to)));
@@ -42,18 +45,18 @@ pub(crate) fn one(rule: &mut Rule<'_>, from: &str, to: &str) -> Planned {
 }
 
 fn view(name: &str, of: &str, columns: &str) -> String {
-    format!("CREATE SQL SECURITY INVOKER VIEW {} AS SELECT {columns} FROM {}", q(name), q(of))
+    format!("CREATE SQL SECURITY INVOKER VIEW {} AS SELECT {columns} FROM {}", quote(name), quote(of))
 }
 
-fn both_names(found: &Found, to: &str) -> Planned {
+fn both_names(found: &TableInfo, to: &str) -> Planned {
     let from = &found.name;
     if found.table.columns.iter().any(|column| Attributes::of(column).invisible) {
         return Err(refusal!(RenameWithInvisible(from)));
     }
-    let columns = joined(&found.table.columns, ", ", |column| q(&column.name));
+    let columns = joined(&found.table.columns, ", ", |column| quote(&column.name));
     let aside = name::own("renamed", &[from, to]);
     let second = name::own("second", &[from, to]);
-    let drop = |name: &str| format!("DROP VIEW {}", q(name));
+    let drop = |name: &str| format!("DROP VIEW {}", quote(name));
     let introduced = step(format!("the name {to} for {from}"), Phase::Expand, view(to, from, &columns), drop(to))
         .holds(from, EXCLUSIVE)
         .why("Whoever says the new name reads and writes the same rows through a view.")
@@ -63,7 +66,13 @@ fn both_names(found: &Found, to: &str) -> Planned {
         .ddl(format!("view for the name {from}"), Phase::Contract, view(&aside, to, &columns), drop(&aside))
         .why("It takes the old name when the table gets the new one.");
     let rotate = |[first, second, third, last]: [&str; 4]| {
-        format!("RENAME TABLE {1} TO {0}, {2} TO {1}, {3} TO {2}", q(first), q(second), q(third), q(last))
+        format!(
+            "RENAME TABLE {1} TO {0}, {2} TO {1}, {3} TO {2}",
+            quote(first),
+            quote(second),
+            quote(third),
+            quote(last)
+        )
     };
     let (forward, revert) = (rotate([&second, to, from, &aside]), rotate([&aside, from, to, &second]));
     let renamed = found
@@ -78,7 +87,7 @@ fn both_names(found: &Found, to: &str) -> Planned {
     Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
 }
 
-fn rename_in_catalog(rule: &mut Rule<'_>, from: &str, to: &str) {
+fn rename_in_catalog(rule: &mut RuleContext<'_>, from: &str, to: &str) {
     let Some(table) = rule.catalog.rename_table(from, to) else { return };
     // Names that the server made of the table's name follow it.
     let prefix = format!("{from}_ibfk_");

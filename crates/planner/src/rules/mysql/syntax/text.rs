@@ -1,8 +1,10 @@
 //! Names, strings and expressions as these engines read and write them.
 
-use crate::name::backquote as q;
-use crate::rules::prelude::*;
-use crate::tokens::is_syntax;
+pub(crate) use crate::name::backquote as quote;
+
+use crate::name::{self, joined};
+use crate::tokens::{Reader, Token, is_syntax};
+use lockstep_core::Engine;
 use lockstep_sql::Kind;
 
 /// True when two names of columns, indexes or constraints are the same to the engine.
@@ -26,17 +28,32 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token> {
 }
 
 /// Takes a bare word, in lower case.
-pub(crate) fn keyword(reader: &mut Reader<'_>) -> Option<String> {
+pub(super) fn keyword(reader: &mut Reader<'_>) -> Option<String> {
     Some(reader.take_if(|token| token.kind == Kind::Word)?.text.to_lowercase())
 }
 
+/// Takes a number, as written.
+pub(super) fn number(reader: &mut Reader<'_>) -> Option<String> {
+    Some(reader.take_if(|token| token.kind == Kind::Number)?.text.clone())
+}
+
+/// Takes a name where the server accepts a string too.
+pub(super) fn name_or_string(reader: &mut Reader<'_>) -> Option<String> {
+    reader.literal().map(|string| content(&string)).or_else(|| reader.name())
+}
+
+/// What a reader has taken between two of its states, as written.
+pub(super) fn between(mut before: Reader<'_>, after: Reader<'_>) -> String {
+    before.take(before.rest.len() - after.rest.len()).text()
+}
+
 /// Takes any of these phrases, in any order.
-pub(crate) fn flags<'w>(reader: &mut Reader<'_>, phrases: &[&'w str]) -> Vec<&'w str> {
+pub(super) fn flags<'w>(reader: &mut Reader<'_>, phrases: &[&'w str]) -> Vec<&'w str> {
     std::iter::from_fn(|| reader.one_of(phrases)).collect()
 }
 
 /// Takes all that is left, as written.
-pub(crate) fn rest(reader: &mut Reader<'_>) -> String {
+pub(super) fn rest(reader: &mut Reader<'_>) -> String {
     reader.take(usize::MAX).text()
 }
 
@@ -71,8 +88,8 @@ pub(crate) fn literal(text: &str) -> String {
 }
 
 /// Quoted names with commas between.
-pub(crate) fn q_list(names: &[String]) -> String {
-    joined(names.iter(), ", ", |name| q(name))
+pub(crate) fn quoted_list(names: &[String]) -> String {
+    joined(names.iter(), ", ", |name| quote(name))
 }
 
 /// Operators that the catalog's texts have in pieces.

@@ -1,0 +1,184 @@
+//! Column definitions.
+
+use super::key::{ForeignKey, Key, KeyKind, PRIMARY};
+use super::{data_type, text};
+use crate::tokens::{Reader, Token};
+use lockstep_core::Engine;
+use lockstep_sql::Kind;
+
+/// Where a column comes to stand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Position {
+    First,
+    After(String),
+}
+
+/// A column as a statement writes it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NewColumn {
+    pub(crate) name: String,
+    /// As the server prints it.
+    pub(crate) data_type: String,
+    pub(crate) charset: Option<String>,
+    pub(crate) collation: Option<String>,
+    pub(crate) not_null: bool,
+    /// As written; `NULL` is none.
+    pub(crate) default: Option<String>,
+    pub(crate) on_update: Option<String>,
+    pub(crate) auto_increment: bool,
+    pub(crate) unique: bool,
+    pub(crate) primary: bool,
+    /// A string of SQL.
+    pub(crate) comment: Option<String>,
+    /// Expression, and whether it is stored.
+    pub(crate) generated: Option<(String, bool)>,
+    pub(crate) check: Option<String>,
+    pub(crate) check_name: Option<String>,
+    pub(crate) references: Option<ForeignKey>,
+    pub(crate) invisible: bool,
+    pub(crate) srid: Option<String>,
+    /// `COLUMN_FORMAT ...` and `STORAGE ...`, as written.
+    pub(crate) storage: Vec<String>,
+    pub(crate) position: Option<Position>,
+    pub(crate) is_json: bool,
+    /// `BINARY`: the binary collation of its character set.
+    pub(crate) is_binary: bool,
+}
+
+impl NewColumn {
+    /// Reads a column: its name, its type, and attributes up to the last token.
+    pub(super) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<Self> {
+        let name = reader.name()?;
+        let is_national = reader.word("national") || reader.is_word("nchar") || reader.is_word("nvarchar");
+        let is_json = reader.is_word("json");
+        let is_serial = reader.is_word("serial");
+        let mut new = Self {
+            name,
+            data_type: data_type::read(engine, reader)?,
+            charset: is_national.then(|| "utf8mb3".to_owned()),
+            not_null: is_serial,
+            auto_increment: is_serial,
+            unique: is_serial,
+            is_json,
+            ..Self::default()
+        };
+        while !reader.is_empty() {
+            new.read_attribute(reader)?;
+        }
+        new.not_null |= new.primary;
+        Some(new)
+    }
+
+    /// Of an attribute that is repeated, the last counts, as on the server.
+    fn read_attribute(&mut self, reader: &mut Reader<'_>) -> Option<()> {
+        let start = *reader;
+        match text::keyword(reader)?.as_str() {
+            "not" if reader.word("null") => self.not_null = true,
+            "null" => self.not_null = false,
+            "default" => {
+                self.default = Some(read_value(reader)?).filter(|value| !value.eq_ignore_ascii_case("null"));
+            }
+            "on" if reader.word("update") => self.on_update = Some(read_value(reader)?),
+            "auto_increment" => self.auto_increment = true,
+            "unique" => {
+                reader.word("key");
+                self.unique = true;
+            }
+            "primary" if reader.word("key") => self.primary = true,
+            "key" => self.primary = true,
+            "comment" => self.comment = Some(reader.literal()?),
+            "character" if reader.word("set") => self.charset = Some(read_charset_name(reader)?),
+            "charset" => self.charset = Some(read_charset_name(reader)?),
+            "collate" => self.collation = Some(read_charset_name(reader)?),
+            "binary" => self.is_binary = true,
+            "generated" if reader.word("always as") => self.read_generated(reader)?,
+            "as" => self.read_generated(reader)?,
+            "constraint" => {
+                let is_named = !reader.is_word("check") && !reader.is_word("references");
+                let name = if is_named { Some(reader.name()?) } else { None };
+                self.read_constraint(reader, name)?;
+            }
+            "check" | "references" => {
+                *reader = start;
+                self.read_constraint(reader, None)?;
+            }
+            "invisible" => self.invisible = true,
+            "visible" => self.invisible = false,
+            "srid" => self.srid = Some(text::number(reader)?),
+            "first" if self.position.is_none() => self.position = Some(Position::First),
+            "after" if self.position.is_none() => self.position = Some(Position::After(reader.name()?)),
+            "column_format" | "storage" => {
+                text::keyword(reader)?;
+                self.storage.push(text::between(start, *reader));
+            }
+            _ => return None,
+        }
+        Some(())
+    }
+
+    /// Reads what follows `AS`.
+    fn read_generated(&mut self, reader: &mut Reader<'_>) -> Option<()> {
+        let expression = reader.group()?.text();
+        let is_stored = !reader.word("virtual") && reader.one_of(&["stored", "persistent"]).is_some();
+        self.generated.replace((expression, is_stored)).is_none().then_some(())
+    }
+
+    /// Reads `CHECK` or `REFERENCES`. A second one would count too, and has no field: it is not understood.
+    fn read_constraint(&mut self, reader: &mut Reader<'_>, name: Option<String>) -> Option<()> {
+        if reader.word("check") {
+            self.check_name = name;
+            return self.check.replace(reader.group()?.text()).is_none().then_some(());
+        }
+        let key = ForeignKey::read_references(reader, vec![self.name.clone()])?;
+        self.references.replace(key.named(&name.unwrap_or_default())).is_none().then_some(())
+    }
+
+    /// The keys that its definition asks for.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = Key> {
+        let on_it = |kind, name| Key::on(kind, name, std::slice::from_ref(&self.name));
+        let primary = self.primary.then(|| on_it(KeyKind::Primary, PRIMARY));
+        primary.into_iter().chain(self.unique.then(|| on_it(KeyKind::Unique, "")))
+    }
+
+    /// Without keys and references, which are steps of their own.
+    pub(crate) fn without_keys(&self) -> Self {
+        Self { unique: false, primary: false, references: None, ..self.clone() }
+    }
+}
+
+/// Takes the name of a character set or collation, in lower case.
+pub(super) fn read_charset_name(reader: &mut Reader<'_>) -> Option<String> {
+    reader.symbol("=");
+    text::name_or_string(reader).map(|name| name.to_lowercase())
+}
+
+/// Takes what may follow `DEFAULT` or `ON UPDATE`, as written.
+pub(super) fn read_value(reader: &mut Reader<'_>) -> Option<String> {
+    let start = *reader;
+    let _ = reader.symbol("-") || reader.symbol("+");
+    let first = reader.rest.first()?;
+    reader.take_if(|token| !token.is_symbol("("));
+    // b'0', _utf8'x'
+    let is_prefixed = |next: &Token| first.kind == Kind::Word && next.kind == Kind::Text && next.gap.is_empty();
+    if reader.take_if(is_prefixed).is_none() && reader.is_symbol("(") {
+        reader.group()?;
+    }
+    Some(text::between(start, *reader))
+}
+
+/// The collation that a character set has when none is written, on MySQL and on MariaDB 10.5 and 10.11.
+pub(crate) fn default_collation(engine: Engine, charset: &str) -> String {
+    match charset {
+        "utf8mb4" if engine == Engine::Mysql => "utf8mb4_0900_ai_ci".to_owned(),
+        "utf8" | "utf8mb3" => "utf8mb3_general_ci".to_owned(),
+        "latin1" => "latin1_swedish_ci".to_owned(),
+        "binary" => "binary".to_owned(),
+        other => format!("{other}_general_ci"),
+    }
+}
+
+/// The character set of a collation.
+pub(crate) fn charset_of(collation: &str) -> &str {
+    let charset = collation.split('_').next().unwrap_or(collation);
+    if charset == "utf8" { "utf8mb3" } else { charset }
+}

@@ -1,0 +1,4 @@
+CREATE TABLE tags (id int PRIMARY KEY) DEFAULT CHARSET=latin1;
+INSERT INTO tags VALUES (1);
+-- change
+ALTER TABLE tags ADD COLUMN name varchar(9), COLLATE utf8mb4_bin DEFAULT CHARSET utf8mb4;

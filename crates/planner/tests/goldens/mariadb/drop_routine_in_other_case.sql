@@ -1,0 +1,3 @@
+CREATE PROCEDURE tidy() DO 1;
+-- change
+DROP PROCEDURE IF EXISTS Tidy;

@@ -1,0 +1,4 @@
+CREATE TABLE visits (id int PRIMARY KEY, made date NOT NULL) DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_general_ci;
+INSERT INTO visits VALUES (1, '2020-01-01'), (2, '2020-01-02');
+-- change
+ALTER TABLE visits DROP PRIMARY KEY, ADD PRIMARY KEY (id, made) PARTITION BY HASH (id) PARTITIONS 4;

@@ -1,0 +1,3 @@
+CREATE TABLE users (id int PRIMARY KEY);
+-- change
+DROP TEMPORARY TABLE IF EXISTS users;
