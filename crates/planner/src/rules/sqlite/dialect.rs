@@ -1,11 +1,18 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
-use crate::draft::{Stall, step};
+use crate::catalog::{Catalog, Known};
+use crate::draft::{Draft, Mode, Revert, Sql, Stall, add_missing, assertion, step};
 use crate::name::quote;
-use crate::rules::prelude::*;
+use crate::rules::dialect::Dialect;
 use crate::rules::rule;
-use crate::rules::sqlite::text::{is_column, mentions, tokens};
-use std::collections::BTreeMap;
+use crate::rules::sqlite::full_text;
+use crate::rules::sqlite::syntax::text::{is_column, mentions, tokens};
+use crate::tokens::Token;
+use crate::wording::{Refused, refusal};
+use lockstep_core::Engine;
+use lockstep_core::step::Phase;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
 pub(crate) const LOCK: Mode =
@@ -15,8 +22,8 @@ pub(crate) const LOCK: Mode =
 #[derive(Clone)]
 pub(crate) struct Sqlite;
 
-pub(crate) type Rule<'a> = rule::Rule<'a, Sqlite>;
-pub(crate) type Found = rule::Found<Sqlite>;
+pub(crate) type RuleContext<'a> = rule::Rule<'a, Sqlite>;
+pub(crate) type TableInfo = rule::Found<Sqlite>;
 
 impl Dialect for Sqlite {
     type Name = String;
@@ -30,7 +37,7 @@ impl Dialect for Sqlite {
     }
 }
 
-impl Found {
+impl TableInfo {
     /// Refuses a table of which nothing is known.
     pub(crate) fn must_be_known(&self) -> Result<(), Refused> {
         if self.is_known { Ok(()) } else { Err(refusal!(UnknownTable(self))) }
@@ -57,13 +64,13 @@ impl Found {
     }
 }
 
-impl Rule<'_> {
+impl RuleContext<'_> {
     /// The table of this name, as far as it is known; refused when there is none.
-    pub(crate) fn table(&self, name: &str) -> Result<Found, Refused> {
+    pub(crate) fn table(&self, name: &str) -> Result<TableInfo, Refused> {
         let name = named(&self.catalog.schema.tables, name).map_or(name, |(known, _)| known).to_owned();
         match self.catalog.table(&name) {
             Known::Table(_) => Ok(self.assumed(name)),
-            Known::Unknown => Ok(Found::unknown(name)),
+            Known::Unknown => Ok(TableInfo::unknown(name)),
             Known::Absent if self.view(&name).is_some() => Err(refusal!(IsView(name))),
             Known::Absent => Err(refusal!(NoTable(name))),
         }
@@ -87,13 +94,19 @@ impl Rule<'_> {
 
 /// The entry of this name: SQLite compares names without regard to the case of ASCII letters.
 pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
-    all.iter().find(|(known, _)| known.eq_ignore_ascii_case(name))
+    all.get_key_value(name).or_else(|| all.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)))
 }
 
-/// Tables and views that a text names: what it touches.
+/// What a text touches: the tables and views that it names, and the sources of the full-text indexes among them.
 pub(crate) fn touched(catalog: &Catalog, sql: &str) -> Vec<String> {
-    let (views, tokens) = (catalog.objects("view").map(|(name, _)| name), tokens(sql));
-    catalog.schema.tables.keys().chain(views).filter(|name| mentions(&tokens, name)).cloned().collect()
+    let names = tokens(sql).into_iter().filter(Token::is_name).map(|token| token.value.to_ascii_lowercase());
+    let names: BTreeSet<String> = names.collect();
+    let all = catalog.schema.tables.keys().chain(catalog.objects("view").map(|(name, _)| name));
+    let mut touched: Vec<String> =
+        all.filter(|name| names.contains(&name.to_ascii_lowercase())).cloned().collect();
+    let sources: BTreeSet<String> = touched.iter().flat_map(|name| full_text::sources(catalog, name)).collect();
+    add_missing(&mut touched, sources);
+    touched
 }
 
 /// A view or trigger whose text has all of these names, as a message shows it. `counts` is asked with its kind and name.

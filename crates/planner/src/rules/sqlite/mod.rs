@@ -1,64 +1,76 @@
 //! SQLite 3.35 and later.
 //!
-//! Rules read statements as tokens: SQLite's grammar is small, and its types and definitions are whatever people wrote.
+//! Rules match on the typed statements of [`syntax`].
 //! All that writes takes one lock, on the whole file; readers go on (WAL). Nothing can be built concurrently.
 
 mod column;
 mod dialect;
 mod dml;
-mod head;
+mod full_text;
 mod index;
 mod object;
-mod prelude;
 mod refused;
+mod syntax;
 mod table;
-pub(crate) mod text;
 
+use crate::catalog::Catalog;
+use crate::draft::Drafts;
+use crate::plan::Target;
+use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
-use crate::rules::sqlite::prelude::*;
+use crate::rules::sqlite::dialect::{RuleContext, touched};
+use crate::rules::sqlite::syntax::Statement;
+use crate::rules::sqlite::syntax::object::ObjectKind;
+use crate::rules::sqlite::syntax::table::{AlterTable, Alteration};
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
-use crate::tokens::beginning;
+use crate::rules::strategy::opaque;
+use crate::script::{self, Directive};
 
 /// What to do for the first of the statements that are left, and how many it takes together.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
-    let rule = &mut Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    let of_several = rebuild_script::plan(rule, rest).or_else(|| rename_column::plan(rule, rest));
-    of_several.unwrap_or_else(|| (1, of_statement(rule)))
+pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Planned) {
+    let plan = |rule: &mut RuleContext<'_>| of_statements(rule).1;
+    of_statements(&mut RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan })
 }
 
-fn of_statement(rule: &mut Rule<'_>) -> Planned {
+fn of_statements(rule: &mut RuleContext<'_>) -> (usize, Planned) {
     let sql = &rule.statement.sql;
     if rule.statement.says(&Directive::Opaque) {
-        return Ok(Drafts { touches: touched(rule.catalog, sql), ..opaque::plan(rule)? });
+        return (1, opaque::plan(rule).map(|drafts| Drafts { touches: touched(rule.catalog, sql), ..drafts }));
     }
-    match Head::read(sql).map_or_else(|| refused::plan(sql), |head| dispatch(rule, &head)) {
-        Err(Unreadable) => Err(refusal!(NotUnderstood(beginning(sql)))),
-        planned => planned,
-    }
+    let Some(statement) = syntax::parse(sql) else { return (1, Err(refused::not_understood(sql))) };
+    rebuild_script::plan(rule, &statement).unwrap_or_else(|| dispatch(rule, statement))
 }
 
-fn dispatch(rule: &mut Rule<'_>, head: &Head) -> Planned {
-    match (head.verb, head.kind) {
-        ("create" | "create virtual", "table") => create_table::plan(rule, head),
-        ("create" | "create unique", "index") => index::create(rule, head),
-        ("create", "view") => object::create_view(rule, head),
-        ("create", "trigger") => object::create_trigger(rule, head),
-        ("drop", "table") => drop_table::plan(rule, head),
-        ("drop", "index") => index::drop(rule, head),
-        ("drop", "view") => object::drop_view(rule, head),
-        ("drop", "trigger") => object::drop_trigger(rule, head),
-        ("alter", "table") => alter_table(rule, head),
-        ("insert" | "replace" | "update" | "delete", _) => dml::plan(rule, head),
-        _ => Err(Unreadable),
-    }
+fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned) {
+    let planned = match statement {
+        Statement::CreateTable(create) => create_table::plan(rule, create),
+        Statement::CreateIndex(create) => index::create(rule, &create),
+        Statement::CreateView(create) => object::create_view(rule, &create),
+        Statement::CreateTrigger(create) => object::create_trigger(rule, &create),
+        Statement::AlterTable(AlterTable { table, action }) => match action {
+            Alteration::AddColumn(new) => add_column::plan(rule, &table, new),
+            Alteration::DropColumn(column) => {
+                full_text::with_hazards(rule, |rule| drop_column::plan(rule, &table, &column))
+            }
+            Alteration::RenameColumn(rename) => return rename_column::plan(rule, &table, rename),
+            Alteration::RenameTo(name) => {
+                full_text::with_hazards(rule, |rule| rename_table::plan(rule, &table, &name))
+            }
+        },
+        Statement::Drop(object) => match object.kind {
+            ObjectKind::Index => index::drop(rule, &object),
+            ObjectKind::Table => full_text::with_hazards(rule, |rule| drop_table::plan(rule, &object)),
+            ObjectKind::Trigger => object::drop_trigger(rule, &object),
+            ObjectKind::View => object::drop_view(rule, &object),
+        },
+        Statement::WriteRows(write) => dml::plan(rule, write),
+        Statement::Pragma(pragma) => refused::pragma(&pragma, &rule.statement.sql),
+        Statement::Unsupported { first_words } => Err(refused::statement(&first_words, &rule.statement.sql)),
+    };
+    (1, planned)
 }
 
-fn alter_table(rule: &mut Rule<'_>, head: &Head) -> Planned {
-    let (found, mut reader) = (rule.table(&head.name)?, head.reader());
-    let last_name = |mut rest: Reader<'_>| rest.name().filter(|_| rest.is_empty()).ok_or(Unreadable);
-    match reader.one_of(&["add column", "add", "drop column", "drop", "rename to"]).ok_or(Unreadable)? {
-        "add column" | "add" => add_column::plan(rule, found, reader),
-        "drop column" | "drop" => drop_column::plan(rule, found, &last_name(reader)?),
-        _ => rename_table::plan(rule, found, &last_name(reader)?),
-    }
+/// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.
+fn parse_later(later: &script::Statement) -> Option<Statement> {
+    if later.says(&Directive::Opaque) { None } else { syntax::parse(&later.sql) }
 }

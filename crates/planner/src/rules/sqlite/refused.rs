@@ -1,20 +1,35 @@
 //! What is never planned.
 
-use crate::rules::sqlite::prelude::*;
-use crate::wording::statements;
+use crate::name;
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::sqlite::syntax::Pragma;
+use crate::tokens::{Reader, Token, beginning};
+use crate::wording::{Refused, hazard, refusal, statements};
 
 /// Pragmas that matter to one connection only are left out; the executor's own has foreign keys off, and checks them.
 const OF_THE_CONNECTION: &str = "foreign_keys defer_foreign_keys foreign_key_check legacy_alter_table integrity_check \
     quick_check busy_timeout recursive_triggers ignore_check_constraints";
 
-/// A statement that is none of those that have rules.
-pub(crate) fn plan(sql: &str) -> Planned {
-    let tokens = tokens(sql);
-    let mut reader = Reader::new(&tokens);
-    if !reader.word("pragma") {
-        return Err(statements::refusal(statements::SQLITE, |words| reader.is_word(words)).unwrap_or(Unreadable));
+/// True for a pragma that is left out.
+pub(crate) fn is_of_connection(pragma: &Pragma) -> bool {
+    name::is_listed(OF_THE_CONNECTION, &pragma.name)
+}
+
+/// The pragma `sql` is left out or refused.
+pub(crate) fn pragma(pragma: &Pragma, sql: &str) -> Planned {
+    match is_of_connection(pragma) {
+        true => Ok(nothing_at_all(hazard!(PragmaIgnored(sql)))),
+        false => Err(refusal!(Pragma(pragma.name))),
     }
-    let name = text::object_name(&mut reader).unwrap_or_default().to_lowercase();
-    let ignored = name::is_listed(OF_THE_CONNECTION, &name).then(|| hazard!(PragmaIgnored(sql)));
-    ignored.map(nothing_at_all).ok_or_else(|| refusal!(Pragma(name)))
+}
+
+/// The statement `sql` has no rule.
+pub(crate) fn statement(first_words: &[Token], sql: &str) -> Refused {
+    let listed = statements::refusal(statements::SQLITE, |head| Reader::new(first_words).is_word(head));
+    listed.unwrap_or_else(|| not_understood(sql))
+}
+
+/// The statement `sql` cannot be read.
+pub(crate) fn not_understood(sql: &str) -> Refused {
+    refusal!(NotUnderstood(beginning(sql)))
 }

@@ -1,21 +1,31 @@
 //! ALTER TABLE ADD COLUMN.
 
-use crate::rules::sqlite::prelude::*;
+use crate::catalog::column::Attributes;
+use crate::draft::Draft;
+use crate::name::quote;
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
+use crate::rules::sqlite::syntax::table::NewColumn;
 use crate::rules::sqlite::table::copy::{Value, values_with_rowid, whole_key};
+use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, write_column};
 use crate::rules::sqlite::table::redefine::Redefinition;
+use crate::rules::strategy::backfill;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::step::{Phase, RowWrite};
 
 /// The statement that adds a column as it is.
-pub(crate) fn statement(found: &Found, column: &Column) -> Result<String, Refused> {
+pub(crate) fn statement(found: &TableInfo, column: &Column) -> Result<String, Refused> {
     Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, &[])?))
 }
 
 /// `ALTER TABLE table ADD [COLUMN] ...`.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Planned {
-    let mut added = Table::default();
-    let column = definition::read_column(reader, &mut added).ok_or(Unreadable)?;
+pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> Planned {
+    let NewColumn { column, constraints } = new;
+    let found = rule.table(table)?;
     let (name, shown) = (&column.name, found.shown(&column.name));
-    let has = |kind| definition::keys(&added, kind).next().is_some();
+    let has = |kind| constraints.values().any(|constraint| constraint.kind == kind);
     found.refuse_taken(name)?;
     if has(ConstraintKind::Unique) || has(ConstraintKind::PrimaryKey) {
         return Err(refusal!(AddUniqueColumn(found, quote(name))));
@@ -26,8 +36,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     let has_condition = has(ConstraintKind::Check) || (column.generated.is_some() && !column.nullable);
     let is_tested = has_condition && !found.is_new;
     let mut becomes = found.table.clone();
-    becomes.columns.append(&mut added.columns);
-    becomes.constraints.append(&mut added.constraints);
+    becomes.columns.push(column.clone());
+    becomes.constraints.extend(constraints);
     if !found.is_new && (is_mandatory(&column) || !column.default.as_deref().is_none_or(is_constant)) {
         return through_a_copy(rule, found, &column, becomes);
     }
@@ -43,13 +53,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, reader: Reader<'_>) -> Pla
     if found.is_known {
         *rule.table_mut(&found) = becomes;
     }
-    rule.catalog.create_column(&found.name, &name.to_lowercase());
+    rule.catalog.create_column(&found.name, &name.to_ascii_lowercase());
     let drafts = on(&found, [add].into_iter().chain(fill).collect());
     Ok(drafts.instead_of(is_tested.then(|| LOCK.scanning(&found, found.rows))).with_hazards(hazard))
 }
 
 /// Batches that give rows which are there another value than the default.
-fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refused> {
+fn fill(found: &TableInfo, column: &Column, expression: &str) -> Result<Draft, Refused> {
     found.must_be_known()?;
     let default = column.default.as_deref().map_or("NULL".to_owned(), |default| format!("({default})"));
     let name = quote(&column.name);
@@ -63,7 +73,7 @@ fn fill(found: &Found, column: &Column, expression: &str) -> Result<Draft, Refus
 
 /// The steps to a column that SQLite cannot add to a table with rows: one with a default that is another for each row, or one that
 /// must be filled.
-fn through_a_copy(rule: &mut Rule<'_>, mut found: Found, column: &Column, becomes: Table) -> Planned {
+fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Column, becomes: Table) -> Planned {
     let (name, shown, directed) = (&column.name, found.shown(&column.name), rule.backfill_of(&column.name));
     let (mut values, mut steps) = (values_with_rowid(&becomes), Vec::new());
     values.retain(|value| value.column != *name);

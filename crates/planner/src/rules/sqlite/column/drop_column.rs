@@ -1,13 +1,24 @@
 //! ALTER TABLE DROP COLUMN.
 
+use crate::catalog::Catalog;
+use crate::draft::Draft;
+use crate::name::{own, quote};
+use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::add_column;
-use crate::rules::sqlite::prelude::*;
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, user_of};
+use crate::rules::sqlite::syntax::references::References;
+use crate::rules::sqlite::syntax::text::{includes, uses};
 use crate::rules::sqlite::table::copy::values_with_rowid;
 use crate::rules::sqlite::table::definition::{Affinity, is_constant, is_mandatory};
 use crate::rules::sqlite::table::redefine::Redefinition;
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind};
+use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Planned {
+    let found = rule.table(table)?;
     found.must_be_known()?;
     let known = found.column(column)?.clone();
     check_uses(rule.catalog, &found, &known.name)?;
@@ -27,12 +38,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, column: &str) -> Planned {
 }
 
 /// Clients leave the column, it is hidden, and then it is dropped.
-fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, Refused> {
+fn steps(rule: &RuleContext<'_>, found: &TableInfo, known: &Column) -> Result<Vec<Draft>, Refused> {
     let shown = found.shown(&known.name);
     let mut steps = if is_mandatory(known) { give_default(rule, found, known)? } else { Vec::new() };
     steps.push(removal::do_without(&shown));
     // What the same change made has no values that anybody misses.
-    let is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
+    let is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_ascii_lowercase());
     let name = if is_of_own { known.name.clone() } else { own("dropped", &[&found.name, &known.name]) };
     let (hide, show) = (found.rename_column(&known.name, &name), found.rename_column(&name, &known.name));
     steps.extend((!is_of_own).then(|| removal::hiding(found, &shown, hide, show)));
@@ -49,7 +60,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
 }
 
 /// Steps after which rows can be inserted without the column.
-fn give_default(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, Refused> {
+fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<Vec<Draft>, Refused> {
     // Some types have a value that says nothing.
     let default = match (rule.backfill_of(&column.name), Affinity::of(column)) {
         (Some(directed), _) => directed,
@@ -74,7 +85,7 @@ fn is_own(constraint: &Constraint, column: &str) -> bool {
 }
 
 /// Refuses in advance what SQLite would refuse to drop.
-fn check_uses(catalog: &Catalog, found: &Found, column: &str) -> Result<(), Refused> {
+fn check_uses(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), Refused> {
     let others = || found.table.columns.iter().filter(|other| other.name != column);
     for constraint in found.table.constraints.values() {
         let is_in_key = includes(&constraint.columns, column);

@@ -4,41 +4,53 @@
 //! the two columns equal. Renames that follow each other share it, so that applications learn of all of them at once. The table itself waits aside, kept equal too. When all know the new name it comes back, and is renamed
 //! as written: what SQLite then has is what the plain statement gives.
 
-use crate::rules::sqlite::prelude::*;
+use crate::catalog::Catalog;
+use crate::draft::Draft;
+use crate::name::{joined, own, quote};
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, user_of};
+use crate::rules::sqlite::syntax::Statement;
+use crate::rules::sqlite::syntax::references::References;
+use crate::rules::sqlite::syntax::table::{AlterTable, Alteration, ColumnRename};
+use crate::rules::sqlite::syntax::text::{self, includes, uses};
 use crate::rules::sqlite::table::copy::{self, Copy, copied_indexes, rename_silently, same_sequence};
-use crate::rules::sqlite::table::definition::{Affinity, default_of, is_clock, is_constant};
+use crate::rules::sqlite::table::definition::{self, Affinity, default_of, is_clock, is_constant, write_table};
+use crate::rules::sqlite::{full_text, parse_later};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_core::step::Phase;
 
-/// The steps of the renames of one table that begin here, and how many they are. `None`: none begins here.
-pub(crate) fn plan(rule: &mut Rule<'_>, statements: &[Statement]) -> Option<(usize, Planned)> {
-    let (table, from, to) = read(&statements[0])?;
-    let (mut taken, mut pairs) = (vec![from.clone(), to.clone()], vec![(from, to)]);
-    for (other, from, to) in statements[1..].iter().map_while(read) {
-        if !other.eq_ignore_ascii_case(&table) || includes(&taken, &from) || includes(&taken, &to) {
+/// The steps of this rename and of those on the same table that follow it, and how many they are.
+pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, first: ColumnRename) -> (usize, Planned) {
+    let rename_in_table = |statement| match statement {
+        Statement::AlterTable(AlterTable { table: other, action: Alteration::RenameColumn(rename) }) => {
+            other.eq_ignore_ascii_case(table).then_some(rename)
+        }
+        _ => None,
+    };
+    let mut names = vec![first.from.clone(), first.to.clone()];
+    let mut renames = vec![first];
+    for rename in rule.later.iter().map_while(parse_later).map_while(rename_in_table) {
+        if includes(&names, &rename.from) || includes(&names, &rename.to) {
             break;
         }
-        taken.extend([from.clone(), to.clone()]);
-        pairs.push((from, to));
+        names.extend([rename.from.clone(), rename.to.clone()]);
+        renames.push(rename);
     }
     // One that only changes the spelling stands alone.
-    pairs.truncate(pairs.iter().take_while(|(from, to)| !from.eq_ignore_ascii_case(to)).count().max(1));
-    Some((pairs.len(), of_pairs(rule, &table, &pairs)))
+    renames.truncate(renames.iter().take_while(|rename| !changes_case_only(rename)).count().max(1));
+    (renames.len(), full_text::with_hazards(rule, |rule| rename_all(rule, table, &renames)))
 }
 
-/// `ALTER TABLE table RENAME [COLUMN] from TO to`: the three names.
-fn read(statement: &Statement) -> Option<(String, String, String)> {
-    let head = Head::read(&statement.sql).filter(|head| (head.verb, head.kind) == ("alter", "table"))?;
-    let mut reader = head.reader().after("rename").filter(|_| !statement.says(&Directive::Opaque))?;
-    reader.word("column");
-    let (from, _, to) = (reader.name()?, reader.one_of(&["to"])?, reader.name()?);
-    reader.is_empty().then(|| (head.name.clone(), from, to))
+fn changes_case_only(rename: &ColumnRename) -> bool {
+    rename.from.eq_ignore_ascii_case(&rename.to)
 }
 
-/// Renames columns, each from one name to another.
-fn of_pairs(rule: &mut Rule<'_>, table: &str, pairs: &[(String, String)]) -> Planned {
+fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename]) -> Planned {
     let found = &rule.table(table)?;
     found.must_be_known()?;
     let mut renamed = Vec::new();
-    for (from, to) in pairs {
+    for ColumnRename { from, to } in renames {
         renamed.push((found.column(from)?, to.as_str()));
         if !from.eq_ignore_ascii_case(to) {
             found.refuse_taken(to)?;
@@ -48,7 +60,7 @@ fn of_pairs(rule: &mut Rule<'_>, table: &str, pairs: &[(String, String)]) -> Pla
     let forth = Vec::from_iter(renamed.iter().map(|(column, to)| found.rename_column(&column.name, to)));
     let back = Vec::from_iter(renamed.iter().rev().map(|(column, to)| found.rename_column(to, &column.name)));
     // Nobody uses the table; or only the spelling changes, which SQLite does not tell apart.
-    let drafts = if found.is_new || pairs.iter().all(|(from, to)| from.eq_ignore_ascii_case(to)) {
+    let drafts = if found.is_new || renames.iter().all(changes_case_only) {
         on(found, vec![found.step(title, Phase::Expand, forth, back).why("Only the definition is written.")])
     } else {
         let mut hazards = Vec::new();
@@ -65,7 +77,7 @@ fn of_pairs(rule: &mut Rule<'_>, table: &str, pairs: &[(String, String)]) -> Pla
     Ok(drafts)
 }
 
-fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refused> {
+fn check(catalog: &Catalog, found: &TableInfo, column: &Column) -> Result<(), Refused> {
     let name = found.shown(&column.name);
     if definition::primary_key(&found.table).is_some_and(|key| includes(key, &column.name)) {
         return Err(refusal!(RenameKeyColumn(name)));
@@ -92,7 +104,7 @@ fn check(catalog: &Catalog, found: &Found, column: &Column) -> Result<(), Refuse
 
 /// Renames of one table in use.
 struct Rename<'a> {
-    found: &'a Found,
+    found: &'a TableInfo,
     /// Each column as it is, and its new name.
     renamed: &'a [(&'a Column, &'a str)],
     key: Vec<String>,

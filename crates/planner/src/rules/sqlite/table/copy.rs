@@ -3,13 +3,27 @@
 //! A batch is an UPDATE of a view on the first table whose trigger inserts into the second: neither the rows of the first nor its
 //! own triggers notice.
 
+use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
-use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::definition::{IndexKey, is_row_id, keys};
+use crate::draft::{Draft, Revert, assertion};
+use crate::name::{joined, own, quote, quoted_list};
+use crate::rules::sqlite::dialect::TableInfo;
+use crate::rules::sqlite::syntax::object::CreateIndex;
+use crate::rules::sqlite::syntax::text::{self, includes, render, tokens, uses};
+use crate::rules::sqlite::table::definition;
+use crate::rules::sqlite::table::definition::{column_of, is_row_id, keys};
+use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;
+use crate::tokens::{Token, is_syntax};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::step::{Assertion, ClientRequirement, Phase, RowWrite};
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
+
+/// The names of the rowid, unless columns have them.
+pub(crate) const ROWID_NAMES: [&str; 3] = ["rowid", "oid", "_rowid_"];
 
 /// The purposes of the triggers of [`Copy::noted`].
 const NOTING: [&str; 2] = ["noted_insert", "noted_update"];
@@ -45,10 +59,15 @@ pub(crate) fn plain_values(table: &Table) -> Vec<Value> {
 
 /// The same, with the rowid where it is no column: full-text indexes refer to it.
 pub(crate) fn values_with_rowid(table: &Table) -> Vec<Value> {
-    let is_rowid = |column: &Column| column.name.eq_ignore_ascii_case("rowid") || is_row_id(table, column);
-    let is_hidden = !table.options.contains_key("without rowid") && !table.columns.iter().any(is_rowid);
-    let rowid = is_hidden.then(|| Value { column: "rowid".to_owned(), expression: quote("rowid") });
-    plain_values(table).into_iter().chain(rowid).collect()
+    plain_values(table).into_iter().chain(hidden_rowid(table, table)).collect()
+}
+
+/// The value that gives each row of `to` the rowid that it has in `from`. `None`: either has no rowid, or that of `to` is a column.
+pub(crate) fn hidden_rowid(from: &Table, to: &Table) -> Option<Value> {
+    let has_rowid =
+        |table: &Table| !table.options.contains_key("without rowid") && column_of(table, "rowid").is_none();
+    let is_hidden = has_rowid(from) && has_rowid(to) && !to.columns.iter().any(|column| is_row_id(to, column));
+    is_hidden.then(|| Value { column: "rowid".to_owned(), expression: quote("rowid") })
 }
 
 /// `text` for each of the columns, quoted, with AND between.
@@ -180,13 +199,13 @@ impl Copy {
     }
 
     /// Steps that make the copy: the table and its triggers, the rows, the proof.
-    pub(crate) fn steps(&self, found: &Found, make: Vec<String>) -> TableCopy {
+    pub(crate) fn steps(&self, found: &TableInfo, make: Vec<String>) -> TableCopy {
         let forward = [make, self.start()].concat();
         let revert = [self.stop(), vec![format!("DROP TABLE {}", quote(&self.to))]].concat();
         let why = "SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.";
         let mut make = found.ddl(format!("make a copy of {found}"), Phase::Expand, forward, revert).why(why);
         make.require(whole_key(found));
-        let view = Found::unknown(own("copy", &[&self.from, &self.to]));
+        let view = TableInfo::unknown(own("copy", &[&self.from, &self.to]));
         let batches = view.batches(self.key.clone(), RowWrite::Set(format!("{COPIED} = 1")), None);
         let fill = Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
             .goes_through(found.rows)
@@ -198,7 +217,13 @@ impl Copy {
 
     /// The step that drops the first table. A write with OR IGNORE, OR REPLACE or OR FAIL can have left a row out of the second:
     /// the two are compared again before it, and counted in its transaction, between the two parts of `run`.
-    pub(crate) fn last_step(&self, found: &Found, name: &str, run: [Vec<String>; 2], back: impl Revert) -> Draft {
+    pub(crate) fn last_step(
+        &self,
+        found: &TableInfo,
+        name: &str,
+        run: [Vec<String>; 2],
+        back: impl Revert,
+    ) -> Draft {
         let ([stop, rest], count, from, to) = (run, self.helper("count"), quote(&self.from), quote(&self.to));
         let check = quote(&format!("{} and its copy have the same number of rows", self.from));
         let differ = format!("(SELECT count(*) FROM {from}) <> (SELECT count(*) FROM {to})");
@@ -229,7 +254,7 @@ impl Copy {
 
 /// Rows without a value in their key are in no batch, and SQLite allows NULL in every primary key but an `INTEGER PRIMARY KEY`.
 /// Asserts that there are no such rows; `None` where there cannot be any.
-pub(crate) fn whole_key(found: &Found) -> Option<Assertion> {
+pub(crate) fn whole_key(found: &TableInfo) -> Option<Assertion> {
     let (table, key) = (&found.table, definition::primary_key(&found.table)?);
     let is_open = |column: &&Column| includes(key, &column.name) && column.nullable && !is_row_id(table, column);
     let open = Vec::from_iter(table.columns.iter().filter(is_open).map(|column| column.name.as_str()));
@@ -239,7 +264,7 @@ pub(crate) fn whole_key(found: &Found) -> Option<Assertion> {
 }
 
 /// The columns that tell rows apart: with the rowid where clients can write NULL into the key.
-pub(crate) fn identity(found: &Found, key: &[String]) -> Vec<String> {
+pub(crate) fn identity(found: &TableInfo, key: &[String]) -> Vec<String> {
     key.iter().cloned().chain(whole_key(found).map(|_| "rowid".to_owned())).collect()
 }
 
@@ -262,9 +287,9 @@ pub(crate) fn replaceable(table: &Table, key: &[String]) -> Vec<String> {
         });
         format!("({}) = ({})", render(term), text::executable(&of_new))
     };
-    let indexes =
-        table.indexes.values().filter(|index| index.unique).filter_map(|one| Head::read(&one.definition));
-    let of_indexes = indexes.filter_map(|index| Some(IndexKey::read(index.reader())?.rows_where(same_term)));
+    let indexes = table.indexes.values().filter(|index| index.unique);
+    let of_indexes =
+        indexes.filter_map(|index| Some(CreateIndex::of(&index.definition)?.key.rows_where(same_term)));
     others.map(|other| for_all(other, |column| format!("{column} = NEW.{column}"))).chain(of_indexes).collect()
 }
 
@@ -286,7 +311,7 @@ pub(crate) fn same_sequence(table: &Table, from: &str, to: &str) -> Vec<String> 
 }
 
 /// Indexes for a copy, under names of their own. If columns are `renamed`: the keys of those, on the new names.
-pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]) -> Vec<String> {
+pub(crate) fn copied_indexes(found: &TableInfo, copy: &str, renamed: &[(&str, &str)]) -> Vec<String> {
     let is_renamed = |key: &str| renamed.iter().any(|(from, _)| uses(key, from));
     let on_new_names = |key: String| renamed.iter().fold(key, |key, (from, to)| text::renamed(&key, from, to));
     let create = |kind: &str, name: &str, key: String| {
@@ -294,7 +319,7 @@ pub(crate) fn copied_indexes(found: &Found, copy: &str, renamed: &[(&str, &str)]
         format!("CREATE {kind} {} ON {}{key}", quote(&name), quote(copy))
     };
     let indexes = found.table.indexes.iter().filter_map(|(name, index)| {
-        let key = render(Head::read(&index.definition)?.reader().rest);
+        let key = CreateIndex::of(&index.definition)?.key.text;
         let kind = if index.unique { "UNIQUE INDEX" } else { "INDEX" };
         (renamed.is_empty() || is_renamed(&key)).then(|| create(kind, name, on_new_names(key)))
     });

@@ -1,110 +1,17 @@
-//! A table's definition, read from its text, and written again.
+//! A table's definition in the catalog: what it says, and the statement that creates it.
 
+pub(crate) use crate::rules::sqlite::syntax::column::primary_key;
+
+use crate::catalog::Catalog;
 use crate::name::{quote, quoted_list};
-use crate::rules::prelude::*;
-use crate::rules::sqlite::text::{self, includes, names_of, render};
+use crate::rules::sqlite::syntax::column::read_value;
+use crate::rules::sqlite::syntax::object::CreateIndex;
+use crate::rules::sqlite::syntax::references::References;
+use crate::rules::sqlite::syntax::text::{self, includes};
+use crate::tokens::Reader;
+use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
-use lockstep_sql::Kind;
-
-/// Words that end the type of a column.
-const AFTER_TYPE: &str = "constraint primary not null unique check default collate references generated as on";
-
-/// Reads what follows the name in CREATE TABLE.
-pub(crate) fn read_table(mut reader: Reader<'_>) -> Option<Table> {
-    let mut table = Table::default();
-    for item in reader.group()?.items() {
-        if item.find(&["constraint", "primary", "unique", "check", "foreign"]) != Some(0) {
-            read_column(item, &mut table)?;
-            continue;
-        }
-        // Constraints need no comma between them.
-        let mut rest = item;
-        while !rest.is_empty() {
-            if read_option(&mut rest).is_some() {
-                table.options.insert("clauses".to_owned(), render(item.rest));
-            } else {
-                read_constraint(&mut rest, None, &mut table)?;
-            }
-        }
-    }
-    table.options.extend(reader.items().iter().map(|option| (render(option.rest).to_lowercase(), String::new())));
-    if table.options.contains_key("without rowid") {
-        let key = primary_key(&table).cloned().unwrap_or_default();
-        table.columns.iter_mut().for_each(|column| column.nullable &= !includes(&key, &column.name));
-    }
-    Some(table)
-}
-
-/// Adds a column to the table, with its own constraints, and returns it.
-pub(crate) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<Column> {
-    let name = reader.name()?;
-    let data_type = render(reader.take_until(&Vec::from_iter(AFTER_TYPE.split(' '))).rest).to_lowercase();
-    let mut column =
-        Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
-    while !reader.is_empty() {
-        if reader.word("not null") {
-            column.nullable = false;
-        } else if reader.word("default") {
-            column.default = Some(read_expression(&mut reader).or_else(|| read_value(&mut reader))?);
-        } else if reader.word("collate") {
-            column.options.push(format!("collate {}", reader.name()?));
-        } else if reader.word("generated always as") || reader.word("as") {
-            let (expression, kept) = (read_expression(&mut reader)?, reader.one_of(&["stored", "virtual"]));
-            column.generated = Some(format!("{expression} {}", kept.unwrap_or("virtual")));
-        } else if let Some(option) = read_option(&mut reader) {
-            column.options.push(option);
-        } else {
-            read_constraint(&mut reader, Some(&column.name), table)?;
-        }
-    }
-    table.columns.push(column.clone());
-    Some(column)
-}
-
-/// Adds a constraint to the table, or skips the name before one. `own` is the column in whose definition it stands.
-fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
-    let start = reader.rest;
-    let columns =
-        |reader: &mut Reader<'_>| own.map(|own| vec![own.clone()]).or_else(|| reader.group().map(names_of));
-    let (kind, columns, definition) =
-        match reader.one_of(&["constraint", "primary key", "unique", "check", "foreign key"]) {
-            Some("constraint") => return reader.name().map(drop),
-            Some("primary key") => (PrimaryKey, columns(reader)?, String::new()),
-            Some("unique") => (Unique, columns(reader)?, String::new()),
-            Some("check") => (Check, Vec::new(), read_expression(reader)?),
-            _ => (ForeignKey, columns(reader)?, References::read(reader)?.definition()),
-        };
-    reader.one_of(&["asc", "desc"]);
-    let written = &start[..start.len() - reader.rest.len()];
-    let says = |word| written.windows(2).any(|pair| pair[0].kind != Kind::Symbol && pair[1].is_word(word));
-    if matches!(kind, PrimaryKey | Unique) && (says("collate") || says("desc")) {
-        table.options.insert("clauses".to_owned(), render(written));
-    }
-    for column in table.columns.iter_mut().filter(|one| says("autoincrement") && includes(&columns, &one.name)) {
-        column.options.push("autoincrement".to_owned());
-    }
-    let constraint = Constraint { kind, columns, definition };
-    table.constraints.insert(constraint.describe(), constraint);
-    Some(())
-}
-
-fn read_option(reader: &mut Reader<'_>) -> Option<String> {
-    let option = reader.one_of(&["null", "autoincrement", "on conflict", "deferrable", "not deferrable"])?;
-    let when = reader.one_of(&["initially deferred", "initially immediate"]);
-    let detail = when.or_else(|| reader.one_of(&["rollback", "abort", "fail", "ignore", "replace"]));
-    Some(detail.map_or_else(|| option.to_owned(), |detail| format!("{option} {detail}")))
-}
-
-/// An expression, with its brackets.
-fn read_expression(reader: &mut Reader<'_>) -> Option<String> {
-    Some(format!("({})", render(reader.group()?.rest)))
-}
-
-/// A literal or a word, with its sign.
-fn read_value(reader: &mut Reader<'_>) -> Option<String> {
-    let sign = ["-", "+"].into_iter().find(|sign| reader.symbol(sign)).unwrap_or_default();
-    (!reader.is_empty()).then(|| format!("{sign}{}", render(reader.take(1).rest)))
-}
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 
 /// True when `ALTER TABLE ADD COLUMN` takes it as a default for rows that are there.
 pub(crate) fn is_constant(default: &str) -> bool {
@@ -133,10 +40,6 @@ pub(crate) fn is_row_id(table: &Table, column: &Column) -> bool {
 /// The table's column of this name.
 pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
     table.columns.iter().find(|known| known.name.eq_ignore_ascii_case(name))
-}
-
-pub(crate) fn primary_key(table: &Table) -> Option<&Vec<String>> {
-    keys(table, PrimaryKey).next()
 }
 
 /// The columns of each constraint of a kind.
@@ -211,44 +114,7 @@ fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
     })
 }
 
-/// What a foreign key points at.
-pub(crate) struct References {
-    pub(crate) parent: String,
-    /// None for the parent's primary key.
-    pub(crate) columns: Vec<String>,
-    /// What follows `on update`.
-    actions: String,
-}
-
 impl References {
-    /// Reads the clause REFERENCES.
-    fn read(reader: &mut Reader<'_>) -> Option<Self> {
-        reader.expect("references").ok()?;
-        let (parent, columns) = (reader.name()?, reader.group().map(names_of).unwrap_or_default());
-        let (mut update, mut delete) = ("no action", "no action");
-        while let Some(clause) = reader.one_of(&["on update", "on delete", "match"]) {
-            match (clause, reader.one_of(&["set null", "set default", "no action", "cascade", "restrict"])) {
-                ("on update", action) => update = action?,
-                ("on delete", action) => delete = action?,
-                _ => drop(reader.name()?),
-            }
-        }
-        Some(Self { parent, columns, actions: format!("{update} on delete {delete} match none") })
-    }
-
-    /// As the catalog has it.
-    fn definition(&self) -> String {
-        format!("references {} ({}) on update {}", self.parent, self.columns.join(", "), self.actions)
-    }
-
-    /// `None` for a constraint of another kind.
-    fn of(constraint: &Constraint) -> Option<Self> {
-        let (head, actions) = constraint.definition.strip_prefix("references ")?.rsplit_once(") on update ")?;
-        let (parent, columns) = head.rsplit_once(" (")?;
-        let columns = columns.split(", ").filter(|column| !column.is_empty()).map(str::to_owned).collect();
-        Some(Self { parent: parent.to_owned(), columns, actions: actions.to_owned() })
-    }
-
     /// The foreign keys that point at a table, its own too, each with the table that has it.
     pub(crate) fn to<'a>(
         catalog: &'a Catalog,
@@ -279,31 +145,6 @@ fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))
 }
 
-/// What follows the table in CREATE INDEX.
-pub(crate) struct IndexKey<'a> {
-    /// Without ASC and DESC.
-    pub(crate) terms: Vec<&'a [Token]>,
-    /// What follows WHERE.
-    condition: Option<Reader<'a>>,
-}
-
-impl<'a> IndexKey<'a> {
-    pub(crate) fn read(mut reader: Reader<'a>) -> Option<Self> {
-        let terms = reader.group()?.items().into_iter().map(|term| match term.rest {
-            [term @ .., order] if order.is_word("asc") || order.is_word("desc") => term,
-            term => term,
-        });
-        let condition = if reader.is_empty() { None } else { Some(reader.after("where")?) };
-        Some(Self { terms: terms.collect(), condition })
-    }
-
-    /// A condition: the row is in the index, and `test` holds for each term.
-    pub(crate) fn rows_where(&self, test: impl Fn(&[Token]) -> String) -> String {
-        let condition = self.condition.map(|condition| format!(" AND ({})", render(condition.rest)));
-        joined(&self.terms, " AND ", |term| test(term)) + &condition.unwrap_or_default()
-    }
-}
-
 /// What a column converts values to. SQLite's manual has the rules under "type affinity".
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Affinity {
@@ -326,6 +167,12 @@ impl Affinity {
             () => Self::Numeric,
         }
     }
+}
+
+/// Notes an index that a statement creates.
+pub(crate) fn add_index(table: &mut Table, index: &CreateIndex) {
+    let known = Index { unique: index.is_unique, valid: true, definition: index.sql.clone() };
+    table.indexes.insert(index.object.name.clone(), known);
 }
 
 /// What makes a table's indexes and triggers.

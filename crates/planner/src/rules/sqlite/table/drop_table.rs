@@ -1,11 +1,24 @@
 //! DROP TABLE: clients leave it, it is hidden, and only then it goes.
 
-use crate::rules::sqlite::prelude::*;
+use crate::catalog::table::Options;
+use crate::draft::step;
+use crate::name::{own, quote};
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{RuleContext, TableInfo, user_of};
+use crate::rules::sqlite::full_text;
+use crate::rules::sqlite::object::absent;
+use crate::rules::sqlite::syntax::object::Object;
+use crate::rules::sqlite::syntax::references::References;
+use crate::rules::sqlite::syntax::text::renaming;
+use crate::rules::sqlite::table::definition::{self, write_table};
+use crate::rules::strategy::removal;
+use crate::wording::{hazard, refusal};
+use lockstep_core::step::Phase;
 
 /// `DROP TABLE [IF EXISTS] name`.
-pub(crate) fn plan(rule: &mut Rule<'_>, head: &Head) -> Planned {
-    let found = match rule.table(&head.name) {
-        Err(_) if head.is_conditional => return head.absent(),
+pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
+    let found = match rule.table(&object.name) {
+        Err(_) if object.is_conditional => return absent(object),
         found => found?,
     };
     let name = found.name.as_str();
@@ -17,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, head: &Head) -> Planned {
     }
     let (title, drop) = (format!("drop {name}"), |table: &str| format!("DROP TABLE {}", quote(table)));
     let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
-    let gone = |table: &str| Found::unknown(table.to_owned()).contract(&title, drop(table), None).why(why);
+    let gone = |table: &str| TableInfo::unknown(table.to_owned()).contract(&title, drop(table), None).why(why);
     let steps = if found.is_new {
         let revert = [vec![write_table(name, &found.table)?], definition::belongings(&found.table)].concat();
         vec![step(&title, Phase::Expand, drop(name), revert).why("The same change made it: nobody uses it.")]
@@ -28,8 +41,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, head: &Head) -> Planned {
         let hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
         vec![removal::do_without(name), hide.restored_at_once(), gone(&hidden).housekeeping()]
     };
+    let sources = full_text::sources(rule.catalog, name);
     rule.catalog.drop_table(name);
     let drafts = if found.is_new { on(name, steps) } else { removal::of_name(&found, name, steps) };
-    let drafts = drafts.with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name))));
+    let drafts =
+        drafts.touching(sources).with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name))));
     Ok(removal::with_constraints_named(&found, None, drafts))
 }

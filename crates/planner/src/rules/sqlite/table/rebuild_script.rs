@@ -1,100 +1,180 @@
 //! How a table is given another definition in SQLite: CREATE TABLE new, INSERT INTO new SELECT FROM old, DROP TABLE old,
 //! ALTER TABLE new RENAME TO old; or the old one is renamed first. Tools write it so, and SQLite's manual does.
 
-use crate::rules::sqlite::prelude::*;
-use crate::rules::sqlite::table::copy::{Value, plain_values};
+use crate::draft::Drafts;
+use crate::name::quote;
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named};
+use crate::rules::sqlite::syntax::Statement;
+use crate::rules::sqlite::syntax::dml::{Insert, Source, Write, WriteRows};
+use crate::rules::sqlite::syntax::object::{Object, ObjectKind};
+use crate::rules::sqlite::syntax::table::{AlterTable, Alteration, CreateTable, Definition, TableBody};
+use crate::rules::sqlite::syntax::text::tokens;
+use crate::rules::sqlite::table::copy::{ROWID_NAMES, Value, hidden_rowid, plain_values};
+use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
+use crate::rules::sqlite::{full_text, parse_later, refused};
+use crate::script;
+use crate::tokens::Token;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Table};
 
 /// A sequence that was recognised.
-struct Sequence {
+struct Sequence<'a> {
     /// The table that gets another definition.
     name: String,
     /// Its name in the sequence while it is not in place.
     interim: String,
-    /// What follows the name in CREATE TABLE.
-    definition: String,
+    /// With the indexes and triggers that are created right after the sequence.
+    definition: Definition,
+    /// The statements that create those, in their order: triggers fire by it.
+    belongings: Vec<String>,
     /// Those of the INSERT, if it lists them.
     columns: Option<Vec<String>>,
     /// What it selects for each of them.
     expressions: Vec<String>,
-    /// Between that and DROP TABLE, with their positions: drops of the old table's indexes, and INSERTs that put rows elsewhere.
-    between: Vec<(usize, Head)>,
-    /// The indexes and triggers that are created right after it, in their order: triggers fire by it.
-    belongings: Vec<Head>,
+    /// Indexes that are dropped between that and DROP TABLE.
+    dropped_indexes: Vec<String>,
+    /// INSERTs in the same place that put rows elsewhere.
+    other_inserts: Vec<&'a script::Statement>,
     /// Statements that belong to it.
     length: usize,
 }
 
-/// The steps of the sequence that begins here, and how many statements it has. `None`: none begins here.
-pub(crate) fn plan(rule: &mut Rule<'_>, statements: &[Statement]) -> Option<(usize, Planned)> {
-    let sequence = Sequence::recognise(statements)?;
+/// The steps of the sequence that begins with `first`, and how many statements it has. `None`: none begins here.
+pub(crate) fn plan(rule: &mut RuleContext<'_>, first: &Statement) -> Option<(usize, Planned)> {
+    let sequence = Sequence::recognise(first, Later { statements: rule.later, taken: 0 })?;
     let found = rule.table(&sequence.name).ok().filter(|found| !found.is_new)?;
-    Some((sequence.length, sequence.plan(rule, statements, &found)))
+    Some((sequence.length, full_text::with_hazards(rule, |rule| sequence.plan(rule, &found))))
 }
 
-impl Sequence {
-    fn recognise(statements: &[Statement]) -> Option<Self> {
-        let plain = statements.iter().enumerate().take_while(|(_, one)| !one.says(&Directive::Opaque));
-        // Pragmas in between say nothing to the executor.
-        let wanted = plain.filter(|(at, one)| *at == 0 || name::first_word(&one.sql) != "pragma");
-        let mut heads = wanted.map_while(|(at, one)| Some((at, Head::read(&one.sql)?))).peekable();
-        let mut next = |verb, kind| heads.next_if(|(_, head)| (head.verb, head.kind) == (verb, kind));
-        let set_aside = next("alter", "table");
-        let ((_, create), (_, insert)) = (next("create", "table")?, next("insert", "table")?);
-        let between =
-            Vec::from_iter(std::iter::from_fn(|| next("drop", "index").or_else(|| next("insert", "table"))));
-        let (dropped_at, drop) = next("drop", "table")?;
-        let (renamed_at, rename) = set_aside.or_else(|| next("alter", "table"))?;
-        let (name, interim) =
-            if renamed_at == 0 { (&create.name, &drop.name) } else { (&drop.name, &create.name) };
+/// The statements after the first.
+struct Later<'a> {
+    statements: &'a [script::Statement],
+    taken: usize,
+}
 
-        let mut reader = insert.reader();
-        let columns = reader.group().map(text::names_of);
-        let mut reader = reader.after("select")?;
-        let expressions = reader.take_until(&["from"]).items().into_iter().map(expression).collect();
-        // Rows that are left out, or come from elsewhere, are no copy.
-        let is_old = |mut rest: Reader<'_>| {
-            text::object_name(&mut rest).is_some_and(|name| name.eq_ignore_ascii_case(&drop.name))
-                && rest.is_empty()
-        };
-        let is_new = |head: &Head| head.name.eq_ignore_ascii_case(&create.name);
-        let is_copy = is_new(&insert) && !insert.is_conditional && is_old(reader.after("from")?) && !is_new(&drop);
-        let is_renamed = is_new(&rename) && is_old(rename.reader().after("rename to")?);
-        let is_apart = |(_, other): &(usize, Head)| {
-            renamed_at > 0 && !is_new(other) && !other.name.eq_ignore_ascii_case(&drop.name)
-        };
-        (is_copy && is_renamed && between.iter().all(is_apart)).then_some(())?;
-
-        let (positions, belongings): (Vec<_>, _) =
-            heads.take_while(|(_, head)| head.table.eq_ignore_ascii_case(name)).unzip();
-        let length = positions.last().unwrap_or(&dropped_at.max(renamed_at)) + 1;
-        let (name, interim, definition) = (name.clone(), interim.clone(), create.reader().text());
-        Some(Self { name, interim, definition, columns, expressions, between, belongings, length })
+impl<'a> Later<'a> {
+    /// Takes the next statement if `select` makes something of it. Pragmas that are left out anyway are passed over.
+    fn take<T>(&mut self, select: impl FnOnce(Statement) -> Option<T>) -> Option<T> {
+        let is_left_out = |statement: &Statement| matches!(statement, Statement::Pragma(pragma) if refused::is_of_connection(pragma));
+        let parsed = self.statements[self.taken..].iter().map_while(parse_later);
+        let (passed, next) = parsed.enumerate().find(|(_, statement)| !is_left_out(statement))?;
+        select(next).inspect(|_| self.taken += passed + 1)
     }
 
-    fn plan(self, rule: &mut Rule<'_>, statements: &[Statement], found: &Found) -> Planned {
-        found.must_be_known()?;
-        let mut all = Drafts::default();
-        for (at, head) in &self.between {
-            if head.verb == "insert" {
-                // Rows that are put elsewhere do not mind whether the copy is there: they go first.
-                all.append(rule.plan_another(&statements[*at])?);
-            } else if named(&found.table.indexes, &head.name).is_none() {
-                return Err(refusal!(NoIndexOnOldTable(head.name, found)));
+    fn last_taken(&self) -> &'a script::Statement {
+        &self.statements[self.taken - 1]
+    }
+}
+
+/// The old and the new name, if the statement renames a table.
+fn table_rename(statement: &Statement) -> Option<(String, String)> {
+    let Statement::AlterTable(AlterTable { table, action: Alteration::RenameTo(to) }) = statement else {
+        return None;
+    };
+    Some((table.clone(), to.clone()))
+}
+
+/// The name and the definition, if the statement creates a table with columns.
+fn new_table(statement: &Statement) -> Option<(String, Definition)> {
+    let Statement::CreateTable(CreateTable { object, body: TableBody::Columns(definition), .. }) = statement
+    else {
+        return None;
+    };
+    Some((object.name.clone(), definition.clone()))
+}
+
+/// The name, if the statement drops an object of this kind.
+fn dropped(statement: Statement, wanted: ObjectKind) -> Option<String> {
+    let Statement::Drop(Object { kind, name, .. }) = statement else { return None };
+    (kind == wanted).then_some(name)
+}
+
+/// The table, if the statement inserts rows, and the INSERT if it is of a simple form.
+fn inserted(statement: Statement) -> Option<(String, Option<Insert>)> {
+    let Statement::WriteRows(WriteRows { table, action: Write::Insert(insert), .. }) = statement else {
+        return None;
+    };
+    Some((table, insert))
+}
+
+impl<'a> Sequence<'a> {
+    fn recognise(first: &Statement, mut later: Later<'a>) -> Option<Self> {
+        let set_aside = table_rename(first);
+        let is_set_aside = set_aside.is_some();
+        let (new, mut definition) =
+            if is_set_aside { later.take(|next| new_table(&next))? } else { new_table(first)? };
+
+        // Rows that are left out, or come from elsewhere, are no copy.
+        let (target, insert) = later.take(inserted)?;
+        let Insert { columns, source: Source::Table { table: old, expressions } } = insert? else { return None };
+        let is_new = |table: &str| table.eq_ignore_ascii_case(&new);
+        let is_old = |table: &str| table.eq_ignore_ascii_case(&old);
+        if !is_new(&target) || is_new(&old) {
+            return None;
+        }
+
+        let (mut dropped_indexes, mut other_inserts) = (Vec::new(), Vec::new());
+        if !is_set_aside {
+            loop {
+                if let Some(index) = later.take(|next| dropped(next, ObjectKind::Index)) {
+                    dropped_indexes.push(index);
+                } else if later
+                    .take(|next| inserted(next).filter(|(table, _)| !is_new(table) && !is_old(table)))
+                    .is_some()
+                {
+                    other_inserts.push(later.last_taken());
+                } else {
+                    break;
+                }
             }
         }
-        // What points at the copy means the table. A column may have the same name.
-        let definition = text::renamed_where(&self.definition, &self.interim, &found.name, |tokens, at| {
-            (at > 0 && tokens[at - 1].is_word("references")) || Reader::new(&tokens[at + 1..]).is_symbol(".")
-        });
-        let mut becomes = definition::read_table(Reader::new(&definition)).ok_or(Unreadable)?;
-        self.belongings.iter().for_each(|head| head.add_to(&mut becomes));
+        let gone = later.take(|next| dropped(next, ObjectKind::Table)).filter(|table| is_old(table))?;
+        let (from, to) = set_aside.or_else(|| later.take(|next| table_rename(&next)))?;
+        if !is_new(&from) || !is_old(&to) {
+            return None;
+        }
+
+        let (name, interim) = if is_set_aside { (new, gone) } else { (gone, new) };
+        let mut belongings = Vec::new();
+        while let Some(sql) = later.take(|next| add_belonging(&mut definition.table, &name, next)) {
+            belongings.push(sql);
+        }
+        let length = later.taken + 1;
+        Some(Self {
+            name,
+            interim,
+            definition,
+            belongings,
+            columns,
+            expressions,
+            dropped_indexes,
+            other_inserts,
+            length,
+        })
+    }
+
+    fn plan(self, rule: &mut RuleContext<'_>, found: &TableInfo) -> Planned {
+        found.must_be_known()?;
+        if let Some(index) = self.dropped_indexes.iter().find(|index| named(&found.table.indexes, index).is_none())
+        {
+            return Err(refusal!(NoIndexOnOldTable(index, found)));
+        }
+        // Rows that are put elsewhere do not mind whether the copy is there: they go first.
+        let mut all: Drafts =
+            self.other_inserts.iter().map(|insert| rule.plan_another(insert)).collect::<Planned>()?;
+
+        // What points at the copy means the table.
+        let renamed = self.definition.renamed(&self.interim, &found.name).ok_or(Refused::Unreadable)?;
+        let Table { indexes, triggers, .. } = self.definition.table.clone();
+        let becomes = Table { indexes, triggers, ..renamed.table };
         let (values, purpose) = (self.values(&found.table, &becomes)?, format!("give {found} its new definition"));
-        let create = format!("CREATE TABLE {} {}", quote(&copy_name(&found.name)), verbatim(&definition));
-        let belongings = self.belongings.into_iter().map(|head| head.sql).collect();
-        let steps =
-            Redefinition { found, becomes: &becomes, values, purpose }.steps_as_written(create, belongings)?;
+        let create = format!("CREATE TABLE {} {}", quote(&copy_name(&found.name)), renamed.text);
+        let steps = Redefinition { found, becomes: &becomes, values, purpose }
+            .steps_as_written(create, self.belongings)?;
+
         let triggers = found.table.triggers.keys().filter(|name| named(&becomes.triggers, name).is_none());
         let indexes = found.table.indexes.keys().filter(|name| named(&becomes.indexes, name).is_none());
         let lost =
@@ -130,14 +210,26 @@ impl Sequence {
             }
             Some(from) => Ok(Value { column, expression: quote(&from.name) }),
         };
-        columns.into_iter().zip(expressions).map(value).collect()
+        let is_rowid = |name: &String| {
+            column_of(new, name).is_none() && ROWID_NAMES.iter().any(|rowid| rowid.eq_ignore_ascii_case(name))
+        };
+        // The plain statements would number the rows again, and a full-text index would find other rows until it is rebuilt.
+        let rowid = hidden_rowid(old, new).filter(|_| !columns.iter().any(is_rowid));
+        columns.into_iter().zip(expressions).map(value).chain(rowid.map(Ok)).collect()
     }
 }
 
-/// Without the name that SELECT gives it, and without the name of the one table before a column.
-fn expression(mut item: Reader<'_>) -> String {
-    match item.take_until(&["as"]).rest {
-        item @ [_, dot, _] if dot.is_symbol(".") => render(&item[2..]),
-        item => render(item),
+/// Notes the index or trigger that the statement creates on the table `name`, and returns its SQL. `None`: it does something else.
+fn add_belonging(table: &mut Table, name: &str, statement: Statement) -> Option<String> {
+    match statement {
+        Statement::CreateIndex(index) if index.table.eq_ignore_ascii_case(name) => {
+            definition::add_index(table, &index);
+            Some(index.sql)
+        }
+        Statement::CreateTrigger(trigger) if trigger.table.eq_ignore_ascii_case(name) => {
+            table.triggers.insert(trigger.object.name, trigger.sql.clone());
+            Some(trigger.sql)
+        }
+        _ => None,
     }
 }

@@ -1,12 +1,22 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::rules::sqlite::prelude::*;
+use crate::draft::{Draft, assertion, switch};
+use crate::name::{own, quote, quoted_list};
+use crate::rules::sqlite::dialect::TableInfo;
+use crate::rules::sqlite::syntax::text::{self, tokens};
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
-use crate::rules::sqlite::table::definition::{Affinity, belongings, column_of, is_mandatory, is_row_id};
+use crate::rules::sqlite::table::definition::{
+    self, Affinity, belongings, column_of, is_mandatory, is_row_id, write_table,
+};
+use crate::rules::strategy::shadow_column;
+use crate::tokens::Reader;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::{Column, Constraint, Table};
+use lockstep_core::step::{ClientRequirement, Phase};
 
 /// What a table becomes.
 pub(crate) struct Redefinition<'a> {
-    pub(crate) found: &'a Found,
+    pub(crate) found: &'a TableInfo,
     /// The table that takes its place, with its indexes and triggers.
     pub(crate) becomes: &'a Table,
     /// What its rows are made of.

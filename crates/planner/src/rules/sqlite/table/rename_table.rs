@@ -2,13 +2,26 @@
 //!
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
-use crate::rules::sqlite::prelude::*;
+use crate::catalog::Catalog;
+use crate::draft::Draft;
+use crate::name::{own, quote};
+use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
+use crate::rules::sqlite::syntax::object::CreateTrigger;
+use crate::rules::sqlite::syntax::references::References;
+use crate::rules::sqlite::syntax::text::{self, renaming, render, uses};
 use crate::rules::sqlite::table::copy::{
     Copy, copied_indexes, identity, offers, same_sequence, values_with_rowid,
 };
+use crate::rules::sqlite::table::definition::write_table;
+use crate::rules::strategy::removal;
+use crate::tokens::{Token, is_syntax};
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::step::Phase;
 
 /// `ALTER TABLE table RENAME TO name`.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, name: &str) -> Planned {
+    let found = rule.table(table)?;
     found.must_be_known()?;
     let is_same = found.name.eq_ignore_ascii_case(name);
     if rule.is_taken(name) && !is_same {
@@ -32,8 +45,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: Found, name: &str) -> Planned {
 }
 
 /// A copy gets the new name, and each table brings its writes to the other. In the end the copy goes, and the table is renamed.
-fn with_both_names(found: &Found, to: &str) -> Result<Vec<Draft>, Refused> {
-    let is_of_columns = |sql: &str| Reader::new(&tokens(sql)).take_until(&["on"]).skip_past("update of");
+fn with_both_names(found: &TableInfo, to: &str) -> Result<Vec<Draft>, Refused> {
+    let is_of_columns = |sql: &str| CreateTrigger::of(sql).is_some_and(|trigger| trigger.lists_columns);
     if let Some((trigger, _)) = found.table.triggers.iter().find(|(_, sql)| is_of_columns(sql)) {
         return Err(refusal!(RenameWithColumnTrigger(trigger, to)));
     }

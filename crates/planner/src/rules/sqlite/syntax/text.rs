@@ -94,13 +94,13 @@ pub(crate) fn differ(one: &str, other: &str) -> String {
 }
 
 /// Takes a name with or without the name of its schema, which may be `main`.
-pub(crate) fn object_name(reader: &mut Reader<'_>) -> Option<String> {
+pub(super) fn object_name(reader: &mut Reader<'_>) -> Option<String> {
     let first = reader.name()?;
     if reader.symbol(".") { reader.name().filter(|_| first.eq_ignore_ascii_case("main")) } else { Some(first) }
 }
 
 /// The name that each item of a list begins with.
-pub(crate) fn names_of(list: Reader<'_>) -> Vec<String> {
+pub(super) fn names_of(list: Reader<'_>) -> Vec<String> {
     list.items().into_iter().filter_map(|mut item| item.name()).collect()
 }
 

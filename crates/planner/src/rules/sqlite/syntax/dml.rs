@@ -1,0 +1,157 @@
+//! `INSERT`, `REPLACE`, `UPDATE` and `DELETE`.
+//!
+//! Only their simple forms are taken apart. Any other form has no fields, so a rule can only run it as written.
+
+use super::text::{self, mentions, names_of, render};
+use crate::tokens::Reader;
+use lockstep_sql::Kind;
+
+/// A statement that writes rows.
+pub(crate) struct WriteRows {
+    pub(crate) table: String,
+    pub(crate) has_query: bool,
+    pub(crate) action: Write,
+}
+
+/// What it does. `None`: it is not of a simple form.
+pub(crate) enum Write {
+    Insert(Option<Insert>),
+    Update(Option<Update>),
+    Delete(Option<Delete>),
+}
+
+/// `INSERT` without a conflict clause, an upsert or `RETURNING`.
+pub(crate) struct Insert {
+    /// `None`: the statement does not list them.
+    pub(crate) columns: Option<Vec<String>>,
+    pub(crate) source: Source,
+}
+
+/// The rows of an [`Insert`].
+pub(crate) enum Source {
+    /// `VALUES`. A value that is no literal is `None`.
+    Values(Vec<Vec<Option<String>>>),
+    /// `SELECT expressions FROM table`, and nothing more.
+    Table { table: String, expressions: Vec<String> },
+}
+
+/// `UPDATE table SET column = ... [WHERE ...]`
+pub(crate) struct Update {
+    pub(crate) columns: Vec<String>,
+    /// What follows `SET`.
+    pub(crate) assignments: String,
+    /// True when a value is computed from one of `columns`.
+    pub(crate) reads_own_columns: bool,
+    pub(crate) condition: Option<String>,
+}
+
+/// `DELETE FROM table [WHERE ...]`
+pub(crate) struct Delete {
+    pub(crate) condition: Option<String>,
+}
+
+impl WriteRows {
+    pub(super) fn begins(mut reader: Reader<'_>) -> bool {
+        reader.one_of(&["insert", "replace", "update", "delete"]).is_some()
+    }
+
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let verb = reader.one_of(&["insert", "replace", "update", "delete from"])?;
+        let has_conflict_clause = verb == "replace" || (verb != "delete from" && read_conflict_clause(reader)?);
+        if matches!(verb, "insert" | "replace") {
+            reader.word("into").then_some(())?;
+        }
+        let table = text::object_name(reader)?;
+
+        let rest = reader.take(usize::MAX);
+        let has_query = rest.rest.iter().any(|token| token.is_word("select"));
+        let simple = (!has_conflict_clause).then_some(rest);
+        let action = match verb {
+            "update" => Write::Update(simple.and_then(Update::of)),
+            "delete from" => Write::Delete(simple.and_then(Delete::of)),
+            _ => Write::Insert(simple.and_then(Insert::of)),
+        };
+        Some(Self { table, has_query, action })
+    }
+}
+
+/// Takes `OR IGNORE` or the like, and returns whether there is one.
+pub(super) fn read_conflict_clause(reader: &mut Reader<'_>) -> Option<bool> {
+    if !reader.word("or") {
+        return Some(false);
+    }
+    reader.one_of(&["abort", "fail", "ignore", "replace", "rollback"]).map(|_| true)
+}
+
+impl Insert {
+    fn of(mut rest: Reader<'_>) -> Option<Self> {
+        let columns = match rest.group() {
+            Some(list) if list.items().iter().any(|item| item.rest.len() != 1) => return None,
+            list => list.map(names_of),
+        };
+        let source = match rest.one_of(&["values", "select"])? {
+            "values" => read_values(&mut rest)?,
+            _ => read_select(&mut rest)?,
+        };
+        rest.is_empty().then_some(Self { columns, source })
+    }
+}
+
+fn read_values(reader: &mut Reader<'_>) -> Option<Source> {
+    let literal = |value: Reader<'_>| match value.rest {
+        [one] if matches!(one.kind, Kind::Text | Kind::Number) => Some(render(value.rest)),
+        [sign, number] if sign.is_symbol("-") && number.kind == Kind::Number => Some(render(value.rest)),
+        _ => None,
+    };
+    let mut rows = Vec::new();
+    while rows.is_empty() || reader.symbol(",") {
+        rows.push(reader.group()?.items().into_iter().map(literal).collect());
+    }
+    Some(Source::Values(rows))
+}
+
+fn read_select(reader: &mut Reader<'_>) -> Option<Source> {
+    let list = reader.take_until(&["from"]);
+    reader.word("from").then_some(())?;
+    let table = text::object_name(reader)?;
+    // An INSERT goes by position, so an alias is dropped. So is the name of the only table before a column.
+    let expression = |mut item: Reader<'_>| {
+        let text = match item.take_until(&["as"]).rest {
+            [qualifier, dot, column] if qualifier.names(&table) && dot.is_symbol(".") => {
+                render(std::slice::from_ref(column))
+            }
+            tokens => render(tokens),
+        };
+        if item.word("as") {
+            item.name()?;
+        }
+        item.is_empty().then_some(text)
+    };
+    let expressions = list.items().into_iter().map(expression).collect::<Option<_>>()?;
+    Some(Source::Table { table, expressions })
+}
+
+impl Update {
+    fn of(mut rest: Reader<'_>) -> Option<Self> {
+        if rest.find(&["from", "order", "limit", "returning"]).is_some() || !rest.word("set") {
+            return None;
+        }
+        let set = rest.take_until(&["where"]);
+        let mut values = set.items();
+        let columns: Vec<String> = values.iter_mut().map(Reader::name).collect::<Option<_>>()?;
+        let reads_own_columns =
+            values.iter().any(|value| columns.iter().any(|column| mentions(value.rest, column)));
+        let condition = rest.after("where").map(|condition| render(condition.rest));
+        Some(Self { columns, assignments: render(set.rest), reads_own_columns, condition })
+    }
+}
+
+impl Delete {
+    fn of(rest: Reader<'_>) -> Option<Self> {
+        if rest.is_empty() {
+            return Some(Self { condition: None });
+        }
+        let condition = rest.after("where").filter(|_| rest.find(&["order", "limit", "returning"]).is_none())?;
+        Some(Self { condition: Some(render(condition.rest)) })
+    }
+}

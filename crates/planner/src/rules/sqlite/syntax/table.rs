@@ -1,0 +1,150 @@
+//! `CREATE TABLE`, `CREATE VIRTUAL TABLE` and `ALTER TABLE`.
+
+use super::column::{read_column, read_table};
+use super::object::Object;
+use super::{Statement, parse, text};
+use crate::tokens::{Reader, verbatim};
+use lockstep_core::schema::{Column, Constraint, Table};
+use std::collections::BTreeMap;
+
+/// `CREATE [VIRTUAL] TABLE`
+pub(crate) struct CreateTable {
+    pub(crate) object: Object,
+    pub(crate) body: TableBody,
+    /// The statement as written, without `IF NOT EXISTS`.
+    pub(crate) sql: String,
+}
+
+/// How a new table is defined.
+pub(crate) enum TableBody {
+    Columns(Definition),
+    /// `USING module (...)`, and where a full-text index reads its texts.
+    Virtual(Option<ExternalContent>),
+    /// `AS SELECT ...`
+    Query,
+}
+
+/// The columns, constraints and options of a table.
+#[derive(Clone)]
+pub(crate) struct Definition {
+    /// As the catalog has it.
+    pub(crate) table: Table,
+    /// As written.
+    pub(crate) text: String,
+}
+
+/// The table or view in which an FTS4 or FTS5 index finds its texts, by rowid.
+pub(crate) struct ExternalContent {
+    pub(crate) table: String,
+    /// The indexed columns, and the one that `content_rowid` names.
+    pub(crate) columns: Vec<String>,
+}
+
+impl CreateTable {
+    /// Reads what follows the name.
+    pub(super) fn read(reader: &mut Reader<'_>, object: Object, sql: String) -> Option<Self> {
+        let rest = reader.take(usize::MAX);
+        let body = match rest.is_word("as") {
+            true => TableBody::Query,
+            false => TableBody::Columns(Definition { table: read_table(rest)?, text: rest.text() }),
+        };
+        Some(Self { object, body, sql })
+    }
+
+    /// Reads what follows the name of a virtual table. The arguments stay in `sql`.
+    pub(super) fn read_virtual(reader: &mut Reader<'_>, object: Object, sql: String) -> Option<Self> {
+        reader.word("using").then_some(())?;
+        let module = reader.name()?.to_ascii_lowercase();
+        let arguments = reader.group().filter(|_| matches!(module.as_str(), "fts4" | "fts5"));
+        Some(Self { object, body: TableBody::Virtual(arguments.and_then(ExternalContent::read)), sql })
+    }
+}
+
+impl Definition {
+    /// The same definition for the table under another name: its references to itself follow. A column may have the same name.
+    pub(crate) fn renamed(&self, from: &str, to: &str) -> Option<Self> {
+        let tokens = text::renamed_where(&self.text, from, to, |tokens, at| {
+            (at > 0 && tokens[at - 1].is_word("references")) || Reader::new(&tokens[at + 1..]).is_symbol(".")
+        });
+        Some(Self { table: read_table(Reader::new(&tokens))?, text: verbatim(&tokens) })
+    }
+}
+
+impl ExternalContent {
+    /// Reads the catalog's definition of a virtual table.
+    pub(crate) fn of(definition: &str) -> Option<Self> {
+        match parse(definition)? {
+            Statement::CreateTable(CreateTable { body: TableBody::Virtual(content), .. }) => content,
+            _ => None,
+        }
+    }
+
+    /// `None` for an index that keeps its texts itself, or keeps none (`content=''`).
+    fn read(arguments: Reader<'_>) -> Option<Self> {
+        let (mut table, mut columns) = (None, Vec::new());
+        for mut argument in arguments.items() {
+            let Some(name) = argument.name() else { continue };
+            if !argument.symbol("=") {
+                columns.push(name);
+            } else if name.eq_ignore_ascii_case("content") {
+                table = argument.name();
+            } else if name.eq_ignore_ascii_case("content_rowid") {
+                columns.extend(argument.name());
+            }
+        }
+        Some(Self { table: table.filter(|table| !table.is_empty())?, columns })
+    }
+}
+
+/// `ALTER TABLE`
+pub(crate) struct AlterTable {
+    pub(crate) table: String,
+    pub(crate) action: Alteration,
+}
+
+/// What an `ALTER TABLE` does.
+pub(crate) enum Alteration {
+    AddColumn(NewColumn),
+    DropColumn(String),
+    RenameColumn(ColumnRename),
+    RenameTo(String),
+}
+
+/// A column and the constraints in its definition, as the catalog has them.
+pub(crate) struct NewColumn {
+    pub(crate) column: Column,
+    pub(crate) constraints: BTreeMap<String, Constraint>,
+}
+
+/// `RENAME COLUMN from TO to`
+pub(crate) struct ColumnRename {
+    pub(crate) from: String,
+    pub(crate) to: String,
+}
+
+impl AlterTable {
+    /// Reads what follows `ALTER TABLE`.
+    pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let table = text::object_name(reader)?;
+        let verb = reader.one_of(&["add", "drop", "rename to", "rename"])?;
+        if verb == "rename to" {
+            return Some(Self { table, action: Alteration::RenameTo(reader.name()?) });
+        }
+        reader.word("column");
+        let action = match verb {
+            "add" if reader.is_word("constraint") || reader.is_word("check") => return None,
+            "add" => {
+                let mut added = Table::default();
+                let column = read_column(reader.take(usize::MAX), &mut added)?;
+                Alteration::AddColumn(NewColumn { column, constraints: added.constraints })
+            }
+            "drop" => Alteration::DropColumn(reader.name()?),
+            _ => {
+                let from = reader.name()?;
+                reader.word("to").then_some(())?;
+                Alteration::RenameColumn(ColumnRename { from, to: reader.name()? })
+            }
+        };
+        Some(Self { table, action })
+    }
+}
