@@ -1,5 +1,6 @@
 //! Beside each golden lies the plan of its change. `lockstep-tests` runs every one of these plans on the real engine. `docs/rules/` shows them to people.
 
+mod every_clause;
 mod golden;
 mod rule_book;
 
@@ -154,5 +155,46 @@ fn what_reaches_rows_or_rights_in_use_is_never_called_safe() {
         let plan = planned(target, "all", &format!("{SCHEMA}\n-- change\n{before};\n{statement}"));
         let has_no_hazard = plan.is_ok_and(|plan| plan.statements.last().unwrap().hazards.is_empty());
         assert_eq!(has_no_hazard, is_safe, "{before}; {statement}");
+    }
+}
+
+#[test]
+fn a_change_of_a_full_text_index_meets_a_change_of_its_content() {
+    const SCHEMA: &str = "CREATE TABLE docs (id INTEGER PRIMARY KEY, body TEXT);
+        CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT);
+        CREATE VIRTUAL TABLE words USING fts5(body, content='docs');";
+    let footprint = |change: &str| {
+        let target = Target { engine: Engine::Sqlite, version: 3 };
+        planned(target, "change", &format!("{SCHEMA}\n-- change\n{change}")).unwrap().change.footprint.unwrap()
+    };
+    let rebuild = footprint("INSERT INTO words (words) VALUES ('rebuild')");
+    assert!(rebuild.meets(&footprint("UPDATE docs SET body = ''")).is_some());
+    assert!(rebuild.meets(&footprint("UPDATE notes SET body = ''")).is_none());
+}
+
+#[test]
+fn mysql_statements_keep_their_meaning() {
+    const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, age int) DEFAULT CHARSET=utf8mb4;";
+    for (statement, expected) in [
+        ("CREATE DEFINER = invoker@localhost VIEW v AS SELECT 1", "[\"CREATE VIEW v AS SELECT 1\"]"),
+        (
+            "CREATE DEFINER=`view`@'10.%' SQL SECURITY INVOKER VIEW v AS SELECT 1",
+            "CREATE SQL SECURITY INVOKER VIEW v",
+        ),
+        ("CREATE DEFINER = a@127.0.0.1 FUNCTION f() RETURNS int RETURN 1", "[\"CREATE FUNCTION f() RETURNS"),
+        ("CREATE DEFINER = CURRENT_USER() PROCEDURE p() DO 1", "[\"CREATE PROCEDURE p() DO 1\"]"),
+        ("ALTER VIEW v AS SELECT 1", "there is no view v"),
+        ("ALTER TABLE users MODIFY id int NOT NULL PRIMARY KEY", "has a primary key already"),
+        ("ALTER TABLE users ADD a int CHECK (a > 0) CHECK (a < 9)", "does not understand"),
+        ("DELETE FROM users WHERE age > 1 RETURNING id", "only_where: Some(\"age > 1\")"),
+        ("UPDATE users SET age = 1 WHERE age > 1 ORDER BY id", "batches follow the key, not ORDER BY"),
+        ("CREATE TABLE t (id int) PARTITION BY HASH (id) AS SELECT 1 AS other", "CREATE TABLE ... SELECT"),
+    ] {
+        let target = Target { engine: Engine::Mariadb, version: 1011 };
+        let shown = match planned(target, "change", &format!("{SCHEMA}\n-- change\n{statement}")) {
+            Ok(plan) => format!("{:?} {:?}", plan.change.steps, plan.notes),
+            Err(error) => error.to_string(),
+        };
+        assert!(shown.contains(expected), "{statement}\n{shown}");
     }
 }

@@ -39,11 +39,17 @@ pub(crate) fn planned(
     stem: &str,
     text_of_golden: &str,
 ) -> Result<Plan, lockstep_planner::plan::Error> {
+    let (target, mut catalog) = before_change(target, stem, text_of_golden);
+    plan(target, "change.sql", stem, parts(stem, text_of_golden).1, &mut catalog)
+}
+
+/// The server that a golden needs, and the catalog before its change.
+pub(crate) fn before_change(target: Target, stem: &str, text_of_golden: &str) -> (Target, Catalog) {
     let target = Target { version: target.version.max(since(text_of_golden)), ..target };
-    let (before, change) = parts(stem, text_of_golden);
+    let (before, _) = parts(stem, text_of_golden);
     let mut catalog = Catalog::of(Default::default(), sizes(text_of_golden));
     replay(target, "before.sql", before, &mut catalog).unwrap_or_else(|error| panic!("{stem}: {error}"));
-    plan(target, "change.sql", stem, change, &mut catalog)
+    (target, catalog)
 }
 
 /// What the lines `-- rows: TABLE NUMBER` say.

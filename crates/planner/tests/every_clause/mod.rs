@@ -1,0 +1,142 @@
+//! No clause is lost: adding, removing or replacing one in the change of a golden changes the plan, or gets a refusal.
+//!
+//! [`mutation`] makes the variants of a statement, from its own tokens and from the engine's [`vocabulary`]. A variant need not be
+//! valid SQL: then it must be refused, or reach the server as written. Clauses that mean nothing are listed in [`meaningless`].
+
+mod meaningless;
+mod mutation;
+mod vocabulary;
+
+use crate::golden::{before_change, goldens, parts};
+use lockstep_core::step::Action;
+use lockstep_core::{Engine, Step};
+use lockstep_planner::script::{self, LeftOut, Statement};
+use lockstep_planner::{Catalog, Hazard, Plan, Target, plan};
+use mutation::Mutation;
+use std::collections::BTreeSet;
+
+/// All of a plan that does not merely quote the file.
+#[derive(PartialEq)]
+struct Outcome {
+    steps: Vec<Step>,
+    hazards: Vec<Hazard>,
+    left_out: Vec<LeftOut>,
+}
+
+impl Outcome {
+    fn of(plan: Plan) -> Self {
+        let hazards = plan.statements.into_iter().flat_map(|statement| statement.hazards).collect();
+        Self { steps: plan.change.steps, hazards, left_out: plan.left_out }
+    }
+}
+
+/// What the variants of an engine's goldens have shown.
+#[derive(Default)]
+struct Findings {
+    /// Each variant that has the plan of its golden, and no reason for that.
+    lost: Vec<String>,
+    /// Variants that were planned, not refused.
+    planned: usize,
+    /// The situations that have been tried. See [`variants`].
+    tried: BTreeSet<String>,
+}
+
+impl Findings {
+    fn add_golden(&mut self, target: Target, stem: &str, change: &str, catalog: &Catalog) {
+        let planned = |change: &str| plan(target, "change.sql", stem, change, &mut catalog.clone()).ok();
+        let Some(original) = planned(change) else { return };
+        let expected = Outcome::of(original.clone());
+
+        let mut searched_to = 0;
+        for statement in script::parse(target.engine, change).unwrap().statements {
+            let line_start: usize = change.split_inclusive('\n').take(statement.line - 1).map(str::len).sum();
+            let from = searched_to.max(line_start);
+            // One with executable comments does not stand in the file as it is read.
+            let Some(start) = change[from..].find(&statement.sql).map(|at| from + at) else { continue };
+            searched_to = start + statement.sql.len();
+            if is_skipped(&original, &statement) {
+                continue;
+            }
+
+            for (situation, mutation) in variants(&original, &statement) {
+                if !self.tried.insert(situation) {
+                    continue;
+                }
+                let variant = [&change[..start], &mutation.sql, &change[searched_to..]].concat();
+                let Some(plan) = planned(&variant) else { continue };
+                self.planned += 1;
+                if Outcome::of(plan) == expected && !meaningless::covers(target.engine, &mutation) {
+                    self.lost.push(format!("{stem}: {mutation}"));
+                }
+            }
+        }
+    }
+}
+
+/// The steps for the statement on a line.
+fn steps_of(plan: &Plan, line: usize) -> impl Iterator<Item = &Step> {
+    plan.change
+        .steps
+        .iter()
+        .zip(&plan.notes)
+        .filter(move |(_, note)| note.lines.contains(&line))
+        .map(|(step, _)| step)
+}
+
+/// True for a statement that does nothing because of its `IF EXISTS` or `IF NOT EXISTS`: its other clauses do not matter.
+fn is_skipped(plan: &Plan, statement: &Statement) -> bool {
+    statement.sql.to_uppercase().contains(" EXISTS ")
+        && steps_of(plan, statement.line).all(|step| step.forward == Action::Nothing)
+}
+
+/// The variants of a statement, each with its situation. One variant of each situation is planned, to keep the test short: each clause
+/// with each sequence of steps, and each token in each place.
+fn variants(plan: &Plan, statement: &Statement) -> Vec<(String, Mutation)> {
+    let (engine, sql) = (plan.change.engine, &statement.sql);
+    let steps = Vec::from_iter(steps_of(plan, statement.line));
+    let first_word = |step: &&Step| format!("{} {},", step.phase, step.name.split(' ').next().unwrap_or_default());
+    let sequence: String = steps.iter().map(first_word).collect();
+    let of_clauses =
+        mutation::of_clauses(engine, sql).into_iter().map(|one| (format!("{sequence} {}", one.change), one));
+
+    // Of a statement that runs as written, only a change of the first words could make a rule take it apart.
+    let runs_it =
+        |step: &&Step| matches!(&step.forward, Action::Statements { statements, .. } if statements.contains(sql));
+    let tokens_max = if steps.iter().any(runs_it) { 4 } else { usize::MAX };
+    let of_tokens = mutation::of_tokens(engine, sql, tokens_max).into_iter();
+    of_clauses.chain(of_tokens.map(|one| (format!("{} {}", one.place, one.change), one))).collect()
+}
+
+fn check(engine: Engine, version: u32) {
+    let mut findings = Findings::default();
+    let goldens = goldens(engine).1;
+    for (stem, text) in &goldens {
+        let (target, catalog) = before_change(Target { engine, version }, stem, text);
+        findings.add_golden(target, stem, parts(stem, text).1, &catalog);
+    }
+    let Findings { lost, planned, tried } = findings;
+    println!("{engine}: {} variants, of which {planned} were planned", tried.len());
+    assert!(planned > goldens.len(), "nearly all variants were refused, which shows nothing");
+    assert!(lost.is_empty(), "{} variants have the plan of their golden:\n{}", lost.len(), lost.join("\n"));
+}
+
+#[test]
+#[ignore = "PostgreSQL's rules still lose clauses"]
+fn postgres() {
+    check(Engine::Postgres, 15);
+}
+
+#[test]
+fn sqlite() {
+    check(Engine::Sqlite, 3);
+}
+
+#[test]
+fn mariadb() {
+    check(Engine::Mariadb, 1011);
+}
+
+#[test]
+fn mysql() {
+    check(Engine::Mysql, 800);
+}
