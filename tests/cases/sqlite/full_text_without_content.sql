@@ -1,12 +1,13 @@
--- A contentless index is emptied after the writes that fill it through triggers, as the file says.
+-- A contentless index is emptied after the change of the table whose trigger fills it, as the file says.
 -- one way
 CREATE TABLE docs (id TEXT NOT NULL PRIMARY KEY, body TEXT);
 CREATE VIRTUAL TABLE words USING fts5(body, content='');
-CREATE TRIGGER indexed AFTER UPDATE ON docs BEGIN INSERT INTO words (rowid, body) VALUES (NEW.rowid, NEW.body); END;
+CREATE TRIGGER noted AFTER UPDATE ON docs BEGIN INSERT INTO words (rowid, body) VALUES (NEW.rowid, NEW.body); END;
 INSERT INTO docs VALUES ('z', 'zebra');
 -- change
 ALTER TABLE docs ADD COLUMN made TEXT DEFAULT CURRENT_TIMESTAMP;
-UPDATE docs SET body = 'horse';
 INSERT INTO words (words) VALUES ('delete-all');
+-- meanwhile
+UPDATE docs SET body = 'horse';
 -- nowhere
 SELECT rowid FROM words WHERE words MATCH 'horse';

@@ -99,11 +99,12 @@ pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(
 
 /// What a text touches: the tables and views that it names, and the sources of the full-text indexes among them.
 pub(crate) fn touched(catalog: &Catalog, sql: &str) -> Vec<String> {
-    let names = tokens(sql).into_iter().filter(Token::is_name).map(|token| token.value.to_ascii_lowercase());
-    let names: BTreeSet<String> = names.collect();
+    let mut names = Vec::from_iter(tokens(sql).into_iter().filter(Token::is_name).map(|token| token.value));
+    names.sort_unstable();
+    names.dedup();
+    let is_named = |known: &&String| names.iter().any(|name| name.eq_ignore_ascii_case(known));
     let all = catalog.schema.tables.keys().chain(catalog.objects("view").map(|(name, _)| name));
-    let mut touched: Vec<String> =
-        all.filter(|name| names.contains(&name.to_ascii_lowercase())).cloned().collect();
+    let mut touched: Vec<String> = all.filter(is_named).cloned().collect();
     let sources: BTreeSet<String> = touched.iter().flat_map(|name| full_text::sources(catalog, name)).collect();
     add_missing(&mut touched, sources);
     touched
