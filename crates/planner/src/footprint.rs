@@ -29,6 +29,9 @@ pub(crate) fn of(
     let mut claims = Claims { engine, before, after, definitions, writes: created, reads: BTreeSet::new() };
     claims.write_differences(&left);
     for (statement, drafts) in drafted {
+        if claims.writes.len() > CLAIMS_MAX {
+            return None;
+        }
         claims.add(statement, drafts)?;
     }
     claims.read_around_altered_columns();
@@ -294,6 +297,14 @@ impl Claims<'_> {
             }
         }
         self.reads.extend(known);
+        // A full-text index of SQLite names its content table in its definition.
+        let indexes = before
+            .tables
+            .iter()
+            .chain(&after.tables)
+            .filter_map(|(name, table)| Some((name, table.options.get("virtual")?)));
+        let definitions = Vec::from_iter(indexes.filter(|(name, _)| words.mentions(name)));
+        definitions.into_iter().for_each(|(_, definition)| words.add(definition));
         let mut mentioned: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
         for (name, table) in before.tables.iter().chain(&after.tables).filter(|(name, _)| words.mentions(name)) {
             let columns = table.columns.iter().map(|column| column.name.clone());

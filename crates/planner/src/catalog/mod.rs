@@ -15,6 +15,7 @@ use lockstep_core::Schema;
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -117,24 +118,32 @@ impl Catalog {
     /// Plans a write of rows. Meanwhile, a new table counts as in use if clients write it through a parent, or if a
     /// foreign key passes the write on to a table in use.
     pub(crate) fn while_writing<T>(&mut self, plan: impl FnOnce(&mut Self) -> T) -> T {
-        let created = self.created.clone();
-        while let Some(shared) = self.created.iter().find(|name| self.shares_rows(name)).cloned() {
-            self.created.remove(&shared);
+        let mut shared = Vec::new();
+        while let Some(name) = self.table_that_shares_rows() {
+            self.created.remove(&name);
+            shared.push(name);
         }
         let planned = plan(self);
-        self.created.extend(created);
+        self.created.extend(shared);
         planned
     }
 
-    fn shares_rows(&self, name: &str) -> bool {
-        let mut in_use = self.schema.tables.iter().filter(|(other, _)| !self.is_created_here(other));
-        let passes_on = |key: &Constraint| {
+    fn table_that_shares_rows(&self) -> Option<String> {
+        let in_use = self.schema.tables.iter().filter(|(name, _)| !self.is_created_here(name));
+        let passes_on = |key: &&Constraint| {
             let has = |word| has_word(&key.definition, word);
-            key.kind == ConstraintKind::ForeignKey && has(bare(name)) && (has("cascade") || has("set"))
+            key.kind == ConstraintKind::ForeignKey && (has("cascade") || has("set"))
         };
-        let mut parents = self.schema.tables.get(name).into_iter().flat_map(Table::parents);
-        parents.any(|parent| !self.is_created_here(parent))
-            || in_use.any(|(_, other)| other.constraints.values().any(passes_on))
+        // Nothing is read until there is a new table to ask about.
+        let keys = LazyCell::new(|| {
+            Vec::from_iter(in_use.flat_map(|(_, table)| table.constraints.values()).filter(passes_on))
+        });
+        let shares_rows = |name: &&String| {
+            let mut parents = self.schema.tables.get(*name).into_iter().flat_map(Table::parents);
+            parents.any(|parent| !self.is_created_here(parent))
+                || keys.iter().any(|key| has_word(&key.definition, bare(name)))
+        };
+        self.created.iter().find(shares_rows).cloned()
     }
 
     /// Notes that a table is gone.

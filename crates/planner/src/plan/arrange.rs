@@ -205,11 +205,12 @@ fn keep_needed_steps_first(steps: &mut [Draft]) {
 
 /// The steps of a change need distinct names.
 fn number_equal_names(steps: &mut [Draft]) {
-    let mut taken = BTreeSet::new();
+    let (mut taken, mut last_numbers) = (BTreeSet::new(), BTreeMap::new());
     for Draft { step, .. } in steps {
-        let (plain, mut number) = (step.name.clone(), 1);
+        let plain = step.name.clone();
+        let number = last_numbers.entry(plain.clone()).or_insert(1);
         while !taken.insert(step.name.clone()) {
-            number += 1;
+            *number += 1;
             step.name = format!("{plain} ({number})");
         }
     }

@@ -12,7 +12,9 @@ use crate::script::{self, Directive, LeftOut, Script, Statement};
 use crate::wording::{Hazard, Refused, hazard};
 use crate::{footprint, rules};
 use lockstep_core::Engine;
-use lockstep_core::change::Spec;
+use lockstep_core::change::{STEPS_MAX, Spec};
+use lockstep_core::footprint::CLAIMS_MAX;
+use lockstep_core::message::Flaw;
 use lockstep_core::step::{Action, Phase};
 use lost_writes::{Copies, Names};
 use serde::Serialize;
@@ -166,10 +168,18 @@ pub(crate) fn plan_script(
     let mut created = BTreeSet::new();
     let mut statements = statements.clone();
     rules::before_row_security(&mut statements, catalog);
-    let drafted = draft(target, &statements, catalog, |now| created.extend(footprint::created(&before, now)))
-        .map_err(refused)?;
-    let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
+    let note_created = |now: &Catalog| {
+        // A change with more claims has no footprint.
+        if created.len() <= CLAIMS_MAX {
+            created.extend(footprint::created(&before, now));
+        }
+    };
+    let drafted = draft(target, &statements, catalog, note_created).map_err(refused)?;
     let mut steps = arrange::arrange(&drafted).map_err(refused)?;
+    if steps.len() > STEPS_MAX {
+        return Err(Error::invalid(file, Flaw::StepCount { steps: steps.len() }));
+    }
+    let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
     let explained = explain(drafted, &steps);
     if steps.is_empty() {
         // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
@@ -221,7 +231,12 @@ fn draft<'a>(
         copies.warn(statement, &names, &now, &mut drafts);
         copies.note(statement, &names, catalog, &drafts);
         drafts.makes_names = !now.is_subset(&names);
-        names.retain(|(table, _)| !drafts.touches.contains(table));
+        for table in &drafts.touches {
+            let of_table = names.range((table.clone(), String::new())..).take_while(|(other, _)| other == table);
+            for name in Vec::from_iter(of_table.cloned()) {
+                names.remove(&name);
+            }
+        }
         names.extend(now);
         recreate_table::bring_back(&drafted, &mut drafts);
         guard_irreversible_steps(statement, &mut drafts);

@@ -42,7 +42,7 @@ pub enum Kind {
 
 impl Statement {
     pub(super) fn of(engine: Engine, piece: &Piece<'_>) -> Result<Self, Error> {
-        let directives = piece.comments.iter().filter_map(|(line, text)| Directive::read(*line, text));
+        let directives = piece.comments.iter().filter_map(|(line, text)| Directive::read(engine, *line, text));
         let directives: Vec<Directive> = directives.collect::<Result<_, _>>()?;
         let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
         let expressions = directives.iter().flat_map(Directive::expressions);

@@ -195,6 +195,8 @@ messages! {
          change {column}: compare before you drop the former";
     HiddenColumnBreaksInsert(column): "until the last step has dropped {column}, it counts as a column, also while it is \
          hidden: an INSERT without a list of columns that leaves it out fails, so name the columns";
+    IgnoreLeftOut(table): "IGNORE is left out: the change stops at a row of {table} that does not fit, instead of deleting or \
+        altering it";
     ImplicitDefaultLost(column): "meanwhile an INSERT that leaves out {column} fails: give it a default in an earlier change";
     InsertSelectNeedsName(column): "meanwhile INSERT ... SELECT works only with the name of {column} that is NOT NULL: the \
          old one until the step `settle`, then the new one";
@@ -236,6 +238,8 @@ messages! {
 
     // SQLite.
     BatchesMissWrites: "rows that clients write while the batches run may be missed or met in their new form";
+    FullTextIndexLosesContent(index, content): "the full-text index {index} reads {content}, which is gone afterwards: \
+        drop the index and create it again";
     GoesWithOldTable(what):
         "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
     InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";

@@ -1,7 +1,9 @@
 //! Reads changes from the disk.
 
 use crate::failure::Failure;
+use lockstep_planner::script::limits::FILE_BYTES_MAX;
 use lockstep_planner::source::{self, Change, File};
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 /// How deep a folder of changes is looked through: one more than any layout has, so that what lies deeper is named.
@@ -114,8 +116,13 @@ pub(super) fn text(path: &Path) -> Result<String, Failure> {
 
 fn content(path: &Path) -> Result<String, Failure> {
     let shown = path.display();
-    let bytes =
-        std::fs::read(path).map_err(|error| Failure::usage(format!("cannot read the plan {shown}: {error}")))?;
+    let mut bytes = Vec::new();
+    std::fs::File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+        .map_err(|error| Failure::usage(format!("cannot read the plan {shown}: {error}")))?;
+    if bytes.len() > FILE_BYTES_MAX {
+        return Err(Failure::usage(source::Error::TooLarge(shown.to_string()).to_string()));
+    }
     String::from_utf8(bytes).map_err(|error| {
         let at = error.utf8_error().valid_up_to();
         Failure::usage(format!("{shown} is not UTF-8 text: byte {at} cannot be read; save it as UTF-8"))

@@ -9,15 +9,6 @@ const LITERAL_ROWS_MAX: usize = 1_000;
 /// The rows behind VALUES. A value that is no literal is `None`.
 pub(crate) type Rows = Vec<Vec<Option<String>>>;
 
-/// Reads what follows VALUES; `None` if there is more than rows.
-pub(crate) fn values(mut reader: Reader<'_>, literal: fn(&[Token]) -> Option<String>) -> Option<Rows> {
-    let mut rows = Vec::new();
-    while rows.is_empty() || reader.symbol(",") {
-        rows.push(reader.group()?.items().into_iter().map(|item| literal(item.rest)).collect());
-    }
-    reader.is_empty().then_some(rows)
-}
-
 /// A foreign key whose rows are deleted or changed with their parent. All of it is SQL.
 pub(crate) struct Cascade {
     pub(crate) table: String,
