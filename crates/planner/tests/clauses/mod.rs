@@ -71,7 +71,7 @@ fn form(sql: &str) -> Vec<String> {
 fn every_clause_changes_the_plan_or_is_refused() {
     let (mut forms, mut planned, mut lost) = (BTreeSet::new(), 0, Vec::new());
     for (stem, text) in golden::goldens(Engine::Postgres).1 {
-        let (target, catalog) = golden::before(Target { engine: Engine::Postgres, version: 15 }, &stem, &text);
+        let (target, catalog) = golden::before_change(Target { engine: Engine::Postgres, version: 15 }, &stem, &text);
         let steps = |change: &str| -> Option<Vec<Step>> {
             Some(plan(target, "change.sql", &stem, change, &mut catalog.clone()).ok()?.change.steps)
         };
