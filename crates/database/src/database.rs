@@ -178,6 +178,35 @@ pub trait Database: Debug + Send + Sync {
 
     /// How the database does. An unreachable database is a reading, not an error.
     async fn health(&self) -> Health;
+
+    /// Asks the server, on another connection, whether it is working for the agent: on the job of `version`, or on another long
+    /// statement. This tells a slow call from one that waits on a dead connection. Always true on SQLite.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn is_working(&self, version: Option<Version>) -> Result<bool, Error>;
+
+    /// How often the connection for short reads has been replaced. A new one may lead to another server, which lacks commits.
+    fn reconnections(&self) -> u64;
+
+    /// How far the connected standbys have replayed this database's log. Only PostgreSQL tells.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error>;
+}
+
+/// How far a standby is. Positions are byte offsets in the primary's log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReplayPosition {
+    /// As [`crate::health::Standby::name`].
+    pub standby: String,
+    /// Up to where the standby has replayed the log.
+    pub replayed: u64,
+    /// Up to where the primary has written the log to disk.
+    pub written: u64,
 }
 
 /// The adapter for an engine. Opens nothing yet: an unreachable database shows in the first call that needs it.

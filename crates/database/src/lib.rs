@@ -49,7 +49,7 @@ mod volume;
 
 pub use blueprint::Blueprint;
 pub use control::Control;
-pub use database::{Database, connect};
+pub use database::{Database, ReplayPosition, connect};
 pub use error::{Error, Outcome};
 pub use health::Health;
 pub use job::{Job, Kind, Patience};

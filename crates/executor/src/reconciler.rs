@@ -5,6 +5,7 @@
 
 mod attempts;
 mod job;
+mod liveness;
 mod look;
 mod pause;
 mod preflight;
@@ -12,8 +13,10 @@ mod rate;
 mod recovered;
 mod report;
 mod running;
+mod setback;
 mod shared;
 mod soak;
+mod standbys;
 mod work;
 
 use crate::duty::Lane;

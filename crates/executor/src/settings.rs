@@ -13,8 +13,10 @@ pub struct Settings {
     pub limits: Limits,
     /// How long one attempt in the database waits for what.
     pub patience: Patience,
-    /// A step that could not be executed for so long is reported as failed.
+    /// A step that has made no progress for so long is reported as failed.
     pub execute_deadline: Duration,
+    /// A call loses its connection when the database has shown no sign of working on it for so long.
+    pub silence_max: Duration,
     /// Work that has not ended so long after it was cancelled loses its connection, as in a crash.
     pub cancel_deadline: Duration,
     /// The first pause after a failed attempt; doubled with each one more, with jitter.
@@ -71,6 +73,7 @@ impl Default for Settings {
             limits: Limits::default(),
             patience: Patience::default(),
             execute_deadline: seconds(300),
+            silence_max: seconds(60),
             cancel_deadline: seconds(30),
             retry_pause_first: Duration::from_millis(200),
             retry_pause_max: seconds(10),

@@ -9,7 +9,8 @@ use lockstep_core::{Engine, Schema, Step, Version};
 use lockstep_database::decision::{Decision, Found, decide};
 use lockstep_database::ledger::{Row, State};
 use lockstep_database::{
-    Blueprint, Control, Database, Error, Health, Job, Kind, Ledger, Limits, Owner, Probe, Sizes, Volume,
+    Blueprint, Control, Database, Error, Health, Job, Kind, Ledger, Limits, Owner, Probe, ReplayPosition, Sizes,
+    Volume,
 };
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
@@ -183,6 +184,18 @@ impl Database for Fake {
 
     async fn health(&self) -> Health {
         Health { reachable: !self.server().is_down, ..Health::default() }
+    }
+
+    async fn is_working(&self, _: Option<Version>) -> Result<bool, Error> {
+        Ok(!self.server().is_down)
+    }
+
+    fn reconnections(&self) -> u64 {
+        0
+    }
+
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
+        Ok(Vec::new())
     }
 
     async fn volume(&self) -> Result<Volume, Error> {

@@ -12,6 +12,10 @@ use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
 use lockstep_proto::view::{Gate, NodeProgress};
 use std::time::Duration;
 
+const NO_ANSWER_REMEDY: &str = "check its database and any proxy in front of it, and restart the one that is down or hangs; the agent reconnects by itself";
+
+const STANDBY_REMEDY: &str = "let the standby catch up (if its replay is paused: SELECT pg_wal_replay_resume()), or stop it; the step then continues";
+
 /// What each unfinished change waits for.
 pub(crate) fn gates(state: &State, around: &Surroundings) -> Vec<Gate> {
     state.gates().into_iter().map(|gate| explain(state, gate, around)).collect()
@@ -111,6 +115,7 @@ fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, ar
     if let Some(problem) = &told.database_problem {
         if !blocker.reason.contains(problem) {
             add(&mut blocker.reason, &format!("its database does not answer: {problem}"));
+            NO_ANSWER_REMEDY.clone_into(&mut blocker.remedy);
         }
         return;
     }
@@ -119,7 +124,9 @@ fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, ar
     let is_of_node = |work: &&Progress| work.version.is_none() || work.activity == Activity::CatchingUp;
     let work = own.or_else(|| told.work.iter().find(is_of_node));
     if let Some(work) = work {
+        let awaits_standby = node.is_primary() && work.activity == Activity::AwaitingReplication;
         let remedy = work.blockers.first().map(|blocker| blocker.remedy.clone());
+        let remedy = remedy.or_else(|| awaits_standby.then(|| STANDBY_REMEDY.to_owned()));
         blocker.remedy =
             remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| blocker.remedy.clone());
     }

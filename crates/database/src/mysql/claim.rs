@@ -8,6 +8,7 @@ use super::{proxy, under_lock};
 use crate::error::Error;
 use crate::job::Job;
 use crate::ledger::{Ledger, Owner};
+use lockstep_core::Version;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use std::time::{Duration, Instant};
@@ -130,10 +131,15 @@ async fn holder(server: &Server, connection: &mut Conn) -> String {
     }
 }
 
+/// The name of the lock that the job of a version holds, as SQL.
+pub(super) fn job_lock(version: Version) -> String {
+    format!("CONCAT('lockstep.', LEFT(SHA2(DATABASE(), 256), 40), '.{version}')")
+}
+
 /// Marks the connection as the one that works on a version. A statement goes on at the server when its agent dies: whoever holds the
 /// claim ends what an agent before it left running, and looks at nothing before that is over.
 pub(super) async fn run_alone(server: &Server, connection: &mut Conn, job: &Job) -> Result<(), Error> {
-    let name = format!("CONCAT('lockstep.', LEFT(SHA2(DATABASE(), 256), 40), '.{}')", job.version);
+    let name = job_lock(job.version);
     let started = Instant::now();
     let mut attempts = 0;
     while !try_lock(server, connection, &name).await? {

@@ -29,6 +29,7 @@ mod health;
 mod introspect;
 mod key;
 mod ledger;
+mod liveness;
 mod lookout;
 mod one_by_one;
 mod open_transactions;
@@ -51,7 +52,7 @@ mod zero_dates;
 use crate::blueprint::Blueprint;
 use crate::census::Census;
 use crate::control::Control;
-use crate::database::Database;
+use crate::database::{Database, ReplayPosition};
 use crate::error::Error;
 use crate::health::Health;
 use crate::job::Job;
@@ -68,6 +69,7 @@ use lockstep_core::{Engine, Schema, Step, Version};
 use mysql_async::Conn;
 pub(crate) use sql::{literal, quote, without_database};
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 
@@ -77,6 +79,7 @@ pub(crate) struct Mysql {
     claim: Mutex<Option<claim::Claim>>,
     /// For short reads. `None` while one is going on, after one that was dropped half-way, and after one that failed.
     reader: Mutex<Option<Conn>>,
+    readers_opened: AtomicU64,
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Conn>>,
 }
@@ -90,7 +93,13 @@ impl std::fmt::Debug for Mysql {
 impl Mysql {
     pub(crate) fn new(engine: Engine, dsn: &str) -> Result<Self, Error> {
         let server = Server::new(engine, dsn)?;
-        Ok(Self { server, claim: Mutex::new(None), reader: Mutex::new(None), prober: Mutex::new(None) })
+        Ok(Self {
+            server,
+            claim: Mutex::new(None),
+            reader: Mutex::new(None),
+            readers_opened: AtomicU64::new(0),
+            prober: Mutex::new(None),
+        })
     }
 
     /// The kept connection, or another when it was lost.
@@ -101,7 +110,9 @@ impl Mysql {
         {
             return Ok(connection);
         }
-        Ok(self.server.connect().await?.0)
+        let (connection, _) = self.server.connect().await?;
+        self.readers_opened.fetch_add(1, Ordering::Relaxed);
+        Ok(connection)
     }
 }
 
@@ -208,5 +219,18 @@ impl Database for Mysql {
 
     async fn health(&self) -> Health {
         health::read(self).await
+    }
+
+    async fn is_working(&self, version: Option<Version>) -> Result<bool, Error> {
+        liveness::is_working(self, version).await
+    }
+
+    fn reconnections(&self) -> u64 {
+        self.readers_opened.load(Ordering::Relaxed).saturating_sub(1)
+    }
+
+    /// Only a replica knows how far it is.
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
+        Ok(Vec::new())
     }
 }

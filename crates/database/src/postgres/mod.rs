@@ -18,6 +18,7 @@ mod execute;
 mod health;
 mod introspect;
 mod ledger;
+mod liveness;
 mod lock_mode;
 mod lookout;
 mod one_by_one;
@@ -26,6 +27,8 @@ mod pooler;
 mod preflight;
 pub(crate) mod printed;
 mod probe;
+mod reader;
+mod replay;
 mod rights;
 mod sample;
 mod sizes;
@@ -36,7 +39,7 @@ mod watchdog;
 use crate::blueprint::Blueprint;
 use crate::census::Census;
 use crate::control::Control;
-use crate::database::Database;
+use crate::database::{Database, ReplayPosition};
 use crate::error::Error;
 use crate::health::Health;
 use crate::job::Job;
@@ -53,6 +56,7 @@ pub(crate) use connect::{Server, meaning};
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
+use reader::Reader;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,8 +67,7 @@ use tokio_postgres::Client;
 pub(crate) struct Postgres {
     server: Server,
     claim: Mutex<Option<claim::Claim>>,
-    /// For statements that stand alone; replaced when it broke.
-    reader: Mutex<Option<Arc<Client>>>,
+    reader: Reader,
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Client>>,
     introspection: Spare<introspect::Session>,
@@ -82,20 +85,14 @@ impl Postgres {
         Ok(Self {
             server,
             claim: Mutex::new(None),
-            reader: Mutex::new(None),
+            reader: Reader::default(),
             prober: Mutex::new(None),
             introspection: Spare::default(),
         })
     }
 
     async fn reader(&self) -> Result<Arc<Client>, Error> {
-        let mut kept = self.reader.lock().await;
-        if let Some(client) = kept.as_ref().filter(|client| !client.is_closed()) {
-            return Ok(Arc::clone(client));
-        }
-        let client = Arc::new(self.server.connect_for_own().await?);
-        *kept = Some(Arc::clone(&client));
-        Ok(client)
+        self.reader.client(&self.server).await
     }
 }
 
@@ -185,6 +182,18 @@ impl Database for Postgres {
     }
 
     async fn health(&self) -> Health {
-        health::read(self).await
+        self.reader.discard_unless_answered(health::read(self)).await
+    }
+
+    async fn is_working(&self, version: Option<Version>) -> Result<bool, Error> {
+        liveness::is_working(self, version).await
+    }
+
+    fn reconnections(&self) -> u64 {
+        self.reader.reconnections()
+    }
+
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
+        replay::positions(&self.server, &*self.reader().await?).await
     }
 }

@@ -1,8 +1,9 @@
 //! A second connection that watches who waits behind an execution: it counts them, and says when the execution must give way.
 
-use super::connect::{Server, meaning};
+use super::connect::Server;
+use super::liveness;
 use crate::error::Error;
-use crate::job::Patience;
+use crate::job::Job;
 use crate::queue::Queue;
 use crate::spare::Spare;
 use std::sync::Arc;
@@ -10,11 +11,15 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use tokio::time::timeout;
 use tokio_postgres::Client;
 
 /// Somebody who waits is seen after one such pause at the latest, and the watched statement cancelled after one more than
-/// [`Patience::queue_wait_max`].
+/// [`crate::Patience::queue_wait_max`].
 const RHYTHM: Duration = Duration::from_millis(20);
+
+/// A spare connection that takes longer to answer is not used: the previous execution may have ended because it went silent.
+const SPARE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Who waits behind a session, and whether it is for what applications do: other schema changes and vacuums can wait. Asks the one
 /// view that every role may read whole.
@@ -37,13 +42,13 @@ pub(super) struct Watchdog {
 }
 
 impl Watchdog {
-    pub(super) async fn start(server: &Server, watched: &Client, patience: &Patience) -> Result<Self, Error> {
-        let failed = |error: &tokio_postgres::Error| meaning(&server.place, "SELECT pg_backend_pid()", error);
-        let pid: i32 =
-            watched.query_one("SELECT pg_backend_pid()", &[]).await.map_err(|error| failed(&error))?.get(0);
+    pub(super) async fn start(server: &Server, watched: &Client, job: &Job) -> Result<Self, Error> {
+        let pid = liveness::mark(&server.place, watched, job.version).await?;
         let spare = server.watcher.clone();
         let client = match spare.take() {
-            Some(client) if client.check_connection().await.is_ok() => client,
+            Some(client) if matches!(timeout(SPARE_TIMEOUT, client.check_connection()).await, Ok(Ok(()))) => {
+                client
+            }
             _ => Arc::new(server.connect_for_own().await?),
         };
         let blocked_sessions_max = Arc::new(AtomicU32::new(0));
@@ -55,7 +60,7 @@ impl Watchdog {
             running,
             blocked_sessions_max: Arc::clone(&blocked_sessions_max),
         };
-        let watching = tokio::spawn(watch(watched, Queue::new(patience), ring));
+        let watching = tokio::spawn(watch(watched, Queue::new(&job.patience), ring));
         Ok(Self { blocked_sessions_max, alarm, is_running: Arc::new(is_running), watching, client, spare, pid })
     }
 

@@ -24,7 +24,7 @@ mod sizes;
 
 use crate::blueprint::Blueprint;
 use crate::control::Control;
-use crate::database::Database;
+use crate::database::{Database, ReplayPosition};
 use crate::error::Error;
 use crate::health::Health;
 use crate::job::Job;
@@ -155,5 +155,17 @@ impl Database for Sqlite {
 
     async fn health(&self) -> Health {
         health::read(self).await
+    }
+
+    async fn is_working(&self, _version: Option<Version>) -> Result<bool, Error> {
+        Ok(true)
+    }
+
+    fn reconnections(&self) -> u64 {
+        0
+    }
+
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
+        Ok(Vec::new())
     }
 }

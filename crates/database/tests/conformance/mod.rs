@@ -8,6 +8,7 @@ pub(crate) mod execute;
 pub(crate) mod grants;
 pub(crate) mod health;
 pub(crate) mod hold;
+pub(crate) mod liveness;
 pub(crate) mod locks;
 pub(crate) mod plain_connections;
 pub(crate) mod schema;
@@ -221,6 +222,9 @@ macro_rules! conformance {
             backfill::batches_are_short_where_others_need_the_cores
             backfill::a_batch_that_cannot_have_the_ledger_leaves_no_rows
             locks::what_did_not_begin_is_reverted_without_a_lock
+            liveness::a_running_job_is_told_from_one_that_the_server_does_not_know
+            liveness::a_long_preflight_counts_as_work
+            liveness::a_connection_that_has_gone_silent_is_replaced_and_counted
             health::sessions_at_work_are_told_and_the_agents_own_are_not
         );
     };

@@ -150,3 +150,30 @@ async fn a_standby_is_behind_only_with_what_its_primary_has_written() {
     tokio::task::block_in_place(|| standby.restart()).unwrap();
     while pair.lag_ms().await != Some(0) {}
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_primary_tells_how_far_a_standby_has_replayed_and_counts_its_own_restart() {
+    let mut pair = pair().await;
+    let primary = Arc::clone(&pair.primary);
+    let position = async || loop {
+        if let Some(position) = primary.replay_positions().await.unwrap().pop() {
+            return position;
+        }
+    };
+    pair.on_standby.batch("SELECT pg_wal_replay_pause()").await.unwrap();
+    // A pause may let one more record through, and an insert with its commit has more.
+    pair.on_primary.batch("INSERT INTO users VALUES (1, 'one')").await.unwrap();
+    pair.wait_until_received().await;
+    let paused = position().await;
+    assert!(paused.replayed < paused.written, "{paused:?}");
+    assert_eq!(paused.standby, primary.health().await.standbys[0].name);
+    pair.on_standby.batch("SELECT pg_wal_replay_resume()").await.unwrap();
+    while position().await.replayed < paused.written {}
+    assert_eq!(pair.replica.replay_positions().await.unwrap(), []);
+
+    assert_eq!(primary.reconnections(), 0);
+    let server = &mut pair.server;
+    tokio::task::block_in_place(|| server.restart()).unwrap();
+    while !primary.health().await.reachable {}
+    assert_eq!(primary.reconnections(), 1);
+}

@@ -90,7 +90,7 @@ impl Place<'_> {
 
 fn mismatch(has: &str, version: Version) -> Duty {
     let reason = format!(
-        "its database {has} version {version}: it was restored, or its ledger was changed by hand; the agent brings it up to date"
+        "its database {has} version {version}: a fail-over lost commits, a backup was restored, or the ledger was changed by hand; the agent brings it up to date"
     );
     Duty::ReportLedgerMismatch { reason }
 }

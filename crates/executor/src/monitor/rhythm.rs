@@ -29,12 +29,15 @@ impl Monitor {
         loop {
             applied.borrow_and_update();
             let version = self.newest();
-            self.look_at_health(kept).await;
+            let is_reachable = self.look_at_health(kept).await;
             let settings = &self.parts.settings;
             let pause = async {
                 let is_working = || !self.shared.doing.borrow().is_empty();
                 if version.is_none() && !is_working() {
-                    return tokio::time::sleep(settings.health_interval_idle).await;
+                    // A database that comes back from a fail-over may lack what applications are using.
+                    let idle = settings.health_interval_idle;
+                    let pause = if is_reachable { idle } else { idle.min(settings.recheck_interval) };
+                    return tokio::time::sleep(pause).await;
                 }
                 for _ in 0..settings.health_pace_waiting {
                     tokio::time::sleep(settings.health_interval).await;
@@ -59,13 +62,16 @@ impl Monitor {
         }
     }
 
-    async fn look_at_health(&self, kept: &Mutex<Kept>) {
+    /// False when the database cannot be reached.
+    async fn look_at_health(&self, kept: &Mutex<Kept>) -> bool {
         let health = tokio::time::timeout(HEALTH_TIME_LIMIT, self.parts.database.health()).await;
         let health = health.unwrap_or_else(|_| Health {
             problem: Some(format!("it did not tell how it does within {} s", HEALTH_TIME_LIMIT.as_secs())),
             ..Health::default()
         });
         self.parts.sink.health(&health);
+        let (is_reachable, reconnections) = (health.reachable, self.parts.database.reconnections());
+        self.shared.reconnections.send_if_modified(|told| std::mem::replace(told, reconnections) != reconnections);
         let machine = machine::readings(self.parts.settings.data_dir.as_deref());
         let replicas =
             of_replicas(&self.parts.neighbours.replicas(self.parts.node), self.parts.settings.reading_age_max);
@@ -88,6 +94,7 @@ impl Monitor {
             readings
         })
         .await;
+        is_reachable
     }
 
     /// Only while a step is in flight: nobody would look at it.

@@ -1,4 +1,4 @@
-//! Attempts at one piece of work, and the pauses between them.
+//! Attempts at one piece of work, the pauses between them, and their deadline, which counts from the last progress.
 
 use crate::repeated::Repeated;
 use crate::settings::Settings;
@@ -7,16 +7,23 @@ use lockstep_database::Job;
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// So many outages in a row may cut off a running statement without using up the deadline. The statement itself may be what crashes the server.
+const INTERRUPTIONS_MAX: u32 = 10;
+
 /// Attempts at one piece of work. Starts anew with other work.
 pub(super) struct Attempts {
     /// At what.
     pub(super) job: Job,
     /// How many, the present one included.
     pub(super) count: u32,
-    /// When the first began.
-    first: Instant,
-    /// How much of the time since then was spent waiting for a leave to begin or go on.
-    pub(super) waited: Duration,
+    /// When the present one began.
+    began: Instant,
+    /// The deadline counts from here: the last progress, moved on by the time that does not count.
+    counted_from: Instant,
+    /// The most batches that were finished. A crash or a fail-over can take some back.
+    batches_max: u64,
+    /// Outages that have cut off running work since `batches_max` last rose.
+    interruptions: u32,
     pauses: ExponentialBackoff,
     /// When to log that one failed.
     pub(super) failures: Repeated,
@@ -27,22 +34,61 @@ impl Attempts {
         Self {
             job,
             count: 0,
-            first: Instant::now(),
-            waited: Duration::ZERO,
+            began: Instant::now(),
+            counted_from: Instant::now(),
+            batches_max: 0,
+            interruptions: 0,
             pauses: pauses(settings),
             failures: Repeated::default(),
         }
     }
 
-    /// True when it has been tried for so long that it counts as failed.
+    /// One more begins.
+    pub(super) fn begin(&mut self) {
+        self.count += 1;
+        self.began = Instant::now();
+    }
+
+    /// True when it has made no progress for so long that it counts as failed.
     pub(super) fn is_over(&self, deadline: Duration) -> bool {
-        self.first.elapsed().saturating_sub(self.waited) >= deadline
+        self.counted_from.elapsed() >= deadline
+    }
+
+    /// So much of the past time does not count against the deadline.
+    pub(super) fn excuse(&mut self, time: Duration) {
+        self.counted_from = Instant::now().min(self.counted_from + time);
+    }
+
+    /// Of the present attempt, only its final wait for a lock counts against the deadline: until then it was working.
+    pub(super) fn note_lock_wait(&mut self, waited: Duration) {
+        self.excuse(self.began.elapsed().saturating_sub(waited));
+    }
+
+    /// A backfill has finished so many batches.
+    pub(super) fn note_batches(&mut self, batches: u64, settings: &Settings) {
+        if batches > self.batches_max {
+            self.batches_max = batches;
+            self.begin_again(settings);
+        }
+    }
+
+    /// An outage has cut off work that was still running at `alive_at`.
+    pub(super) fn note_interruption(&mut self, alive_at: Instant) {
+        if self.interruptions < INTERRUPTIONS_MAX {
+            self.interruptions += 1;
+            self.counted_from = self.counted_from.max(alive_at);
+        }
+    }
+
+    /// The deadline is as far away as at first.
+    pub(super) fn restart_deadline(&mut self) {
+        self.counted_from = Instant::now();
     }
 
     /// The pauses are short again, and the deadline is as far away as at first.
     pub(super) fn begin_again(&mut self, settings: &Settings) {
-        self.first = Instant::now();
-        self.waited = Duration::ZERO;
+        self.restart_deadline();
+        self.interruptions = 0;
         self.pauses = pauses(settings);
     }
 
@@ -76,8 +122,8 @@ mod tests {
     use lockstep_core::{Fence, Version};
     use lockstep_database::Kind;
 
-    #[test]
-    fn time_spent_waiting_for_a_leave_does_not_count_against_the_deadline() {
+    #[tokio::test(start_paused = true)]
+    async fn time_spent_waiting_for_a_leave_does_not_count_against_the_deadline() {
         let job = Job {
             version: Version(1),
             base: Version(0),
@@ -91,8 +137,9 @@ mod tests {
             fence: Fence(1),
         };
         let mut attempts = Attempts::new(job, &Settings::default());
-        assert!(attempts.is_over(Duration::ZERO));
-        attempts.waited = Duration::from_secs(3600);
-        assert!(!attempts.is_over(Duration::from_nanos(1)));
+        tokio::time::advance(Duration::from_secs(3600)).await;
+        attempts.excuse(Duration::from_secs(3500));
+        assert!(attempts.is_over(Duration::from_secs(100)));
+        assert!(!attempts.is_over(Duration::from_secs(101)));
     }
 }

@@ -23,7 +23,7 @@ const VOLUME_TIMEOUT: Duration = Duration::from_secs(2);
 impl Running {
     /// Runs the job to its end. When the state stops asking for it (an operator cancels, the node is removed), or the agent shuts
     /// down, it is told to stop, and its answer awaited: what it has committed by then, the ledger says. While a reading is over
-    /// its limit, or the change is held, it is told to wait.
+    /// its limit, or the change is held, it is told to wait. A job that has gone silent is dropped, as in a crash.
     pub(super) async fn run_job(&mut self, job: &Job) -> Result<Measurement, Error> {
         let mut patience = self.parts.settings.patience.clone();
         if matches!(&job.action, Action::Backfill(Backfill { write: RowWrite::Insert { .. }, .. })) {
@@ -55,6 +55,8 @@ impl Running {
             let Volume { log, disk } = taken.unwrap_or_default();
             Ok(Measurement { log_bytes: log, disk_bytes: disk, ..measurement })
         });
+        let liveness = self.liveness.clone();
+        let mut silence = std::pin::pin!(liveness.silence_of_job(job.version, seen.clone()));
         let deadline = self.parts.settings.cancel_deadline;
         let mut given_up = std::pin::pin!(async {
             cancel.cancelled().await;
@@ -66,8 +68,10 @@ impl Running {
                 biased;
                 done = &mut executing => {
                     self.count_waiting(held.let_go());
+                    self.count_batches(seen.borrow().batches);
                     return done;
                 }
+                error = &mut silence => return Err(error),
                 () = &mut given_up => {
                     let (database, what) = (database.place().to_owned(), job.step_name.clone());
                     tracing::warn!(database, step = what, "cancelled work does not end; dropping its connection");
@@ -81,6 +85,7 @@ impl Running {
                 }
                 Ok(()) = seen.changed() => {
                     let reached = seen.borrow_and_update().clone();
+                    self.count_batches(reached.batches);
                     self.show_reached(job, &reached, rate.observe(reached.rows_done, Instant::now()));
                 }
                 () = rate.outdated() => {
@@ -88,6 +93,12 @@ impl Running {
                     self.show_reached(job, &reached, rate.observe(reached.rows_done, Instant::now()));
                 }
             }
+        }
+    }
+
+    fn count_batches(&mut self, batches: u64) {
+        if let Some(attempts) = &mut self.attempts {
+            attempts.note_batches(batches, &self.parts.settings);
         }
     }
 

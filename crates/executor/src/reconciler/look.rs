@@ -19,9 +19,10 @@ impl Running {
     /// The schema as it is, and its hashes; `None` when the duty is another one by now.
     pub(super) async fn schema(&mut self, duty: &Duty) -> Option<Result<(Schema, Objects), Error>> {
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
+        let liveness = self.liveness.clone();
         let read = async {
             let _permit = shared.introspections.acquire().await;
-            parts.database.schema().await
+            liveness.introspection(parts.database.schema()).await
         };
         Some(self.while_owed(duty, read).await?.map(|schema| {
             let schema = parts.settings.ignored.strip(schema);

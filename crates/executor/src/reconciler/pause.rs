@@ -43,7 +43,7 @@ impl Running {
     }
 
     /// True when somebody holds the change of the step in flight.
-    fn is_held(&self, job: &Job) -> bool {
+    pub(super) fn is_held(&self, job: &Job) -> bool {
         self.look(|state| {
             state.flight(job.version).is_some_and(|flight| state.changes()[&flight.change].is_held())
         })
@@ -64,7 +64,7 @@ impl Running {
             return;
         }
         if let Some(attempts) = &mut self.attempts {
-            attempts.waited += waited;
+            attempts.excuse(waited);
         }
         self.change_doing(|doing| {
             doing.waited += waited;

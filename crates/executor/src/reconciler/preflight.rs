@@ -1,6 +1,7 @@
 //! Could the step be executed here now?
 
 use super::attempts;
+use super::liveness::Liveness;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Lane};
 use crate::failpoint::{self, Failpoint};
@@ -13,6 +14,9 @@ use std::sync::Arc;
 
 impl Running {
     pub(super) async fn preflight(&mut self, duty: &Duty, version: Version, step: &Step) -> Next {
+        if let Some(next) = self.await_standbys(version).await {
+            return next;
+        }
         self.show(Activity::Preflight, Some(version));
         let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
         match self.inspect(duty).await {
@@ -68,16 +72,17 @@ impl Running {
             return Some(Vec::new());
         }
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
+        let liveness = self.liveness.clone();
         let preflight = async {
             let _permit = shared.preflights.acquire().await;
-            parts.database.preflight(step, &parts.settings.limits).await
+            obstacles_unless_silent(&liveness, parts.database.preflight(step, &parts.settings.limits)).await
         };
         self.while_owed(duty, preflight).await
     }
 
     pub(super) async fn clients_in_the_way(&mut self, duty: &Duty, version: Version) -> Option<Vec<Obstacle>> {
-        let clients = Arc::clone(&self.parts.clients);
-        self.while_owed(duty, clients.obstacles(version)).await
+        let (clients, liveness) = (Arc::clone(&self.parts.clients), self.liveness.clone());
+        self.while_owed(duty, obstacles_unless_silent(&liveness, clients.obstacles(version))).await
     }
 
     /// Tells the answer if it is news.
@@ -129,6 +134,10 @@ impl Running {
             (!flight.stage.is_confirmed() && state.contender(flight).is_none()).then_some(version)
         })
     }
+}
+
+async fn obstacles_unless_silent(liveness: &Liveness, look: impl Future<Output = Vec<Obstacle>>) -> Vec<Obstacle> {
+    liveness.call(async { Ok(look.await) }).await.unwrap_or_else(|error| vec![out_of_reach(&error)])
 }
 
 /// Why the database could not be asked, with what to do: not every database that cannot be used is down.

@@ -17,7 +17,7 @@ impl Running {
             return self.stop(duty, reason).await;
         }
         for version in foreign.into_keys() {
-            if let Err(error) = self.parts.database.forget_version(version).await {
+            if let Err(error) = self.liveness.call(self.parts.database.forget_version(version)).await {
                 return self.lost_the_database(&error).await;
             }
             tracing::warn!(

@@ -152,9 +152,9 @@ impl Running {
         if let Some((_, measurement)) = self.measured.as_ref().filter(|measured| measured.0 == version) {
             return Some(measurement.clone());
         }
-        let database = std::sync::Arc::clone(&self.parts.database);
+        let (database, liveness) = (std::sync::Arc::clone(&self.parts.database), self.liveness.clone());
         let before = Version(version.0.saturating_sub(1));
-        let rows = self.while_owed(duty, database.ledger_rows(before, 1)).await?;
+        let rows = self.while_owed(duty, liveness.call(database.ledger_rows(before, 1))).await?;
         let row = rows.ok().and_then(|rows| rows.into_iter().find(|row| row.version == version));
         let measurement = row.map_or_else(Measurement::default, |row| Measurement {
             rows: row.rows_written,

@@ -1,6 +1,7 @@
 //! One turn after the other: what is owed, do it, wait for what could change the answer.
 
 use super::attempts::{self, Attempts};
+use super::liveness::Liveness;
 use super::preflight::out_of_reach;
 use super::report::Told;
 use super::{Reconciler, Shared};
@@ -32,6 +33,12 @@ pub(super) struct Running {
     pub(super) stops: watch::Receiver<Stops>,
     /// The ledger when it was last read.
     pub(super) ledger: Option<LedgerView>,
+    /// The ledger is read again when the database has reconnected more often than this.
+    reconnections: u64,
+    /// Every call to the database goes through it.
+    pub(super) liveness: Liveness,
+    /// Up to where standbys must replay the database's log before this lane's switch.
+    pub(super) replay_target: Option<u64>,
     /// The same duty is not begun again before the moment.
     held: Option<(Duty, Instant)>,
     /// The newest order of an operator to try at once, by log index.
@@ -86,6 +93,9 @@ impl Running {
             applied: parts.source.applied(),
             told: Told::new(&parts.settings),
             stops: shared.stops.subscribe(),
+            reconnections: 0,
+            liveness: Liveness::new(Arc::clone(&parts)),
+            replay_target: None,
             parts,
             shared,
             lane,
@@ -133,9 +143,11 @@ impl Running {
             return;
         }
         let shutdown = self.shutdown.clone();
+        let (mut reconnections, known) = (self.shared.reconnections.subscribe(), self.reconnections);
         tokio::select! {
             biased;
             () = self.state_moved() => {}
+            _ = reconnections.wait_for(|count| *count != known) => {}
             () = tokio::time::sleep(pause) => {}
             () = shutdown.cancelled() => {}
         }
@@ -164,6 +176,17 @@ impl Running {
         }
     }
 
+    /// A new connection may lead to a promoted standby that lacks commits: the ledger is read at once.
+    fn notice_reconnection(&mut self) {
+        let reconnections = *self.shared.reconnections.borrow();
+        if reconnections != self.reconnections {
+            self.reconnections = reconnections;
+            self.held = None;
+            self.out_of_reach = None;
+            self.replay_target = None;
+        }
+    }
+
     /// Returns when the local state has moved, or the reasons to wait are others.
     pub(super) async fn state_or_stops_moved(&mut self) {
         let moved = tokio::select! {
@@ -179,6 +202,7 @@ impl Running {
 
     async fn turn(&mut self) -> Next {
         self.hurry();
+        self.notice_reconnection();
         let before = self.owed();
         if before == Duty::End {
             return Next::End;
@@ -259,7 +283,7 @@ impl Running {
 
     /// Reads only the rows that can matter: who holds a version holds all up to its base.
     async fn read_ledger(&mut self) -> Result<(), Error> {
-        let Ledger { head, head_hash, claimed, .. } = self.claim().await?;
+        let Ledger { head, head_hash, claimed, .. } = self.liveness.call(self.claim()).await?;
         let floor = self.look(|state| {
             let base = |version, hash: &str| {
                 state.entry(version).filter(|entry| entry.hash == hash).map(|entry| entry.base)
@@ -273,7 +297,7 @@ impl Running {
     }
 
     pub(super) async fn ledger_above(&self, floor: Version) -> Result<LedgerView, Error> {
-        Ok(LedgerView::new(floor, self.parts.database.ledger_rows(floor, u32::MAX).await?))
+        Ok(LedgerView::new(floor, self.liveness.call(self.parts.database.ledger_rows(floor, u32::MAX)).await?))
     }
 
     /// The head of the ledger, of a database that this agent has claimed.

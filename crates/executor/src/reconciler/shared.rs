@@ -22,6 +22,8 @@ pub(crate) struct Shared {
     pub(crate) room: watch::Sender<u32>,
     /// The newest readings, and the probes that have failed so far.
     pub(crate) observed: watch::Sender<Observation>,
+    /// [`lockstep_database::Database::reconnections`] at the newest reading.
+    pub(crate) reconnections: watch::Sender<u64>,
     pub(super) is_claimed: tokio::sync::Mutex<bool>,
     /// Jobs of steps share it. Catching up has it alone: a job that is still being cancelled may be about the same version.
     pub(super) jobs: RwLock<()>,
@@ -38,6 +40,7 @@ impl Shared {
             stops: watch::Sender::new(stops),
             room: watch::Sender::new(1),
             observed: watch::Sender::default(),
+            reconnections: watch::Sender::default(),
             is_claimed: false.into(),
             jobs: RwLock::default(),
             introspections: Semaphore::new(INTROSPECTIONS_MAX),

@@ -1,5 +1,6 @@
 //! Observing the database while a step soaks on its canary. An agent that restarts begins the soak again.
 
+use super::liveness::Liveness;
 use super::running::{Next, Running};
 use crate::duty::Duty;
 use lockstep_core::canary::Observation;
@@ -22,7 +23,8 @@ impl Running {
                     .look(|state| Some(state.changes()[&state.flight(version)?.change].canary.as_ref()?.soak_ms));
                 let soak = Duration::from_millis(soak_ms.unwrap_or(0));
                 let (database, newest) = (Arc::clone(&self.parts.database), self.shared.observed.subscribe());
-                let sampling = sample(&*database, newest, soak, self.parts.settings.health_interval);
+                let liveness = self.liveness.clone();
+                let sampling = sample(&*database, &liveness, newest, soak, self.parts.settings.health_interval);
                 let Some(observation) = self.while_owed(duty, sampling).await else { return Next::AtOnce };
                 observation
             }
@@ -36,6 +38,7 @@ impl Running {
 /// Ends only once the database answers or fails: the readings of a silent one are those from before.
 async fn sample(
     database: &dyn Database,
+    liveness: &Liveness,
     newest: watch::Receiver<Observation>,
     soak: Duration,
     interval: Duration,
@@ -52,7 +55,7 @@ async fn sample(
         }
     }
     // A database that is down at the end has failed every check, whatever was counted.
-    let failures_min = if database.ledger().await.is_ok() { 0 } else { checks };
+    let failures_min = if liveness.call(database.ledger()).await.is_ok() { 0 } else { checks };
     Observation {
         means: sums.into_iter().map(|(kind, (sum, count))| (kind, sum / count)).collect(),
         probe_failures: failures_min.max(newest.borrow().probe_failures - failures_before),

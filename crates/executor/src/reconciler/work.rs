@@ -2,6 +2,7 @@
 
 use super::attempts::Attempts;
 use super::running::{Next, Running};
+use super::setback::{Cause, Setback};
 use crate::duty::{Duty, detour};
 use crate::failpoint::{self, Failpoint};
 use lockstep_core::in_flight::{Failure, Measurement, ObstacleKind, Stage};
@@ -10,56 +11,11 @@ use lockstep_core::{Command, Step, Version};
 use lockstep_database::{Error, Job, Kind};
 use tokio::time::Instant;
 
-/// Obstacles that do not go away by themselves: executing would fail, or do harm.
-const LASTING: [ObstacleKind; 3] = [ObstacleKind::Violations, ObstacleKind::Statement, ObstacleKind::Permission];
-
 /// The job waits for locks by itself, with short time-outs.
 const LEFT_TO_THE_JOB: ObstacleKind = ObstacleKind::LockHeld;
 
 /// Failed attempts to revert that are not told: most pass.
 const REVERT_ATTEMPTS_UNTOLD: u32 = 3;
-
-/// Why work did not get done.
-pub(super) enum Problem {
-    /// The database said so.
-    Database(Error),
-    /// The last look before it found something in the way.
-    Obstacle {
-        /// What.
-        message: String,
-        /// True: it does not go away by itself.
-        lasting: bool,
-    },
-}
-
-impl Problem {
-    fn text(&self) -> String {
-        match self {
-            Self::Database(error) => error.to_string(),
-            Self::Obstacle { message, .. } => message.clone(),
-        }
-    }
-
-    /// True when trying again, with the ledger read anew, may help.
-    fn may_pass(&self) -> bool {
-        match self {
-            Self::Database(error) => may_pass(error),
-            Self::Obstacle { lasting, .. } => !lasting,
-        }
-    }
-}
-
-/// Beside what is retryable: errors that say that this agent's view of ledger or log was old.
-fn may_pass(error: &Error) -> bool {
-    error.retryable()
-        || matches!(
-            error,
-            Error::Fenced { .. }
-                | Error::AlreadyReverted { .. }
-                | Error::BaseMismatch { .. }
-                | Error::NotClaimed { .. }
-        )
-}
 
 impl Running {
     pub(super) async fn work(&mut self, duty: &Duty, job: &Job) -> Next {
@@ -72,7 +28,7 @@ impl Running {
         match self.last_look(duty, job).await {
             Ok(None) => {}
             Ok(Some(next)) => return next,
-            Err(problem) => return self.failed_by(duty, job, problem).await,
+            Err(setback) => return self.settle_failure(duty, job, setback).await,
         }
         failpoint::reach(before(duty));
         let node = self.parts.owner.node_name.clone();
@@ -102,14 +58,14 @@ impl Running {
             self.attempts = Some(Attempts::new(job.clone(), &self.parts.settings));
         }
         if let Some(attempts) = &mut self.attempts {
-            attempts.count += 1;
+            attempts.begin();
             let count = attempts.count;
             self.update_progress(|progress| progress.attempts = count);
         }
     }
 
     /// Right before executing: is the schema as it must be, and nothing in the way? Only clients stop work that was begun.
-    async fn last_look(&mut self, duty: &Duty, job: &Job) -> Result<Option<Next>, Problem> {
+    async fn last_look(&mut self, duty: &Duty, job: &Job) -> Result<Option<Next>, Setback> {
         let is_begun = self.ledger.as_ref().is_some_and(|ledger| ledger.has_begun(job.version));
         let skipped = self.look(|state| detour::skipped(state, self.ledger.as_ref()?, state.entry(job.version)?));
         if job.kind != Kind::Forward || skipped.is_some() {
@@ -119,12 +75,10 @@ impl Running {
             let Some(mut clients) = self.clients_in_the_way(duty, job.version).await else {
                 return Ok(Some(Next::AtOnce));
             };
-            return clients
-                .pop()
-                .map_or(Ok(None), |client| Err(Problem::Obstacle { lasting: false, message: client.message }));
+            return clients.pop().map_or(Ok(None), |client| Err(client.into()));
         }
         let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
-        let (_, drift) = found.map_err(Problem::Database)?;
+        let (_, drift) = found.map_err(|error| Setback::from(&error))?;
         if drift.touches(&job.scope) {
             // Waiting for a repair is no attempt.
             self.attempts = None;
@@ -138,17 +92,9 @@ impl Running {
             return Ok(Some(Next::AtOnce));
         };
         obstacles.extend(clients);
-        let is_lasting = |kind| LASTING.contains(&kind);
-        let worst = obstacles
-            .into_iter()
-            .filter(|obstacle| obstacle.kind != LEFT_TO_THE_JOB)
-            .max_by_key(|obstacle| is_lasting(obstacle.kind));
-        match worst {
-            None => Ok(None),
-            Some(obstacle) => {
-                Err(Problem::Obstacle { lasting: is_lasting(obstacle.kind), message: obstacle.message })
-            }
-        }
+        let setbacks =
+            obstacles.into_iter().filter(|obstacle| obstacle.kind != LEFT_TO_THE_JOB).map(Setback::from);
+        setbacks.max_by_key(|setback| setback.cause).map_or(Ok(None), Err)
     }
 
     fn step(&self, version: Version) -> Option<Step> {
@@ -160,15 +106,31 @@ impl Running {
             // It is claimed again before anything else is done.
             *self.shared.is_claimed.lock().await = false;
         }
-        self.settle_failure(duty, job, error.to_string(), may_pass(error)).await
+        self.settle_failure(duty, job, error.into()).await
     }
 
-    async fn failed_by(&mut self, duty: &Duty, job: &Job, problem: Problem) -> Next {
-        self.settle_failure(duty, job, problem.text(), problem.may_pass()).await
+    /// Takes the time off the deadline in which the failed attempt was working.
+    fn move_deadline(&mut self, job: &Job, cause: Cause) {
+        let alive_at = self.liveness.take_last_sign();
+        // A rollback is the way out of trouble, and an operator who pauses a change wants its work kept.
+        let outlasts_outages = self.is_rollback(job.version) || self.is_held(job);
+        let Some(attempts) = &mut self.attempts else { return };
+        match (cause, alive_at) {
+            (Cause::Outage, _) if outlasts_outages => attempts.restart_deadline(),
+            (Cause::Outage, Some(alive_at)) => attempts.note_interruption(alive_at),
+            (Cause::LockWait(waited), _) => attempts.note_lock_wait(waited),
+            (Cause::Outage, None) | (Cause::Passing | Cause::Lasting, _) => {}
+        }
+    }
+
+    fn is_rollback(&self, version: Version) -> bool {
+        self.look(|state| state.entry(version).is_some_and(|entry| state.record_of(entry).is_rollback()))
     }
 
     /// Tries again after a pause; and tells the cluster when that does not help, or has not helped for long.
-    async fn settle_failure(&mut self, duty: &Duty, job: &Job, message: String, may_pass: bool) -> Next {
+    async fn settle_failure(&mut self, duty: &Duty, job: &Job, setback: Setback) -> Next {
+        let Setback { message, cause } = setback;
+        self.move_deadline(job, cause);
         let settings = self.parts.settings.clone();
         if self.attempts.as_mut().is_none_or(|attempts| attempts.failures.is_due(Instant::now())) {
             tracing::warn!(
@@ -183,7 +145,7 @@ impl Running {
         let is_over =
             self.attempts.as_ref().is_some_and(|attempts| attempts.is_over(deadline) || is_slow(attempts));
         let pause = self.attempts.as_mut().map_or(settings.retry_pause_max, |attempts| attempts.pause(&settings));
-        if may_pass && !is_over {
+        if cause != Cause::Lasting && !is_over {
             return Next::After(pause);
         }
         match self.tell_failure(duty, job, message).await {

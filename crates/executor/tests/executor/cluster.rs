@@ -168,6 +168,8 @@ pub(crate) struct Cluster {
     pub(crate) settings: Settings,
     /// As if one agent looked after all nodes.
     pub(crate) slots: Arc<lockstep_executor::Slots>,
+    /// A wait that takes longer has failed.
+    pub(crate) give_up: Duration,
     directory: tempfile::TempDir,
 }
 
@@ -179,6 +181,7 @@ impl Cluster {
             nodes: Vec::new(),
             settings: quick(),
             slots: lockstep_executor::Slots::new(8).into(),
+            give_up: GIVE_UP,
             directory: tempfile::tempdir().unwrap(),
         };
         for _ in 0..count {
@@ -313,7 +316,7 @@ impl Cluster {
                 applied.changed().await.unwrap();
             }
         };
-        if tokio::time::timeout(GIVE_UP, reached).await.is_err() {
+        if tokio::time::timeout(self.give_up, reached).await.is_err() {
             let (gate, nodes) = self.look(|state| (state.gates(), state.nodes().clone()));
             let shown: Vec<_> = self.nodes.iter().map(|node| node.shown.newest.borrow().clone()).collect();
             panic!("waited in vain until {what}; gate {gate:#?}; nodes {nodes:#?}; progress {shown:#?}");
@@ -328,7 +331,7 @@ impl Cluster {
     pub(crate) async fn shows(&self, index: usize, what: &str, wanted: impl Fn(&Progress) -> bool) {
         let mut newest = self.nodes[index].shown.newest.subscribe();
         let seen = newest.wait_for(|newest| newest.as_ref().is_some_and(&wanted));
-        let Ok(seen) = tokio::time::timeout(GIVE_UP, seen).await else {
+        let Ok(seen) = tokio::time::timeout(self.give_up, seen).await else {
             let newest = self.nodes[index].shown.newest.borrow().clone();
             panic!("waited in vain until {} shows {what}; it shows {newest:?}", self.nodes[index].name);
         };

@@ -4,10 +4,11 @@ use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use lockstep_database::{
-    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, Sizes, Volume, ledger,
+    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, ReplayPosition, Sizes, Volume,
+    ledger,
 };
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::watch;
@@ -35,6 +36,58 @@ pub(crate) struct Wires {
     pub(crate) is_promoted: AtomicBool,
     /// Its ledger cannot be read.
     pub(crate) is_down: AtomicBool,
+    /// Its ledger is read, and no answer comes.
+    pub(crate) is_silent: AtomicBool,
+    /// What the server says when it is asked whether it works for the agent.
+    pub(crate) is_working: AtomicBool,
+    /// What happens to the next executions, one each.
+    pub(crate) fates: Mutex<VecDeque<Fate>>,
+    pub(crate) reconnections: AtomicU64,
+    pub(crate) replay_positions: Mutex<Vec<ReplayPosition>>,
+}
+
+/// What happens to one execution.
+#[derive(Clone, Debug)]
+pub(crate) enum Fate {
+    /// It finishes these batches, one a minute; then it loses its connection.
+    LostAfterBatches(std::ops::Range<u64>),
+    /// It runs one statement for so long; then it loses its connection.
+    LostAfter(Duration),
+    /// It runs one statement for so long; then it waits a minute for a lock, in vain.
+    BusyAfter(Duration),
+    /// It runs one statement for so long, and succeeds.
+    DoneAfter(Duration),
+    /// It reaches a standby that is not promoted yet.
+    ReadOnly,
+}
+
+impl Fate {
+    async fn befall(self, progress: &watch::Sender<Progress>) -> Result<(), Error> {
+        const MINUTE: Duration = Duration::from_secs(60);
+        let (database, what, reason) = ("db".to_owned(), "step".to_owned(), "the test says so".to_owned());
+        match self {
+            Self::LostAfterBatches(batches) => {
+                for batch in batches {
+                    tokio::time::sleep(MINUTE).await;
+                    progress.send_modify(|progress| progress.batches = batch + 1);
+                }
+                Err(Error::ConnectionLost { database, what, reason })
+            }
+            Self::LostAfter(time) => {
+                tokio::time::sleep(time).await;
+                Err(Error::ConnectionLost { database, what, reason })
+            }
+            Self::BusyAfter(time) => {
+                tokio::time::sleep(time + MINUTE).await;
+                Err(Error::Busy { database, what, attempts: 30, waited_ms: 60_000 })
+            }
+            Self::DoneAfter(time) => {
+                tokio::time::sleep(time).await;
+                Ok(())
+            }
+            Self::ReadOnly => Err(Error::ReadOnly { database, reason, remedy: "promote it".to_owned() }),
+        }
+    }
 }
 
 impl Default for Wires {
@@ -52,6 +105,11 @@ impl Default for Wires {
             loses_next_answer: AtomicBool::new(false),
             is_promoted: AtomicBool::new(false),
             is_down: AtomicBool::new(false),
+            is_silent: AtomicBool::new(false),
+            is_working: AtomicBool::new(true),
+            fates: Mutex::default(),
+            reconnections: AtomicU64::new(0),
+            replay_positions: Mutex::default(),
         }
     }
 }
@@ -91,6 +149,9 @@ impl Database for Watched {
     }
 
     async fn ledger(&self) -> Result<Ledger, Error> {
+        if self.wires.is_silent.load(Ordering::SeqCst) {
+            return std::future::pending().await;
+        }
         if self.wires.is_down.load(Ordering::SeqCst) {
             return Err(Error::Unreachable {
                 database: self.place().to_owned(),
@@ -148,6 +209,10 @@ impl Database for Watched {
     ) -> Result<Measurement, Error> {
         self.wires.executions.send_modify(|count| *count += 1);
         let _ = self.wires.stalls.subscribe().wait_for(|stalls| *stalls != Some(job.version)).await;
+        let fate = self.wires.fates.lock().unwrap().pop_front();
+        if let Some(fate) = fate {
+            fate.befall(progress).await?;
+        }
         let measurement = self.database.execute(job, progress, control).await?;
         if self.wires.loses_next_answer.swap(false, Ordering::SeqCst) {
             return Err(Error::Unknown {
@@ -161,6 +226,21 @@ impl Database for Watched {
 
     async fn probe(&self, _: &Probe) -> Result<Duration, Error> {
         Ok(*self.wires.probe.lock().unwrap())
+    }
+
+    async fn is_working(&self, _: Option<Version>) -> Result<bool, Error> {
+        if self.wires.is_silent.load(Ordering::SeqCst) {
+            return std::future::pending().await;
+        }
+        Ok(self.wires.is_working.load(Ordering::SeqCst))
+    }
+
+    fn reconnections(&self) -> u64 {
+        self.wires.reconnections.load(Ordering::SeqCst)
+    }
+
+    async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
+        Ok(self.wires.replay_positions.lock().unwrap().clone())
     }
 
     async fn health(&self) -> Health {

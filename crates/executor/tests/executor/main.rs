@@ -13,4 +13,5 @@ mod flights;
 mod life;
 mod load;
 mod model;
+mod outages;
 mod outdated;
