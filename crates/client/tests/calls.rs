@@ -212,6 +212,7 @@ fn change(revision: u64, status: Status) -> view::Change {
         node_names: [].into(),
         session_titles: [].into(),
         retry_problem: None,
+        has_failed_rollback: false,
         dependents: Vec::new(),
         rollback_problem: None,
         revision: LogIndex(revision),

@@ -298,6 +298,7 @@ fn change(status: Status, stage: Stage) -> view::Change {
         node_names: [(NodeId(1), "shard-1".to_owned())].into(),
         session_titles: [(SessionId(4), "shop/a".to_owned())].into(),
         retry_problem: Some("built upon".to_owned()),
+        has_failed_rollback: true,
         dependents: vec!["later".into()],
         rollback_problem: Some("built upon".to_owned()),
         revision: LogIndex(99),
@@ -383,6 +384,7 @@ fn changes_in_every_status_and_stage() {
         let whole = change(status, Stage::Preparing { reports: [].into() });
         check::<_, v1::ChangeSummary>(view::ChangeSummary {
             status,
+            has_failed_rollback: true,
             ..view::ChangeSummary::of(&whole.change, false)
         });
     }

@@ -2,7 +2,7 @@
 
 use super::{rfc3339, stable_id};
 use crate::view::{self, Surroundings};
-use lockstep_core::change::{Change, StepStatus};
+use lockstep_core::change::{Change, StepRecord, StepStatus};
 use lockstep_core::message::{Action, Remedy};
 use lockstep_core::node::Status;
 use lockstep_core::notice::{Notice, Occasion, Topic};
@@ -27,6 +27,8 @@ pub(super) struct Event {
     pub(super) step: Option<String>,
     /// Why the change has not settled, or the node is quarantined.
     pub(super) reason: Option<String>,
+    /// True when the reverted step belongs to a rollback: the change is still in effect, wholly or in part.
+    pub(super) has_failed_rollback: bool,
     /// What the step or the node waits for now; empty if it has moved on since.
     pub(super) blockers: Vec<Blocker>,
     pub(super) blockers_left_out: usize,
@@ -89,6 +91,7 @@ impl Event {
             subject,
             step,
             reason,
+            has_failed_rollback: has_failed_rollback(state, notice),
             blockers,
             blockers_left_out,
         }
@@ -102,6 +105,7 @@ impl Event {
             Occasion::Blocked => "is blocked",
             Occasion::Applied => "is applied; only housekeeping is left",
             Occasion::Settled => "has settled",
+            Occasion::Reverted if self.has_failed_rollback => "is still in effect: its rollback failed",
             Occasion::Reverted => "was reverted",
             Occasion::Cancelled => "was cancelled",
             Occasion::RolledBack => "was rolled back",
@@ -181,6 +185,15 @@ fn step_and_reason(
             (step, reason.or_else(|| order(state, change, notice)))
         }
     }
+}
+
+/// By the steps of the notice: the change may have moved on since.
+fn has_failed_rollback(state: &State, notice: &Notice) -> bool {
+    let (Topic::Change { change, steps }, Occasion::Reverted) = (&notice.topic, notice.occasion) else {
+        return false;
+    };
+    let steps = &state.changes()[change].steps[steps.clone()];
+    steps.iter().rfind(|record| failure(&record.status).is_some()).is_some_and(StepRecord::is_rollback)
 }
 
 /// Why a step that had started did not settle.

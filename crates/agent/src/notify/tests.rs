@@ -4,7 +4,7 @@ use super::courier::retry_pause;
 use super::event::{Blocker, Event, Subject};
 use super::{blocked, chat, http, signature};
 use crate::config::{Template, Url, WebhookFormat};
-use crate::view::tests::{apply, around, executing, working};
+use crate::view::tests::{apply, around, executing, fail_rollback, finish_reverting, rolling_back, working};
 use lockstep_core::notice::{Channel, Occasion};
 use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{Command, NodeId, State, Version};
@@ -35,6 +35,7 @@ fn blocked_by(who: &str, blockers: usize) -> Event {
         subject: users(""),
         step: None,
         reason: None,
+        has_failed_rollback: false,
         blockers: (0..blockers).map(blocker).collect(),
         blockers_left_out: 0,
     }
@@ -108,6 +109,21 @@ fn a_message_fits_discord_however_long_its_texts_are() {
     let body = chat::body(&event, WebhookFormat::Discord, None);
     let content = body["content"].as_str().unwrap();
     assert!(content.chars().count() <= 2_000 && content.ends_with("…\n```"), "{content}");
+}
+
+#[test]
+fn a_failed_rollback_is_not_announced_as_a_reverted_change() {
+    let mut state = rolling_back();
+    apply(&mut state, Command::Subscribe { channel: Channel::Webhook, occasions: Occasion::ALL.into() });
+    fail_rollback(&mut state);
+    finish_reverting(&mut state);
+    apply(&mut state, Command::RetryChange { change: "0001".to_owned() });
+    let notice = &state.outbox(Channel::Webhook).unwrap().pending[0];
+    let json =
+        chat::body(&Event::of(&state, notice, None, &around(0, Default::default())), WebhookFormat::Json, None);
+    assert_eq!(json["type"], "change.reverted");
+    assert_eq!(json["data"]["has_failed_rollback"], true);
+    assert_eq!(json["data"]["summary"], "Change 0001 is still in effect: its rollback failed");
 }
 
 #[test]

@@ -18,6 +18,7 @@ pub(crate) fn change(state: &State, name: &str, around: &Surroundings) -> Option
     let problem = |refusal: Option<Refusal>| refusal.map(|refusal| refusal.to_string());
     Some(view::Change {
         status,
+        has_failed_rollback: summary(state, change).has_failed_rollback,
         retry_problem: has_failed.then(|| problem(state.retry_problem(change))).flatten(),
         rollback_problem: has_failed.then(|| problem(state.rollback_problem(change))).flatten(),
         dependents: state.dependents(change),

@@ -154,10 +154,14 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
             return None;
         }
         let name = &change.name;
-        let message = format!("change {name} was reverted at step {step}: {reason}");
+        let has_failed_rollback = change.left_to_undo().next().is_some();
+        let message = match has_failed_rollback {
+            true => format!("the rollback of change {name} failed at step {step}: {reason}"),
+            false => format!("change {name} was reverted at step {step}: {reason}"),
+        };
         let remedy = match reason {
             RevertReason::Outdated { .. } => "rename its file, then: lockstep change apply FILE".to_owned(),
-            _ if change.left_to_undo().next().is_some() => after_failed_rollback(name),
+            _ if has_failed_rollback => after_failed_rollback(name),
             _ => format!("fix that, then: lockstep change retry {name}"),
         };
         Some(warning("reverted", &message, &remedy))
@@ -191,10 +195,13 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
     stopped.map(|change| {
         let name = &change.name;
         let settled = change.planned().filter(|index| change.settled_version(*index).is_some()).count();
-        let message = format!(
-            "change {name} has ended after {settled} of {} steps, which are still in effect",
-            change.planned().count()
-        );
+        let total = change.planned().count();
+        let message = match change.left_to_undo().next() {
+            Some(_) => {
+                format!("change {name} has {settled} of {total} steps still in effect: its rollback failed")
+            }
+            None => format!("change {name} has ended after {settled} of {total} steps, which are still in effect"),
+        };
         let is_for_good =
             |index| change.settled_version(index).is_some() && change.steps[index].step.revert.is_none();
         let remedy = match change.left_to_undo().next() {

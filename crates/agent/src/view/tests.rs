@@ -2,7 +2,7 @@
 
 use super::Surroundings;
 use crate::soft::{AgentReport, Heard, NodeReport};
-use lockstep_core::change::Spec;
+use lockstep_core::change::{Spec, Status};
 use lockstep_core::command::{Actor, Role, Stamped};
 use lockstep_core::in_flight::{Execution, Preparation};
 use lockstep_core::limits::{Kind, Stop};
@@ -66,7 +66,10 @@ fn executing_with(revert: &serde_json::Value) -> State {
 pub(crate) fn apply(state: &mut State, command: Command) {
     let role = match command {
         Command::IssueJoinToken { .. } => Role::Admin,
-        Command::SubmitChange { .. } | Command::CancelChange { .. } => Role::Operator,
+        Command::SubmitChange { .. }
+        | Command::CancelChange { .. }
+        | Command::RollbackChange { .. }
+        | Command::RetryChange { .. } => Role::Operator,
         _ => Role::Agent,
     };
     let actor = Actor { name: "test".to_owned(), role };
@@ -97,6 +100,84 @@ fn a_cancelled_change_that_cannot_go_back_is_to_be_finished() {
     let remedy = remedy_after_cancel(&mut state);
     assert_eq!(remedy, "one of them cannot be reverted, so finish it: lockstep change retry 0001");
     assert!(state.retry_problem(state.change_named("0001").unwrap()).is_none());
+}
+
+/// The first step has settled, and the step that undoes it is confirmed.
+pub(crate) fn rolling_back() -> State {
+    let mut state = executing();
+    let execution = Execution { changed: [].into(), measurement: Default::default() };
+    apply(&mut state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
+    apply(
+        &mut state,
+        Command::RollbackChange { change: "0001".to_owned(), reason: "no".to_owned(), force: false },
+    );
+    apply(
+        &mut state,
+        Command::ReportPreparation { node: NODE, version: Version(2), preparation: Preparation::Ready },
+    );
+    state
+}
+
+/// Fails the step in flight of [`rolling_back`].
+pub(crate) fn fail_rollback(state: &mut State) {
+    apply(
+        state,
+        Command::ReportExecuteFailed { node: NODE, version: Version(2), message: "disk full".to_owned() },
+    );
+}
+
+pub(crate) fn finish_reverting(state: &mut State) {
+    let version = state.flights().next().unwrap().version;
+    apply(state, Command::ReportReverted { node: NODE, version, changed: [].into() });
+}
+
+#[track_caller]
+fn check_status(state: &State, status: Status, has_failed_rollback: bool) {
+    let view = super::change::change(state, "0001", &around(0, NodeReport::default())).unwrap();
+    assert_eq!((view.status, view.has_failed_rollback), (status, has_failed_rollback));
+}
+
+#[test]
+fn a_failed_rollback_shows_beside_the_status_until_it_is_retried() {
+    let mut state = rolling_back();
+    check_status(&state, Status::Reverting, false);
+    fail_rollback(&mut state);
+    check_status(&state, Status::Reverting, true);
+    finish_reverting(&mut state);
+    check_status(&state, Status::Reverted, true);
+
+    let warnings = super::cluster::status(&state, &around(0, NodeReport::default())).unwrap().warnings;
+    let said = |kind| warnings.iter().find(|warning| warning.kind == kind).unwrap().message.as_str();
+    assert_eq!(
+        said("reverted"),
+        "the rollback of change 0001 failed at step undo create: failed on shard-1: disk full"
+    );
+    assert_eq!(said("left_behind"), "change 0001 has 1 of 2 steps still in effect: its rollback failed");
+
+    apply(&mut state, Command::RetryChange { change: "0001".to_owned() });
+    check_status(&state, Status::Reverting, false);
+}
+
+#[test]
+fn a_failed_step_is_no_failed_rollback() {
+    let mut state = executing();
+    apply(&mut state, Command::ReportExecuteFailed { node: NODE, version: Version(1), message: "no".to_owned() });
+    check_status(&state, Status::Reverting, false);
+    finish_reverting(&mut state);
+    check_status(&state, Status::Reverted, false);
+}
+
+#[test]
+fn a_silent_database_and_a_standby_that_is_behind_have_remedies() {
+    let remedy =
+        |told| super::gate::gates(&executing(), &around(1, told)).remove(0).gate.blockers.remove(0).remedy;
+    let silent = NodeReport { database_problem: Some("no answer".to_owned()), ..NodeReport::default() };
+    assert!(remedy(silent).starts_with("check its database and any proxy"));
+    let work =
+        Progress { version: Some(Version(1)), activity: Activity::AwaitingReplication, ..Progress::default() };
+    assert!(
+        remedy(NodeReport { work: vec![work], ..NodeReport::default() }).starts_with("let the standby catch up")
+    );
 }
 
 pub(crate) fn around(age_s: u64, told: NodeReport) -> Surroundings {

@@ -49,7 +49,7 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
     let mut lines = vec![
         ("change", look.paint(Tone::Strong, &change.name)),
         ("id", change.id.to_string()),
-        ("status", look.paint(tone(view.status), &words(view.status, change.is_held()))),
+        ("status", look.paint(tone(view.status), &words(view.status, view.has_failed_rollback, change.is_held()))),
     ];
     lines.extend(causes(view));
     if !change.description.is_empty() {
@@ -191,7 +191,7 @@ pub(crate) fn changes(changes: &[ChangeSummary], look: Look, now: Timestamp) -> 
         table.add_row([
             cell(Tone::Strong, &change.name),
             cell(Tone::Faint, change.id),
-            cell(tone(change.status), words(change.status, change.is_held)),
+            cell(tone(change.status), words(change.status, change.has_failed_rollback, change.is_held)),
             cell(Tone::Plain, format!("{}/{}", change.steps_settled, change.steps_total)),
             cell(Tone::Plain, format!("{} ago", time::age(change.submitted_at, now))),
             cell(Tone::Plain, &change.submitted_by),
@@ -206,8 +206,13 @@ pub(crate) fn standing(state: &str, since: Option<Timestamp>, now: Timestamp) ->
     since.map_or_else(|| state.to_owned(), |since| format!("{state} ({} ago)", time::age(since, now)))
 }
 
-fn words(status: Status, is_held: bool) -> String {
-    let words = status.name().replace('_', " ");
+/// The status of a change, for people.
+pub(crate) fn status_words(status: Status, has_failed_rollback: bool) -> String {
+    if has_failed_rollback { "rollback failed".to_owned() } else { status.name().replace('_', " ") }
+}
+
+fn words(status: Status, has_failed_rollback: bool, is_held: bool) -> String {
+    let words = status_words(status, has_failed_rollback);
     if is_held && !status.is_final() { format!("{words}, PAUSED") } else { words }
 }
 

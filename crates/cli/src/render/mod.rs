@@ -23,7 +23,7 @@ mod version;
 mod why;
 
 pub(crate) use audit::audit;
-pub(crate) use change::{change, changes, replace_file, standing};
+pub(crate) use change::{change, changes, replace_file, standing, status_words};
 pub(crate) use lockstep_proto::view::who;
 pub(crate) use look::{Look, Tone};
 pub(crate) use markdown::{decision, review};

@@ -39,6 +39,19 @@ fn a_change_that_failed() {
 }
 
 #[test]
+fn a_failed_rollback_has_a_status_of_its_own() {
+    let view = view::Change { has_failed_rollback: true, ..reverted_view() };
+    let text = change(&view, Look::PLAIN, NOW);
+    let status = text.lines().find(|line| line.starts_with("status")).unwrap();
+    assert!(status.ends_with(" rollback failed"), "{text}");
+
+    let summary =
+        view::ChangeSummary { has_failed_rollback: true, ..view::ChangeSummary::of(&view.change, false) };
+    let list = changes(&[summary], Look::PLAIN, NOW);
+    assert!(list.contains("rollback failed") && !list.contains("reverted"), "{list}");
+}
+
+#[test]
 fn only_orders_that_would_be_taken_are_suggested() {
     let built_upon = Some("change 0009_phone is built on top of it".to_owned());
     let mut view = reverted_view();

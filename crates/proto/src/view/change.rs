@@ -2,7 +2,7 @@
 
 use super::NodeProgress;
 use lockstep_core::blocker::{Blocker, Subject};
-use lockstep_core::change::{self, Status};
+use lockstep_core::change::{self, Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::InFlight;
 use lockstep_core::step::Phase;
 use lockstep_core::{ChangeId, Footprint, LogIndex, NodeId, SessionId, Timestamp, blocker, version};
@@ -17,6 +17,10 @@ pub struct Change {
     pub change: change::Change,
     /// The state of the change as a whole.
     pub status: Status,
+    /// True when a step of its rollback failed or was cancelled, so that the change is still in effect, wholly or in part. `status` is
+    /// then [`Status::Reverting`] or [`Status::Reverted`].
+    #[serde(default)]
+    pub has_failed_rollback: bool,
     /// Its step in flight, if it has one.
     pub in_flight: Option<InFlight>,
     /// What it waits for, if it waits.
@@ -104,6 +108,9 @@ pub struct ChangeSummary {
     pub description: String,
     /// The state of the change as a whole.
     pub status: Status,
+    /// See [`Change::has_failed_rollback`].
+    #[serde(default)]
+    pub has_failed_rollback: bool,
     /// True while an operator holds it.
     pub is_held: bool,
     /// Number of its steps.
@@ -127,6 +134,7 @@ impl ChangeSummary {
             name: change.name.clone(),
             description: change.description.clone(),
             status: change.status(reverting),
+            has_failed_rollback: has_failed_rollback(change, reverting),
             is_held: change.is_held(),
             steps_total: change.planned().count(),
             steps_settled: change.planned().filter(|index| change.settled_version(*index).is_some()).count(),
@@ -137,6 +145,16 @@ impl ChangeSummary {
                 status => !status.is_final(),
             }),
         }
+    }
+}
+
+fn has_failed_rollback(change: &change::Change, reverting: bool) -> bool {
+    let is_undoing =
+        |record: &StepRecord| record.is_rollback() && matches!(record.status, StepStatus::InFlight { .. });
+    match change.status(reverting) {
+        Status::Reverting => reverting && change.steps.iter().any(is_undoing),
+        Status::Reverted => change.left_to_undo().next().is_some(),
+        _ => false,
     }
 }
 

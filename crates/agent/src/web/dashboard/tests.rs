@@ -157,3 +157,15 @@ async fn a_thousand_nodes_and_three_hundred_changes_make_small_pages_that_show_t
     let cut_off = overview(false);
     assert!(advises(&overview(true)) && !advises(&cut_off) && cut_off.contains("No contact with the cluster"));
 }
+
+#[test]
+fn a_failed_rollback_has_a_badge_of_its_own() {
+    let mut state = crate::view::tests::rolling_back();
+    let badge = |state: &State| {
+        parts::text::status(&crate::view::change::summary(state, state.change_named("0001").unwrap()))
+            .into_string()
+    };
+    assert_eq!(badge(&state), r#"<span class="badge care">reverting</span>"#);
+    crate::view::tests::fail_rollback(&mut state);
+    assert_eq!(badge(&state), r#"<span class="badge bad">rollback failed</span>"#);
+}

@@ -55,6 +55,7 @@ fn title(gate: &Gate, change: Option<&Change>, look: Look) -> String {
     let state = format!("{} for {}", gate.gate.stage.replace('_', " "), time::age(gate.gate.since, gate.now));
     let mut parts = vec![look.paint(Tone::Strong, &gate.gate.change_name), state];
     parts.extend(change.filter(|view| view.change.is_held()).map(|_| look.paint(Tone::Care, "PAUSED")));
+    parts.extend(change.filter(|view| view.has_failed_rollback).map(|_| look.paint(Tone::Bad, "ROLLBACK FAILED")));
     parts.extend(gate.is_blocked.then(|| look.paint(Tone::Bad, "BLOCKED")));
     parts.join("  ")
 }

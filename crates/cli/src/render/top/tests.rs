@@ -55,3 +55,10 @@ fn a_picture_that_may_be_out_of_date_neither_reassures_nor_offers_an_order() {
         assert!(text.starts_with(headline) && !text.contains("--reason"), "{text}");
     }
 }
+
+#[test]
+fn a_failed_rollback_is_flagged_in_its_lane() {
+    let mut overview = sample::calm_overview();
+    overview.changes[0].has_failed_rollback = true;
+    assert!(text(&overview, 120).contains("ROLLBACK FAILED"));
+}

@@ -48,6 +48,7 @@ pub(crate) fn change_view() -> Change {
             holds: BTreeMap::new(),
         },
         status: Status::Running,
+        has_failed_rollback: false,
         in_flight: Some(InFlight {
             announced_at: LogIndex(0),
             hurried_at: Default::default(),

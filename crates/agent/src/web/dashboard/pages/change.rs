@@ -14,7 +14,7 @@ const NODES_MAX: usize = 50;
 
 pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let change = scene.state.change_named(name)?;
-    let (status, now) = (view::change::status(scene.state, change), scene.around.now);
+    let (summary, now) = (view::change::summary(scene.state, change), scene.around.now);
     let waiting = view::gate::gate_of(scene.state, change.id, scene.around);
     // The table of nodes shows those that are simply at work.
     let waiting = waiting.filter(|view| {
@@ -24,7 +24,7 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
         Listing::of(scene, change.steps.iter().enumerate(), |(_, record)| record.step.name.clone());
     let predictions: Vec<Markup> = steps.iter().filter_map(|(_, record)| step::prediction(record)).collect();
     let contents = html! {
-        header #title { h1 { (change.name) } (text::status(status, change.is_held())) (action::buttons(scene, change)) }
+        header #title { h1 { (change.name) } (text::status(&summary)) (action::buttons(scene, change)) }
         div #about {
             @if !change.description.is_empty() { p { (change.description) } }
             p.faint {
@@ -40,10 +40,10 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
         }
         section #readings {
             h2 { "The cluster meanwhile" }
-            div.card { (chart::charts(scene, change.submitted_at, if status.is_final() { end_of(scene, change) } else { now })) }
+            div.card { (chart::charts(scene, change.submitted_at, if summary.status.is_final() { end_of(scene, change) } else { now })) }
         }
     };
-    Some(Page::new(Tab::Changes, format!("{name}: {}", status.name().replace('_', " ")), contents))
+    Some(Page::new(Tab::Changes, format!("{name}: {}", text::status_words(&summary)), contents))
 }
 
 /// With the sample that follows its last step.

@@ -13,7 +13,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let mut changes: Vec<&Change> = scene.state.changes().values().rev().collect();
     changes.sort_by_cached_key(|change| status(change).is_final());
     let searched = |change: &&Change| {
-        let status = view::change::status(scene.state, change).name().replace('_', " ");
+        let status = text::status_words(&view::change::summary(scene.state, change));
         format!("{} {} {status}", change.name, change.submitted_by)
     };
     let Listing { items, pager } = Listing::of(scene, changes, searched);
@@ -33,7 +33,7 @@ pub(super) fn table<'a>(scene: &Scene<'_>, changes: impl IntoIterator<Item = &'a
         let description = text::brief(&change.description);
         [
             html! { (text::change_link(&change.name)) @if !description.is_empty() { div.faint { (description) } } },
-            html! { (text::status(summary.status, summary.is_held)) @if is_blocked { " " (text::badge(Tone::Bad, "blocked")) } },
+            html! { (text::status(&summary)) @if is_blocked { " " (text::badge(Tone::Bad, "blocked")) } },
             html! { (summary.steps_settled) " of " (summary.steps_total) },
             html! { (text::ago(change.submitted_at, scene.around.now)) " by " (change.submitted_by) },
         ]

@@ -22,7 +22,7 @@ pub(crate) fn lane(scene: &Scene<'_>, change: &Change, gate: &Gate, nodes_max: u
             header {
                 h3 { (text::change_link(&change.name)) }
                 @if gate.is_blocked { (text::badge(Tone::Bad, "blocked")) }
-                @else { (text::status(view::change::status(scene.state, change), change.is_held())) }
+                @else { (text::status(&view::change::summary(scene.state, change))) }
                 (action::buttons(scene, change))
             }
             (phases(change))

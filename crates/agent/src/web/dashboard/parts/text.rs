@@ -2,6 +2,7 @@
 
 use lockstep_core::Timestamp;
 use lockstep_core::change::Status;
+use lockstep_proto::view::ChangeSummary;
 pub(crate) use lockstep_proto::view::age;
 use maud::{Markup, Render, html};
 use std::time::{Duration, UNIX_EPOCH};
@@ -34,9 +35,10 @@ pub(crate) fn badge(tone: Tone, text: &str) -> Markup {
     html! { span class={ "badge " (tone) } { (text) } }
 }
 
-pub(crate) fn status(status: Status, is_held: bool) -> Markup {
-    let tone = match status {
-        Status::Queued | Status::AwaitingApproval | Status::Running | Status::Housekeeping if is_held => {
+pub(crate) fn status(change: &ChangeSummary) -> Markup {
+    let tone = match change.status {
+        _ if change.has_failed_rollback => Tone::Bad,
+        Status::Queued | Status::AwaitingApproval | Status::Running | Status::Housekeeping if change.is_held => {
             return badge(Tone::Care, "paused");
         }
         Status::Settled | Status::Housekeeping => Tone::Good,
@@ -45,7 +47,11 @@ pub(crate) fn status(status: Status, is_held: bool) -> Markup {
         Status::AwaitingApproval | Status::Accepted | Status::Reverting => Tone::Care,
         Status::Reverted => Tone::Bad,
     };
-    badge(tone, &status.name().replace('_', " "))
+    badge(tone, &status_words(change))
+}
+
+pub(crate) fn status_words(change: &ChangeSummary) -> String {
+    if change.has_failed_rollback { "rollback failed".to_owned() } else { change.status.name().replace('_', " ") }
 }
 
 /// Names of changes and nodes need no escaping in a path.
