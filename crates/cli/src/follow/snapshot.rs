@@ -1,7 +1,7 @@
 //! How far a change is, in the few lines that a person follows. Pure.
 
 use super::{Target, Verdict};
-use crate::render::{time, who};
+use crate::render::{status_words, time, who};
 use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
@@ -80,7 +80,7 @@ impl Snapshot {
 
 fn headline(view: &Change) -> String {
     let total = view.change.steps.len();
-    let words = view.status.name().replace('_', " ");
+    let words = status_words(view.status, view.has_failed_rollback);
     let Some(index) = current(view) else { return words };
     let record = &view.change.steps[index];
     let state = match (&view.in_flight, &record.status) {
@@ -183,6 +183,11 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
         Status::Settled => format!("{name} settled: {total} of {total} steps, on every node and every client"),
         Status::Reverted | Status::Cancelled if is_reached(Target::RolledBack) => {
             format!("{name} has ended, and none of its steps is in effect")
+        }
+        Status::Reverted if view.has_failed_rollback => {
+            format!(
+                "the rollback of {name} failed, and the change is still in effect: lockstep change show {name}"
+            )
         }
         Status::Reverted => {
             let reason = reverted.unwrap_or_else(|| "a step was reverted".to_owned());

@@ -117,6 +117,12 @@ fn endings_say_what_became_of_it() {
 }
 
 #[test]
+fn a_failed_rollback_ends_as_one() {
+    let view = Change { has_failed_rollback: true, ..reverted_view() };
+    assert!(ending(&view, Target::RolledBack).starts_with("the rollback of 0042_users_email failed"));
+}
+
+#[test]
 fn an_ending_names_the_state_that_was_waited_for() {
     let mut view = reverted_view();
     view.change.steps[0].status = StepStatus::Cancelled;

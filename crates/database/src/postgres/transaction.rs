@@ -120,7 +120,7 @@ impl<'a> Run<'a> {
         if let Action::Backfill(Backfill { table, write: RowWrite::Copy(_), .. }) = &job.action {
             silence_triggers(&client, &server.place, table).await?;
         }
-        let watchdog = Watchdog::start(server, &client, &job.patience).await?;
+        let watchdog = Watchdog::start(server, &client, job).await?;
         let attempts = Attempts::new(&job.patience, control, progress);
         let (prepared, tls) = (ledger::Prepared::default(), server.connector()?);
         Ok(Self { server, client, job, attempts, progress, control, prepared, watchdog, tls })

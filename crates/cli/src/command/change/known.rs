@@ -106,7 +106,8 @@ fn has_failed(status: Status) -> bool {
 /// Why a file cannot be submitted whose change has ended without settling, and the ways on.
 fn failed(change: &Change, found: &view::Change) -> Failure {
     let (name, file) = (&change.name, &change.file.shown);
-    let problem = format!("{file}: change {name} was submitted before and ended {}", found.status.name());
+    let ending = if found.has_failed_rollback { "with a failed rollback" } else { found.status.name() };
+    let problem = format!("{file}: change {name} was submitted before and ended {ending}");
     let (replace, show) =
         (render::replace_file(&found.change), format!("lockstep change show {name} has the details"));
     if found.change.source.as_ref().is_some_and(|source| source.sha256 != change.source.sha256) {
