@@ -19,6 +19,8 @@ pub struct Census {
 pub struct Counters {
     /// Statements on PostgreSQL, connections on MariaDB and MySQL. A user who is missing has done nothing.
     pub by_user: BTreeMap<String, u64>,
+    /// For each role that cannot log in: the users who can act as it.
+    pub members: BTreeMap<String, BTreeSet<String>>,
     /// The agent's own user, whose counter says nothing about applications.
     pub own_user: String,
     /// True: they also count what users do in other databases of the server.

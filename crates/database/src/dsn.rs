@@ -1,5 +1,10 @@
 //! Data source names: settings that a driver does not know, taken out before it reads the rest; and names for others on the same server.
 
+mod logins;
+mod source;
+
+pub(crate) use logins::{Failure, Logins, Parsed};
+pub use source::{DataSource, DsnCommand};
 use std::collections::BTreeMap;
 
 /// What was taken out, by name.
@@ -41,7 +46,6 @@ pub(crate) fn take_from_pairs(text: &str, names: &[&str]) -> (String, Taken) {
 pub(crate) fn redirected(dsn: &str, database: &str, login: Option<(&str, &str)>) -> String {
     let Some((scheme, rest)) = dsn.split_once("://") else {
         let replaced: &[&str] = if login.is_some() { &["dbname", "user", "password"] } else { &["dbname"] };
-        let quoted = |text: &str| format!("'{}'", text.replace('\\', "\\\\").replace('\'', "\\'"));
         let login = login.map(|(user, password)| format!("user={} password={} ", quoted(user), quoted(password)));
         let (rest, _) = take_from_pairs(dsn, replaced);
         return format!("{rest}{}dbname={}", login.unwrap_or_default(), quoted(database));
@@ -57,6 +61,11 @@ pub(crate) fn redirected(dsn: &str, database: &str, login: Option<(&str, &str)>)
     format!("{scheme}://{authority}/{}{settings}", percent_encoded(database))
 }
 
+/// As the value of a pair.
+pub(crate) fn quoted(text: &str) -> String {
+    format!("'{}'", text.replace('\\', "\\\\").replace('\'', "\\'"))
+}
+
 /// For a URL.
 fn percent_encoded(name: &str) -> String {
     let byte = |byte: u8| match byte {
@@ -67,7 +76,7 @@ fn percent_encoded(name: &str) -> String {
 }
 
 /// The length of the value at the start of the text, as written, and what it means.
-fn pair_value(text: &str) -> (usize, String) {
+pub(crate) fn pair_value(text: &str) -> (usize, String) {
     let is_quoted = text.starts_with('\'');
     let mut value = String::new();
     let mut characters = text.char_indices().skip(usize::from(is_quoted));
@@ -83,7 +92,7 @@ fn pair_value(text: &str) -> (usize, String) {
 }
 
 /// `%2F` is a slash. What is no such code stays as it is.
-fn decoded(value: &str) -> String {
+pub(crate) fn decoded(value: &str) -> String {
     let mut bytes = Vec::with_capacity(value.len());
     let mut rest = value.as_bytes();
     while let Some((first, after)) = rest.split_first() {

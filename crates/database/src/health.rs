@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 /// A reading of a database's health.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Health {
-    /// False: nothing else here counts.
+    /// False also when open connections work and new ones fail. Then nothing else here counts.
     pub reachable: bool,
     /// Why it is not reachable; what to do.
     pub problem: Option<String>,
@@ -26,7 +26,7 @@ pub struct Health {
     pub oldest_transaction_ms: Option<u64>,
     /// Bytes of the database on disk.
     pub size_bytes: Option<u64>,
-    /// What replicates from this database, as far as it tells.
+    /// What replays the log of this database, as far as it tells; without archivers and ignored standbys.
     pub standbys: Vec<Standby>,
     /// What is left where the database is; `None` where its server is elsewhere, or does not tell.
     pub volume: Option<Volume>,

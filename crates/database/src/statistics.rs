@@ -1,5 +1,8 @@
 //! What a server's statement statistics say, and whether a statement in them names a table or column.
 
+mod routine;
+
+pub(crate) use self::routine::RoutineBody;
 use lockstep_core::Engine;
 use lockstep_core::footprint::Object;
 use lockstep_sql::Kind;
@@ -77,6 +80,14 @@ impl Statement {
         (0..self.words.len()).filter(move |at| self.is(Some(*at), text) && !self.is(at.checked_sub(1), "as"))
     }
 
+    /// Where it has the name of the object's table, unless another schema stands before it.
+    fn places_of_table(&self, object: &Object) -> impl Iterator<Item = usize> {
+        let schema = object.owner().rsplit_once('.').map(|(schema, _)| schema);
+        self.places(table_of(object)).filter(move |at| {
+            !self.is(at.checked_sub(1), ".") || schema.is_none_or(|schema| self.is(at.checked_sub(2), schema))
+        })
+    }
+
     /// Whether it reads or writes this table, view or column. Judged by words, so a column of the same name in a joined table can count.
     #[must_use]
     pub fn names(&self, object: &Object) -> Naming {
@@ -85,13 +96,13 @@ impl Statement {
         if !VERBS.iter().any(|verb| self.is(first, verb)) {
             return Naming::No;
         }
-        let has_table = self.places(table).next().is_some();
+        let has_table = self.places_of_table(object).next().is_some();
         if object.table.is_none() {
             let is_source = |at: usize| {
                 let before = ["from", "join", "into", "update", "using", ",", "."];
                 before.iter().any(|word| self.is(at.checked_sub(1), word)) || self.is(Some(at + 1), ".")
             };
-            return if self.places(table).any(is_source) { Naming::Yes } else { Naming::No };
+            return if self.places_of_table(object).any(is_source) { Naming::Yes } else { Naming::No };
         }
         let alias = |at: usize| self.words.get(at + if self.is(Some(at + 1), "as") { 2 } else { 1 });
         let aliases = self.places(table).filter_map(alias).map(|word| word.text.as_str());
@@ -105,6 +116,31 @@ impl Statement {
             (false, true) if self.places(&object.name).next().is_some() => Naming::Unknown,
             _ => Naming::No,
         }
+    }
+
+    /// True when it gives this table or view another name, or moves it to another schema.
+    #[must_use]
+    pub fn renames(&self, object: &Object) -> bool {
+        let is_renamed = |at: usize| self.has(at + 1, &["rename", "to"]) || self.has(at + 1, &["set", "schema"]);
+        self.has(0, &["alter"]) && self.places_of_table(object).any(is_renamed)
+    }
+
+    /// True for the query by which PostgreSQL checks a foreign key, or carries out its action.
+    pub(crate) fn is_of_foreign_key(&self) -> bool {
+        let contains = |texts: &[&str]| (0..self.words.len()).any(|at| self.has(at, texts));
+        let is_check = contains(&["operator", "("]) && contains(&["for", "key", "share", "of", "x"]);
+        let is_write = self.has(0, &["update"]) || self.has(0, &["delete"]);
+        is_check || (is_write && contains(&["where", "$", "?", "operator", "("]))
+    }
+
+    fn has(&self, at: usize, texts: &[&str]) -> bool {
+        texts.iter().zip(at..).all(|(text, at)| self.is(Some(at), text))
+    }
+
+    /// True when both have the same user and text. Their names then stand for different tables.
+    #[must_use]
+    pub fn is_twin_of(&self, other: &Self) -> bool {
+        self.id != other.id && self.user == other.user && self.words == other.words
     }
 
     /// True when it looks like this query, which the server may have reworded: each has all the quoted names of the other.
@@ -149,6 +185,7 @@ mod tests {
             ("SELECT email AS mail FROM users -- mail", Naming::No, Naming::Yes),
             ("SELECT s.mail FROM users u JOIN staff s USING (id)", Naming::No, Naming::Yes),
             ("SELECT mail FROM staff WHERE kind = 'users'", Naming::No, Naming::No),
+            ("SELECT mail FROM archive.users", Naming::No, Naming::No),
             ("SELECT count(*) users FROM staff", Naming::No, Naming::No),
             ("ALTER TABLE users ALTER mail DROP NOT NULL", Naming::No, Naming::No),
             ("SELECT users.id, users.name ...", Naming::Unknown, Naming::Yes),

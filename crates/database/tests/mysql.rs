@@ -4,6 +4,10 @@
 //! MariaDB. Without it they fail.
 
 mod certificates;
+#[path = "mysql/clients.rs"]
+mod clients;
+#[path = "mysql/cluster.rs"]
+mod cluster;
 mod conformance;
 #[path = "mysql/locks.rs"]
 mod locks;
@@ -90,6 +94,22 @@ fn endless(engine: Engine) -> &'static str {
 
 conformance!(stand);
 conformance!(servers stand);
+
+#[tokio::test]
+async fn passwords_can_change_while_the_agent_runs() {
+    let stand = stand().await;
+    let (administrator, name) = (stand.administrator().await, stand.dsn.rsplit('/').next().unwrap());
+    let user = format!("CREATE USER rotated@'127.0.0.1'; GRANT SELECT ON {name}.* TO rotated@'127.0.0.1'");
+    administrator.batch(&user).await.unwrap();
+    let rotation = conformance::logins::Rotation {
+        engine: stand.engine,
+        administrator,
+        dsn: as_user(&stand.administrator_dsn, "rotated:PASSWORD"),
+        set_password: "ALTER USER rotated@'127.0.0.1' IDENTIFIED BY 'PASSWORD'",
+        directory: tempfile::tempdir().unwrap(),
+    };
+    rotation.check().await;
+}
 
 /// One statement that commits by itself, and what the schema must show of it.
 const ADD_KEY: &str = "ALTER TABLE users ADD KEY (name)";

@@ -6,10 +6,14 @@
 mod backfill;
 mod certificates;
 mod conformance;
+#[path = "postgres/counters.rs"]
+mod counters;
 #[path = "postgres/grants.rs"]
 mod grants;
 #[path = "postgres/locks.rs"]
 mod locks;
+#[path = "postgres/logins.rs"]
+mod logins;
 #[path = "postgres/once.rs"]
 mod once;
 #[path = "postgres/pgbouncer.rs"]
@@ -161,6 +165,36 @@ async fn statement_statistics_are_read_without_the_right_to_write() {
     assert!(database.census().await.unwrap().counters.is_some());
     assert_eq!(database.statements(&["name".to_owned()]).await.unwrap().len(), 1);
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM written WHERE is_called").await, 0);
+}
+
+#[tokio::test]
+async fn a_table_without_room_for_another_column_is_found_before_the_step() {
+    let stand = stand().await;
+    let (plain, database) = (stand.plain().await, stand.database());
+    let columns: Vec<String> = (1..=1_598).map(|number| format!("c{number} integer")).collect();
+    let tables = format!(
+        "CREATE TABLE users ({}); ALTER TABLE users DROP c1, DROP c2;
+         CREATE TABLE people (); CREATE TABLE staff (LIKE users, a integer, b integer, c integer, d integer) INHERITS (people)",
+        columns.join(", ")
+    );
+    plain.batch(&tables).await.unwrap();
+    let found = async |sql: &[&str]| {
+        let step = lockstep_core::Step { forward: statements(sql), ..conformance::locks::step(Vec::new()) };
+        let obstacles = database.preflight(&step, &lockstep_database::Limits::default()).await;
+        obstacles.into_iter().map(|obstacle| obstacle.message).collect::<Vec<_>>()
+    };
+    let two = r#"ALTER TABLE ONLY "public"."users" ADD COLUMN a numeric(9, 2), ADD b text, ADD CHECK (a > 0)"#;
+    assert!(found(&[two, "ALTER TABLE users ADD COLUMN IF NOT EXISTS c3 integer"]).await.is_empty());
+    assert_eq!(
+        found(&[two, "ALTER TABLE IF EXISTS public.Users ADD c text"]).await,
+        ["table users has 1598 columns, 2 of them dropped, and the step adds 3; PostgreSQL allows 1600"]
+    );
+    assert_eq!(
+        found(&["ALTER TABLE people ADD e text"]).await,
+        ["table staff has 1600 columns, 0 of them dropped, and the step adds 1; PostgreSQL allows 1600"]
+    );
+    let error = plain.batch("ALTER TABLE staff ADD e text").await.unwrap_err();
+    assert!(error.to_string().contains("at most 1600 columns"), "{error}");
 }
 
 #[tokio::test]

@@ -8,10 +8,9 @@ use lockstep_core::change::Defaults;
 use lockstep_core::drift::Ignored;
 use lockstep_core::limits::Limits;
 use lockstep_core::node::Addresses;
-use lockstep_database::{Patience, Pooler, Probe};
+use lockstep_database::{Patience, Probe};
 use lockstep_executor::Probing;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 impl Config {
     /// The addresses at which others reach the agent, given where it really listens (which matters for port 0).
@@ -68,7 +67,7 @@ impl Config {
 
     /// The default limits of every change.
     pub(crate) fn limits(&self) -> Limits {
-        let Throttle { replication_lag, sessions_running, lock_waiters, load, free_disk, probe_p99 } =
+        let Throttle { replication_lag, sessions_running, lock_waiters, load, free_disk, probe_p99, .. } =
             self.throttle;
         let throttle = Limit::table([replication_lag, sessions_running, lock_waiters, load, free_disk, probe_p99]);
         let Thresholds { replication_lag, sessions_running, lock_waiters, load, free_disk, probe_p99, .. } =
@@ -99,18 +98,6 @@ fn advertised(which: &str, address: Option<&str>, listens: SocketAddr) -> Result
             ),
         }),
         None => Ok(listens.to_string()),
-    }
-}
-
-impl Database {
-    /// Opens nothing yet.
-    pub(crate) fn connect(&self) -> Result<Arc<dyn lockstep_database::Database>, lockstep_database::Error> {
-        lockstep_database::connect(self.engine, self.dsn.reveal())
-    }
-
-    /// Opens nothing yet.
-    pub(crate) fn pooler(&self) -> Result<Option<Pooler>, lockstep_database::Error> {
-        self.pooler_dsn.as_ref().map(|console| Pooler::new(console.reveal(), self.dsn.reveal())).transpose()
     }
 }
 

@@ -1,8 +1,9 @@
 //! The configuration of an agent: a TOML file, environment variables and flags.
 //!
 //! `settings.rs` is the table of settings: look there to read or add one. Flags win over the environment, the environment over the
-//! file, and the file over defaults. A secret has a second key that ends in `_file` and names a file that holds it. `data_dir` and
-//! these file names are relative to the directory of the configuration file, whichever source sets them.
+//! file, and the file over defaults. A secret has a second key that ends in `_file` and names a file that holds it. The data source
+//! name of a database has a third, which ends in `_command`. `data_dir`, these file names and commands are relative to the directory of the
+//! configuration file, whichever source sets them.
 //!
 //! Errors name the key and the line, variable or flag that set it, which is why values are not read with serde.
 
@@ -10,6 +11,7 @@ mod check;
 mod databases;
 mod deprecated;
 mod derived;
+mod dsn;
 mod error;
 mod receiver;
 #[cfg(test)]
@@ -71,6 +73,7 @@ impl Config {
         let config = Self::read(&values)?;
         check::together(&config, &values)?;
         warnings.extend(config.security.deprecation_warning());
+        warnings.extend(config.libpq_warning());
         Ok(Loaded { config, warnings })
     }
 

@@ -13,7 +13,8 @@ flag `--database-dsn` of `lockstep agent`, and the environment variable `LOCKSTE
 environment over the file, and the file over defaults. `lockstep config print` shows the result, without secrets.
 
 Durations have a unit, e.g. `500ms`, `10s` or `24h`. Lists are arrays in the file, and separated by commas elsewhere. A secret can be kept
-in a file of its own, which the second key names. File names are relative to the directory of the configuration file.
+in a file of its own, which the second key names. A key that ends in `_command` is a [command that prints the secret](connections.md#passwords-that-change).
+File names are relative to the directory of the configuration file.
 ";
 
 fn page() -> String {

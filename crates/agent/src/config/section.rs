@@ -20,6 +20,8 @@ pub struct Setting {
     pub key: &'static str,
     /// For a secret: the second key, which names a file that holds it.
     pub file_key: Option<&'static str>,
+    /// For the data source name of a database: the third key, a command that prints it.
+    pub command_key: Option<&'static str>,
     /// What it does.
     pub help: &'static str,
     /// What its value looks like.
@@ -31,9 +33,9 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// Its key, and the second one of a secret.
+    /// Its key, and the other ones of a secret.
     pub fn keys(&self) -> impl Iterator<Item = &'static str> + use<> {
-        std::iter::once(self.key).chain(self.file_key)
+        std::iter::once(self.key).chain(self.file_key).chain(self.command_key)
     }
 }
 
@@ -82,6 +84,10 @@ macro_rules! settings {
                     file_key: match <$type as $crate::config::value::Value>::FORM {
                         $crate::config::Form::Secret => Some(concat!($prefix, stringify!($name), "_file")),
                         _ => None,
+                    },
+                    command_key: match <$type as $crate::config::value::Value>::IS_RENEWABLE {
+                        true => Some(concat!($prefix, stringify!($name), "_command")),
+                        false => None,
                     },
                     help: concat!($($help),+).trim_ascii(),
                     form: <$type as $crate::config::value::Value>::FORM,

@@ -10,6 +10,7 @@ use super::value::{Limit, LogFormat, WebhookFormat};
 use super::{Databases, Error, Events, Headers, Secret, SigningKey, Template, Url};
 use lockstep_core::Engine;
 use lockstep_core::node::Role;
+use lockstep_database::DataSource;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -78,12 +79,14 @@ settings! {
         name: Option<String> where check::optional_name,
         /// Database engine, the same on all nodes of a cluster.
         engine: Engine,
-        /// Data source name of this node's database. It never leaves this agent.
-        dsn: Secret,
+        /// Data source name of this node's database; see [connections.md](connections.md). It never leaves this agent.
+        dsn: DataSource,
+        /// Time limit of `dsn_command` and `pooler_dsn_command`.
+        dsn_command_timeout: Duration = "10s" where check::at_least_1ms,
         /// `replica` for a database that receives its writes by replication.
         role: Role = "primary",
         /// Data source name of the console of a PgBouncer in front of this database, to see its idle clients; see [pgbouncer.md](guide/pgbouncer.md).
-        pooler_dsn: Option<Secret>,
+        pooler_dsn: Option<DataSource>,
     }
 }
 
@@ -192,6 +195,8 @@ settings! {
         batch_target_crowded: Duration = "3ms" where check::at_least_1ms,
         /// Maximum number of sessions that work on one backfill, while nobody else needs the cores.
         backfill_sessions_max: u32 = "4" where check::at_least_1,
+        /// On Galera and Group Replication, run steps that stop all commits while they build an index or rebuild a large table.
+        allow_cluster_stall: bool = "false",
     }
 }
 
@@ -211,6 +216,8 @@ settings! {
         free_disk: Limit = "1GiB",
         /// Maximum 99th percentile of the probe's duration.
         probe_p99: Limit = "100ms",
+        /// Standbys of PostgreSQL whose lag does not count, such as delayed ones: application names, addresses or replication slots. `*` stands for any text.
+        ignore_standbys: Vec<String> = "",
     }
 }
 

@@ -4,6 +4,7 @@ use super::Config;
 use super::error::{Error, Origin};
 use super::section::{Setting, variable};
 use super::value::Value;
+use lockstep_database::{DataSource, DsnCommand};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use toml::de::{DeTable, DeValue};
@@ -22,9 +23,37 @@ pub(super) struct Values {
 #[derive(Clone, Debug)]
 struct Given {
     text: String,
-    /// True when the text names a file that holds the secret.
-    is_file: bool,
+    kind: Kind,
     origin: Origin,
+}
+
+/// What the text of a key is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Kind {
+    Value,
+    /// The name of a file that holds the secret.
+    File,
+    /// A command that prints the secret.
+    Command,
+}
+
+impl Kind {
+    fn of(setting: &Setting, key: &str) -> Self {
+        match Some(key) {
+            key if key == setting.file_key => Self::File,
+            key if key == setting.command_key => Self::Command,
+            _ => Self::Value,
+        }
+    }
+
+    /// The key of this kind, for the setting with that key.
+    fn key(self, setting: &str) -> String {
+        match self {
+            Self::Value => setting.to_owned(),
+            Self::File => format!("{setting}_file"),
+            Self::Command => format!("{setting}_command"),
+        }
+    }
 }
 
 /// All settings of an agent.
@@ -61,12 +90,12 @@ impl Values {
         let Some(setting) = find(key) else {
             return Err(Error::UnknownKey { origin, key: key.to_owned(), nearest: nearest(key).to_owned() });
         };
-        let given = Given { text, is_file: setting.file_key == Some(key), origin };
-        let contradicts =
-            |other: &Given| other.is_file != given.is_file && other.origin.is_same_source(&given.origin);
-        if self.given.get(setting.key).is_some_and(contradicts) {
-            let problem =
-                format!("`{0}` and `{0}_file` are both set by the same source; keep one of them", setting.key);
+        let given = Given { text, kind: Kind::of(setting, key), origin };
+        let contradicts = |other: &&Given| other.kind != given.kind && other.origin.is_same_source(&given.origin);
+        if let Some(other) = self.given.get(setting.key).filter(contradicts) {
+            let (first, second) =
+                (given.kind.min(other.kind).key(setting.key), given.kind.max(other.kind).key(setting.key));
+            let problem = format!("`{first}` and `{second}` are both set by the same source; keep one of them");
             return Err(Error::Contradiction { problem });
         }
         self.given.insert(setting.key, given);
@@ -132,41 +161,51 @@ impl Values {
     /// What holds for a key: what was set, or its default.
     fn get(&self, key: &str) -> Option<Given> {
         let default =
-            || Some(Given { text: find(key)?.default?.to_owned(), is_file: false, origin: Origin::Default });
+            || Some(Given { text: find(key)?.default?.to_owned(), kind: Kind::Value, origin: Origin::Default });
         self.given.get(key).cloned().or_else(default)
     }
 
     /// The value of a key.
     pub(super) fn read<T: Value>(&self, key: &str) -> Result<T, Error> {
-        let Some(Given { mut text, is_file, origin }) = self.get(key) else {
+        let Some(Given { text, kind, origin }) = self.get(key) else {
             return T::unset().ok_or_else(|| Error::Missing { key: key.to_owned() });
         };
-        if is_file {
-            let path = self.directory.join(&text);
-            // The name is not repeated: it may be the secret itself, under the wrong key.
-            let unreadable = |error: std::io::Error| {
-                let problem =
-                    format!("names a file that cannot be read ({error}); the secret itself goes into `{key}`");
-                Error::InvalidValue { origin: origin.clone(), key: format!("{key}_file"), problem }
-            };
-            let content = std::fs::read_to_string(&path).map_err(unreadable)?;
-            text = content.trim().to_owned();
-        }
-        T::read(&text, key, &self.directory).map_err(|wanted| self.invalid(key, &wanted))
+        let failed = |problem| Error::InvalidValue { origin: origin.clone(), key: kind.key(key), problem };
+        let value = match kind {
+            Kind::Value => T::read(&text, key, &self.directory),
+            Kind::File => {
+                let path = self.directory.join(&text);
+                // The name is not repeated: it may be the secret itself, under the wrong key.
+                let content = std::fs::read_to_string(&path).map_err(|error| {
+                    failed(format!(
+                        "names a file that cannot be read ({error}); the secret itself goes into `{key}`"
+                    ))
+                })?;
+                T::read_source(DataSource::of_file(path, content.trim().to_owned()), key, &self.directory)
+            }
+            Kind::Command => {
+                let timeout = self.read("database.dsn_command_timeout")?;
+                let command = DsnCommand { line: text, directory: self.directory.clone(), timeout };
+                let source = DataSource::of_command(command)
+                    .map_err(|problem| failed(format!("{problem}; run it by hand to see why")))?;
+                T::read_source(source, key, &self.directory)
+            }
+        };
+        value.map_err(|wanted| self.invalid(key, &wanted))
     }
 
     /// The error for a value that is not what it must be.
     pub(super) fn invalid(&self, key: &str, wanted: &str) -> Error {
-        let unset = Given { text: String::new(), is_file: false, origin: Origin::Default };
-        let Given { text, is_file, origin } = self.get(key).unwrap_or(unset);
+        let unset = Given { text: String::new(), kind: Kind::Value, origin: Origin::Default };
+        let Given { text, kind, origin } = self.get(key).unwrap_or(unset);
         let is_secret = find(key).is_some_and(|setting| setting.file_key.is_some());
-        let (key, problem) = match (is_secret, is_file) {
-            (_, true) => (format!("{key}_file"), format!("names {text}; its content must be {wanted}")),
-            (true, false) => (key.to_owned(), format!("must be {wanted}")),
-            (false, false) if may_hold_secret(&text) => (key.to_owned(), format!("must be {wanted}")),
-            (false, false) => (key.to_owned(), format!("is \"{text}\"; it must be {wanted}")),
+        let problem = match kind {
+            Kind::File => format!("names {text}; its content must be {wanted}"),
+            Kind::Command => format!("must print {wanted}"),
+            Kind::Value if is_secret || may_hold_secret(&text) => format!("must be {wanted}"),
+            Kind::Value => format!("is \"{text}\"; it must be {wanted}"),
         };
-        Error::InvalidValue { origin, key, problem }
+        Error::InvalidValue { origin, key: kind.key(key), problem }
     }
 }
 

@@ -134,6 +134,50 @@ fn a_secret_can_stand_in_a_file_of_its_own() {
 }
 
 #[test]
+fn a_command_can_print_the_data_source_name_of_each_database() {
+    let tables = ["a", "b"]
+        .map(|name| format!("name = '{name}'\nengine = 'sqlite'\ndsn_command = 'cat {name}.txt # hidden'"));
+    let file = with_databases(&[&tables[0], &tables[1]]);
+    for name in ["a", "b"] {
+        std::fs::write(file.directory.path().join(format!("{name}.txt")), format!("hidden-{name}.db\n")).unwrap();
+    }
+    let config = file.load(&[], &[]).unwrap().config;
+    assert_eq!([0, 1].map(|index| config.database[index].dsn.reveal()), ["hidden-a.db", "hidden-b.db"]);
+    assert!(!format!("{config:?} {}", config.to_toml()).contains("hidden"));
+}
+
+#[test]
+fn a_command_that_fails_is_named_without_its_output() {
+    for (lines, wanted) in [
+        ("dsn_command = 'echo hidden; echo hidden >&2; exit 3'", "failed (exit status: 3)"),
+        ("dsn_command = 'true'", "printed nothing"),
+        ("dsn_command = 'yes hidden'", "printed more than 65536 bytes"),
+        ("dsn_command = 'echo hidden; sleep 600'\ndsn_command_timeout = '50ms'", "did not end within 50ms"),
+    ] {
+        let wanted = format!("agent.toml:5: `database.dsn_command` {wanted}; run it by hand to see why");
+        check_refused(&NEEDED.replace("dsn = \"shard.db\"", lines), &wanted);
+    }
+    check_refused_with(
+        "dsn_command = 'true'",
+        "`database.dsn` and `database.dsn_command` are both set by the same source; keep one of them",
+    );
+}
+
+#[test]
+fn an_unusable_data_source_name_is_named_with_its_database() {
+    let first = "name = 'a'\nengine = 'postgres'\ndsn = 'host=a'";
+    for (lines, wanted) in [
+        ("dsn = 'host=b sslmod=require'", "no connection key `sslmod` (in `database.dsn` of `b`)"),
+        ("dsn = 'host=b'\npooler_dsn = 'port=1'", "names no host (in `database.pooler_dsn` of `b`)"),
+    ] {
+        let second = format!("name = 'b'\nengine = 'postgres'\n{lines}");
+        let config = with_databases(&[first, &second]).load(&[], &[]).unwrap().config;
+        let error = config.check_data_sources().unwrap_err().to_string();
+        assert!(error.ends_with(wanted), "{error}");
+    }
+}
+
+#[test]
 fn unknown_keys_are_refused_with_place_and_nearest() {
     check_refused_with(
         "[raft]\nheartbeat_intervall = \"1s\"\n",

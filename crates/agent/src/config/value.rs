@@ -4,6 +4,7 @@ use super::secret::Secret;
 use lockstep_core::Engine;
 use lockstep_core::limits::{self, Kind};
 use lockstep_core::node::Role;
+use lockstep_database::DataSource;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -26,6 +27,8 @@ pub enum Form {
 pub(super) trait Value: Sized {
     const FORM: Form;
     const IS_REQUIRED: bool = true;
+    /// True: a command can print it, and its file is read again while the agent runs.
+    const IS_RENEWABLE: bool = false;
 
     /// The value of a setting that is not set and has no default; `None` if it must be set.
     fn unset() -> Option<Self> {
@@ -35,6 +38,11 @@ pub(super) trait Value: Sized {
     /// Reads what was set for `key`. File names are relative to `directory`. An error completes "it must be ...".
     fn read(text: &str, key: &str, directory: &Path) -> Result<Self, String>;
 
+    /// Reads the text of a file or a command. A renewable type keeps the source itself.
+    fn read_source(source: DataSource, key: &str, directory: &Path) -> Result<Self, String> {
+        Self::read(source.reveal(), key, directory)
+    }
+
     /// The value as in a configuration file; `None` if it is not set.
     fn write(&self) -> Option<toml::Value>;
 }
@@ -42,6 +50,7 @@ pub(super) trait Value: Sized {
 impl<T: Value> Value for Option<T> {
     const FORM: Form = T::FORM;
     const IS_REQUIRED: bool = false;
+    const IS_RENEWABLE: bool = T::IS_RENEWABLE;
 
     fn unset() -> Option<Self> {
         Some(None)
@@ -49,6 +58,10 @@ impl<T: Value> Value for Option<T> {
 
     fn read(text: &str, key: &str, directory: &Path) -> Result<Self, String> {
         T::read(text, key, directory).map(Some)
+    }
+
+    fn read_source(source: DataSource, key: &str, directory: &Path) -> Result<Self, String> {
+        T::read_source(source, key, directory).map(Some)
     }
 
     fn write(&self) -> Option<toml::Value> {
@@ -220,6 +233,23 @@ impl Value for Secret {
 
     fn read(text: &str, _key: &str, _directory: &Path) -> Result<Self, String> {
         if text.is_empty() { Err("a text that is not empty".to_owned()) } else { Ok(Self::new(text)) }
+    }
+
+    fn write(&self) -> Option<toml::Value> {
+        Some(REDACTED.into())
+    }
+}
+
+impl Value for DataSource {
+    const FORM: Form = Form::Secret;
+    const IS_RENEWABLE: bool = true;
+
+    fn read(text: &str, key: &str, directory: &Path) -> Result<Self, String> {
+        Self::read_source(Self::fixed(text), key, directory)
+    }
+
+    fn read_source(source: DataSource, key: &str, directory: &Path) -> Result<Self, String> {
+        Secret::read(source.reveal(), key, directory).map(|_| source)
     }
 
     fn write(&self) -> Option<toml::Value> {

@@ -122,7 +122,8 @@ impl Databases {
         database: Option<Arc<dyn Database>>,
     ) -> Result<(NodeId, Arc<dyn Database>), Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
-        let (name, database) = (self.config.node_name(settings), database.map_or_else(|| settings.connect(), Ok)?);
+        let (name, database) =
+            (self.config.node_name(settings), database.map_or_else(|| self.config.connect(settings), Ok)?);
         let known =
             consensus.with_state(|state| state.nodes_of(agent).find(|node| node.name == name).map(|node| node.id));
         if let Some(node) = known {

@@ -75,11 +75,8 @@ impl Agent {
         let store = identity::open(&config).await?;
         let ports = Ports::take(&config).await?;
         let addresses = config.advertised(ports.client_address, ports.peer_address)?;
-        let (database, own) = (config.database[0].connect()?, Own::new(&config)?);
-        if let Some(shadow) = &config.shadow.dsn {
-            // Opens nothing; says what is wrong with the text.
-            lockstep_database::connect(config.database[0].engine, shadow.reveal())?;
-        }
+        config.check_data_sources()?;
+        let (database, own) = (config.connect(&config.database[0])?, Own::new(&config)?);
         let incarnation = Incarnation::new(&config, &store, &database);
         incarnation.check_at_start().await?;
         let Ports { client, peer, management, client_address, peer_address, management_address } = ports;

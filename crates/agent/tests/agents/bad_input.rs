@@ -201,7 +201,8 @@ async fn another_engine_than_the_clusters_ends_the_agent() {
     let mut node = Node::first();
     node.start().await.shutdown().await;
     node.config.database[0].engine = lockstep_core::Engine::Postgres;
-    node.config.database[0].dsn = Secret::new("host=127.0.0.1 port=1 user=nobody dbname=none");
+    node.config.database[0].dsn =
+        lockstep_database::DataSource::fixed("host=127.0.0.1 port=1 user=nobody dbname=none");
     let mut agent = node.start().await;
     let error = agent.ended().await.unwrap_err();
     assert_eq!(error.class(), Class::Usage);

@@ -15,6 +15,8 @@ pub(crate) enum Command {
 /// Runs one of them.
 pub(crate) fn run(command: Command) -> Result<Exit, Failure> {
     let Command::Print(settings) = command;
-    output::write(settings.load()?.to_toml().trim_end())?;
+    let config = settings.load()?;
+    config.check_data_sources()?;
+    output::write(config.to_toml().trim_end())?;
     Ok(Exit::Ok)
 }

@@ -1,5 +1,9 @@
 //! Who is connected, and what they run: the process list, the performance schema, and MariaDB's `userstat`.
 
+mod logins;
+
+pub(super) use self::logins::KnownUsers;
+use self::logins::Process;
 use super::Mysql;
 use super::connect::{code, meaning};
 use super::sql::literal;
@@ -9,13 +13,22 @@ use crate::statistics::Statement;
 use lockstep_core::connection::Login;
 use mysql_async::Conn;
 use mysql_async::prelude::{FromRow, Queryable as _};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::PoisonError;
 
-/// A connection without a default database may use any. Threads of the server and of replication are no clients.
+/// A connection without a default database may use any. Threads of the server, of events and of replication are no clients.
 const CONNECTIONS: &str =
-    "SELECT ID, USER, COALESCE(DB, DATABASE()) = DATABASE() FROM information_schema.PROCESSLIST
-    WHERE COMMAND NOT IN ('Daemon', 'Binlog Dump', 'Binlog Dump GTID')
+    "SELECT ID, USER, HOST, COMMAND = 'Sleep', TIME, COALESCE(DB, DATABASE()) = DATABASE() FROM information_schema.PROCESSLIST
+    WHERE COMMAND NOT IN ('Daemon', 'Connect', 'Binlog Dump', 'Binlog Dump GTID')
         AND USER NOT IN ('system user', 'event_scheduler', 'unauthenticated user')";
+
+/// As whom each has logged in; NULL for the thread of an event.
+const THREADS: &str = "SELECT PROCESSLIST_ID, IF(NAME LIKE '%/event_worker', NULL, PROCESSLIST_USER)
+    FROM performance_schema.threads WHERE PROCESSLIST_ID IS NOT NULL AND PROCESSLIST_USER IS NOT NULL";
+
+const DEFINERS: &str = "SELECT DEFINER FROM information_schema.TRIGGERS WHERE TRIGGER_SCHEMA = DATABASE()
+    UNION SELECT DEFINER FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = DATABASE()
+    UNION SELECT DEFINER FROM information_schema.VIEWS WHERE TABLE_SCHEMA = DATABASE()";
 
 const PROGRAMS: &str = "SELECT PROCESSLIST_ID, ATTR_VALUE FROM performance_schema.session_connect_attrs WHERE ATTR_NAME = 'program_name'";
 
@@ -41,8 +54,11 @@ pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
     let (place, own_user) = (&database.server.place, database.server.user());
     let mut kept = database.reader.lock().await;
     let mut connection = database.take_reader(&mut kept).await?;
-    let connections: Vec<(u64, String, bool)> =
+    let rows: Vec<(u64, String, String, bool, i64, bool)> =
         connection.query(CONNECTIONS).await.map_err(|error| meaning(place, CONNECTIONS, &error))?;
+    let here: BTreeSet<u64> = rows.iter().filter(|(.., is_here)| *is_here).map(|(id, ..)| *id).collect();
+    let process = |(id, user, host, is_idle, seconds, _)| Process { id, user, host, is_idle, seconds };
+    let users = users(database, &mut connection, rows.into_iter().map(process).collect()).await?;
     let programs: Vec<(u64, Option<String>)> = optional(place, &mut connection, PROGRAMS).await?;
     let mut counted: Vec<(String, u64)> = Vec::new();
     for sql in COUNTERS {
@@ -54,16 +70,39 @@ pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
     let mut programs = BTreeMap::from_iter(programs);
     // Without the performance schema, nothing tells the agent's connections from others of its user.
     let mut census = Census::default();
-    for (id, user, is_here) in connections.into_iter().filter(|(_, user, _)| user != own_user) {
-        let logins = if is_here { &mut census.logins } else { &mut census.logins_elsewhere };
+    for (id, user) in users.into_iter().filter(|(_, user)| user != own_user) {
+        let logins = if here.contains(&id) { &mut census.logins } else { &mut census.logins_elsewhere };
         logins.insert(Login { user, application: programs.remove(&id).flatten().unwrap_or_default() });
     }
     let counters = (!counted.is_empty()).then(|| Counters {
         by_user: counted.into_iter().collect(),
         own_user: own_user.to_owned(),
         are_of_server: true,
+        ..Counters::default()
     });
     Ok(Census { counters, ..census })
+}
+
+/// The user of each connection.
+async fn users(
+    database: &Mysql,
+    connection: &mut Conn,
+    processes: Vec<Process>,
+) -> Result<BTreeMap<u64, String>, Error> {
+    let server = &database.server;
+    let threads: Vec<(u64, Option<String>)> = optional(&server.place, connection, THREADS).await?;
+    let mut threads = BTreeMap::from_iter(threads);
+    let (of_threads, others): (Vec<Process>, Vec<Process>) =
+        processes.into_iter().partition(|process| threads.contains_key(&process.id));
+    let is_any_busy = others.iter().any(|process| !process.is_idle && process.id != u64::from(connection.id()));
+    let definers = if is_any_busy { optional(&server.place, connection, DEFINERS).await? } else { Vec::new() };
+    let mut users = server
+        .known_users
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .observe(&others, &BTreeSet::from_iter(definers));
+    users.extend(of_threads.iter().filter_map(|process| Some((process.id, threads.remove(&process.id)??))));
+    Ok(users)
 }
 
 pub(super) async fn statements(database: &Mysql, words: &[String]) -> Result<Vec<Statement>, Error> {

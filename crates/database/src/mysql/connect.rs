@@ -1,13 +1,15 @@
 //! Opening connections, and what the driver's errors mean.
 
+use super::clients::KnownUsers;
 use super::tls;
-use crate::dsn::take_from_url;
+use crate::dsn::{DataSource, Failure, Logins, Parsed, take_from_url};
 use crate::error::{Error, beginning};
+use crate::options::Options;
 use crate::row_values::without_mysql_values;
 use crate::tls::{Mode, Settings};
 use lockstep_core::Engine;
 use mysql_async::prelude::Queryable as _;
-use mysql_async::{Conn, Opts, OptsBuilder};
+use mysql_async::{Conn, Opts, OptsBuilder, UrlError};
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -25,13 +27,16 @@ const OWN_MAX: usize = 64;
 #[derive(Clone)]
 pub(crate) struct Server {
     pub(crate) engine: Engine,
-    options: Opts,
-    tls: Settings,
+    logins: Arc<Logins<Dsn>>,
+    pub(super) options: Options,
     /// The server has no TLS, and need not have it.
     does_without_tls: Arc<AtomicBool>,
     /// Host, port and database name.
     pub(crate) place: String,
     database: String,
+    user: String,
+    /// Left by the previous census.
+    pub(super) known_users: Arc<Mutex<KnownUsers>>,
     /// The newest connections of the agent, by the server's ids.
     own: Arc<Mutex<VecDeque<u32>>>,
     /// When preflight last looked for the database's oldest transaction, and how old that was.
@@ -63,32 +68,73 @@ impl Release {
     }
 }
 
-impl Server {
-    pub(crate) fn new(engine: Engine, dsn: &str) -> Result<Self, Error> {
-        let unusable = |reason: &str| Error::InvalidDsn { engine, reason: reason.to_owned() };
+/// A data source name, as the driver needs it.
+struct Dsn {
+    driver: Opts,
+    tls: Settings,
+    database: String,
+}
+
+impl Parsed for Dsn {
+    fn parse(text: &str) -> Result<Self, String> {
         let form = "it must be a URL: mysql://user:password@host:port/database";
-        let rest = dsn.strip_prefix("mysql://").or_else(|| dsn.strip_prefix("mariadb://"));
-        let rest = rest.ok_or_else(|| unusable(form))?;
-        // The parser's own error may repeat a part of the text.
+        let rest = text.strip_prefix("mysql://").or_else(|| text.strip_prefix("mariadb://")).ok_or(form)?;
         let (url, taken) = take_from_url(&format!("mysql://{rest}"), &tls::NAMES.all());
-        let options = Opts::from_url(&url).map_err(|_| unusable(form))?;
-        if options.ssl_opts().is_some() {
-            return Err(unusable("require_ssl is the driver's own setting; use ssl-mode=REQUIRED"));
+        // The parser's own error may repeat a part of the text. With an `@` behind it, a key may be a part of the password.
+        let has_safe_keys = url.split_once('?').is_some_and(|(_, query)| !query.contains('@'));
+        let driver = Opts::from_url(&url).map_err(|error| match error {
+            UrlError::UnknownParameter { param } if has_safe_keys => {
+                format!("there is no connection key `{param}`")
+            }
+            UrlError::InvalidParamValue { param, .. } => format!("`{param}` has an invalid value"),
+            _ => form.to_owned(),
+        })?;
+        if driver.ssl_opts().is_some() {
+            return Err("require_ssl is the driver's own setting; use ssl-mode=REQUIRED".to_owned());
         }
-        let tls = Settings::read(&taken, &tls::NAMES).map_err(|reason| unusable(&reason))?;
-        let database = options.db_name().filter(|name| !name.is_empty());
-        let database = database.ok_or_else(|| unusable("it names no database"))?.to_owned();
-        let place = format!("{}:{}/{database}", options.ip_or_hostname(), options.tcp_port());
+        let tls = Settings::read(&taken, &tls::NAMES)?;
+        let database = driver.db_name().filter(|name| !name.is_empty()).ok_or("it names no database")?.to_owned();
         // Without it, the agent would wait for ever for a server whose machine is gone.
-        let keepalive = options.tcp_keepalive().or(Some(std::time::Duration::from_secs(10)));
-        let options = OptsBuilder::from_opts(options)
+        let keepalive = driver.tcp_keepalive().or(Some(Duration::from_secs(10)));
+        let driver = OptsBuilder::from_opts(driver)
             .tcp_keepalive(keepalive)
             .prefer_socket(false)
             // Rows that a statement finds, not those that it leaves otherwise than they were: as on other engines.
             .client_found_rows(true)
             .connect_attribute("program_name", PROGRAM_NAME);
-        let (options, (does_without_tls, own, oldest_transaction)) = (options.into(), Default::default());
-        Ok(Self { engine, options, tls, does_without_tls, place, database, own, oldest_transaction })
+        Ok(Self { driver: driver.into(), tls, database })
+    }
+
+    fn place(&self) -> String {
+        format!("{}:{}/{}", self.driver.ip_or_hostname(), self.driver.tcp_port(), self.database)
+    }
+
+    fn user(&self) -> Option<&str> {
+        self.driver.user()
+    }
+}
+
+impl Server {
+    /// With a data source name that never changes.
+    pub(crate) fn new(engine: Engine, dsn: &str) -> Result<Self, Error> {
+        Self::of(engine, &DataSource::fixed(dsn), &Options::default())
+    }
+
+    pub(super) fn of(engine: Engine, source: &DataSource, options: &Options) -> Result<Self, Error> {
+        let logins = Logins::<Dsn>::new(source).map_err(|reason| Error::InvalidDsn { engine, reason })?;
+        let dsn = logins.current();
+        Ok(Self {
+            engine,
+            logins: Arc::new(logins),
+            options: options.clone(),
+            does_without_tls: Arc::default(),
+            place: dsn.place(),
+            database: dsn.database.clone(),
+            user: dsn.user().unwrap_or("the agent's user").to_owned(),
+            known_users: Arc::default(),
+            own: Arc::default(),
+            oldest_transaction: Arc::default(),
+        })
     }
 
     /// The agent's own connections, as a list of SQL: some that are gone among them, and one that never is.
@@ -105,13 +151,14 @@ impl Server {
 
     /// True when the server is reached at this machine's own loopback.
     pub(super) fn is_local(&self) -> bool {
-        let host = self.options.ip_or_hostname();
+        let dsn = self.logins.current();
+        let host = dsn.driver.ip_or_hostname();
         host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback())
     }
 
     /// The user that the agent is.
     pub(super) fn user(&self) -> &str {
-        self.options.user().unwrap_or("the agent's user")
+        &self.user
     }
 
     /// The database's name.
@@ -131,29 +178,40 @@ impl Server {
 
     /// A connection as the server gives it.
     pub(crate) async fn connect_plain(&self) -> Result<Conn, Error> {
-        let connected = tokio::time::timeout(CONNECT_TIMEOUT, self.open()).await;
-        match connected {
-            Ok(connection) => connection,
-            Err(_) => Err(Error::Unreachable {
-                database: self.place.clone(),
-                reason: format!("no answer within {} s", CONNECT_TIMEOUT.as_secs()),
-            }),
-        }
+        let open_in_time = |dsn| async move {
+            tokio::time::timeout(CONNECT_TIMEOUT, self.open(dsn)).await.unwrap_or_else(|_| {
+                let reason = format!("no answer within {} s", CONNECT_TIMEOUT.as_secs());
+                Err(Error::Unreachable { database: self.place.clone(), reason }.into())
+            })
+        };
+        self.logins.log_in(open_in_time).await
     }
 
-    async fn open(&self) -> Result<Conn, Error> {
-        let without_tls = || async { Conn::new(self.options.clone()).await.map_err(|error| self.refusal(&error)) };
-        if self.does_without_tls.load(Ordering::Relaxed) {
+    /// Why new connections fail.
+    pub(super) async fn login_problem(&self) -> Option<String> {
+        let fresh_login = async {
+            if let Ok(connection) = self.connect_plain().await {
+                self.remember(connection.id());
+                let _ = connection.disconnect().await;
+            }
+        };
+        self.logins.problem(fresh_login).await
+    }
+
+    async fn open(&self, dsn: Arc<Dsn>) -> Result<Conn, Failure> {
+        let without_tls = || async { Conn::new(dsn.driver.clone()).await.map_err(|error| self.failure(&error)) };
+        let prefers_tls = dsn.tls.mode == Mode::Preferred;
+        if prefers_tls && self.does_without_tls.load(Ordering::Relaxed) {
             return without_tls().await;
         }
         let failed = |reason| Error::InvalidDsn { engine: self.engine, reason };
-        let tls = tls::options(&self.tls).map_err(failed)?;
-        match Conn::new(OptsBuilder::from_opts(self.options.clone()).ssl_opts(tls)).await {
-            Err(error) if self.tls.mode == Mode::Preferred && is_of_tls(&error) => {
+        let tls = tls::options(&dsn.tls).map_err(failed)?;
+        match Conn::new(OptsBuilder::from_opts(dsn.driver.clone()).ssl_opts(tls)).await {
+            Err(error) if prefers_tls && is_of_tls(&error) => {
                 self.does_without_tls.store(true, Ordering::Relaxed);
                 without_tls().await
             }
-            connected => connected.map_err(|error| self.refusal(&error)),
+            connected => connected.map_err(|error| self.failure(&error)),
         }
     }
 
@@ -177,6 +235,11 @@ impl Server {
             });
         }
         Ok(release)
+    }
+
+    fn failure(&self, error: &mysql_async::Error) -> Failure {
+        // Too many connections: of the server, of each user, of this user.
+        Failure { error: self.refusal(error), is_server_full: matches!(code(error), Some(1040 | 1203 | 1226)) }
     }
 
     fn refusal(&self, error: &mysql_async::Error) -> Error {
@@ -342,6 +405,8 @@ mod tests {
             ("postgres://u:secret@h/d", "must be a URL"),
             ("mysql://u:secret@h:3306", "names no database"),
             ("mysql://u:secret@h:port/d", "must be a URL"),
+            ("mysql://u:secret@h/d?charset=utf8", "no connection key `charset`"),
+            ("mysql://u:1?secret=word@h/d", "must be a URL"),
             ("mysql://u:secret@h/d?require_ssl=true", "ssl-mode=REQUIRED"),
             ("mysql://u:secret@h/d?ssl-mode=secret", "must be one of DISABLED"),
         ] {

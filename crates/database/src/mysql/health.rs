@@ -11,7 +11,7 @@ use mysql_async::{Conn, Row};
 use std::path::Path;
 use std::time::Instant;
 
-/// Running, running within the last second, waiting; the agent's own left out.
+/// Running, running within the last second, waiting; the agent's own, and readers of the binary log, left out.
 fn sessions(engine: Engine, own: &str) -> String {
     let since_last = match engine {
         Engine::Mariadb => "TIME_MS < 1000",
@@ -21,7 +21,8 @@ fn sessions(engine: Engine, own: &str) -> String {
     format!(
         "SELECT COALESCE(SUM(COMMAND <> 'Sleep'), 0), COALESCE(SUM(COMMAND <> 'Sleep' OR {since_last}), 0),
             COALESCE(SUM(STATE LIKE 'Waiting for%lock%'), 0)
-        FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND ID NOT IN ({own})"
+        FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND ID NOT IN ({own})
+            AND COMMAND NOT IN ('Binlog Dump', 'Binlog Dump GTID')"
     )
 }
 
@@ -31,6 +32,9 @@ const ROW_WAITS: &str = "SELECT COUNT(*) FROM information_schema.INNODB_TRX t
     WHERE t.trx_state = 'LOCK WAIT' AND p.DB = DATABASE() AND p.ID <> CONNECTION_ID()";
 
 pub(super) async fn read(database: &Mysql) -> Health {
+    if let Some(problem) = database.server.login_problem().await {
+        return Health { problem: Some(problem), ..Health::default() };
+    }
     let started = Instant::now();
     match ask(database).await {
         Ok(health) => {

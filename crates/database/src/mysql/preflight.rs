@@ -2,6 +2,8 @@
 //!
 //! Not looked at: free space on disk (SQL does not tell it), syntax (the server offers no check without running).
 
+mod cluster;
+
 use super::claim::READ_ONLY;
 use super::connect::{Server, meaning};
 use super::definer;
@@ -37,6 +39,7 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
     }
     obstacles.extend(definers(server, &mut connection, &step.forward).await);
     obstacles.extend(read_only(server, &mut connection).await?);
+    obstacles.extend(cluster::stall(server, &mut connection, step).await?);
     let Rights { missing, sees_others } = rights::read(server, &mut connection).await?;
     if sees_others {
         obstacles.extend(old_transactions(server, &mut connection, release.engine, &step.targets, limits).await?);

@@ -1,9 +1,14 @@
 //! Who is connected, and what they run: `pg_stat_activity`, `pg_stat_statements`, and PgBouncer's console.
 
+mod counters;
+
+pub(super) use self::counters::KnownEntries;
 use super::Postgres;
 use super::connect::{APPLICATION_NAME, Server, meaning};
-use crate::census::{Census, Counters};
+use crate::census::Census;
+use crate::dsn::DataSource;
 use crate::error::Error;
+use crate::options::Options;
 use crate::statistics::Statement;
 use lockstep_core::Engine;
 use lockstep_core::connection::Login;
@@ -19,11 +24,27 @@ WHERE datname = current_database() AND usename IS NOT NULL AND coalesce(backend_
 
 /// The extension's function, if it counts statements.
 const STATISTICS: &str = "
-SELECT extnamespace::regnamespace || '.pg_stat_statements', session_user::text FROM pg_extension
+SELECT extnamespace::regnamespace || '.pg_stat_statements', session_user::text,
+    EXISTS (SELECT FROM pg_proc WHERE pronamespace = extnamespace AND proname = extname AND 'toplevel' = ANY (proargnames))
+FROM pg_extension
 WHERE extname = 'pg_stat_statements' AND current_setting('pg_stat_statements.track', true) IN ('top', 'all')
     AND current_setting('compute_query_id', true) IS DISTINCT FROM 'off' AND has_schema_privilege(extnamespace, 'USAGE')";
 
 const OF_THIS_DATABASE: &str = "dbid = (SELECT oid FROM pg_database WHERE datname = current_database())";
+
+/// `pg_stat_statements`, as it is installed.
+struct Extension {
+    /// With its schema.
+    function: String,
+    own_user: String,
+    /// True from PostgreSQL 14 on: statements inside others have entries of their own.
+    tells_nesting: bool,
+}
+
+async fn extension(database: &Postgres) -> Result<Option<Extension>, Error> {
+    let row = rows(database, STATISTICS).await?.pop();
+    Ok(row.map(|row| Extension { function: row.get(0), own_user: row.get(1), tells_nesting: row.get(2) }))
+}
 
 async fn rows(database: &Postgres, sql: &str) -> Result<Vec<Row>, Error> {
     database.reader().await?.query(sql, &[]).await.map_err(|error| meaning(&database.server.place, sql, &error))
@@ -54,37 +75,31 @@ fn calls(row: &SimpleQueryRow) -> u64 {
 pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
     let login = |row: &Row| Login { user: row.get(0), application: row.get(1) };
     let logins = rows(database, LOGINS).await?.iter().map(login).collect();
-    let Some(statistics) = rows(database, STATISTICS).await?.pop() else {
-        return Ok(Census { logins, ..Census::default() });
+    let counters = match extension(database).await? {
+        Some(extension) => counters::read(database, &extension, &logins).await.ok(),
+        None => None,
     };
-    let sql = format!(
-        "SELECT pg_get_userbyid(userid) AS login, sum(calls) AS calls FROM {}(false) WHERE {OF_THIS_DATABASE} GROUP BY userid",
-        statistics.get::<_, &str>(0)
-    );
-    let counters = statistics_rows(database, &sql).await.ok().map(|rows| Counters {
-        by_user: rows.iter().map(|row| (text(row, "login"), calls(row))).collect(),
-        own_user: statistics.get(1),
-        are_of_server: false,
-    });
     Ok(Census { logins, counters, ..Census::default() })
 }
 
 pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<Vec<Statement>, Error> {
-    let Some(statistics) = rows(database, STATISTICS).await?.pop() else { return Ok(Vec::new()) };
+    let Some(extension) = extension(database).await? else { return Ok(Vec::new()) };
     let words: Vec<String> = words.iter().map(|word| lockstep_sql::literal(Engine::Postgres, word)).collect();
     let sql = format!(
         "SELECT concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, sum(calls) AS calls, min(query) AS query
          FROM {}(true) WHERE {OF_THIS_DATABASE}
              AND EXISTS (SELECT FROM unnest(ARRAY[{}]::text[]) AS word WHERE strpos(lower(query), lower(word)) > 0)
          GROUP BY userid, queryid",
-        statistics.get::<_, &str>(0),
+        extension.function,
         words.join(", ")
     );
     let statement = |row: &SimpleQueryRow| {
         let (id, user) = (text(row, "id"), Some(text(row, "login")));
         Statement::new(Engine::Postgres, id, user, calls(row), &text(row, "query"), false)
     };
-    Ok(statistics_rows(database, &sql).await?.iter().map(statement).collect())
+    let rows = statistics_rows(database, &sql).await?;
+    // No program sends the statements of foreign keys, and they follow their tables and columns.
+    Ok(rows.iter().map(statement).filter(|statement| !statement.is_of_foreign_key()).collect())
 }
 
 /// The console of a PgBouncer in front of a database. The server cannot see the pooler's idle clients.
@@ -101,9 +116,10 @@ impl Pooler {
     /// # Errors
     ///
     /// [`Error::InvalidDsn`].
-    pub fn new(console: &str, database: &str) -> Result<Self, Error> {
+    pub fn new(console: &DataSource, database: &str) -> Result<Self, Error> {
         let database = Server::new(database, APPLICATION_NAME)?.database().to_owned();
-        Ok(Self { console: Server::new(console, APPLICATION_NAME)?, database, client: Mutex::default() })
+        let console = Server::of(console, APPLICATION_NAME, &Options::default())?;
+        Ok(Self { console, database, client: Mutex::default() })
     }
 
     /// The clients of all pools that lead to a database of that name.

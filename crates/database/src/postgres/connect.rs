@@ -1,25 +1,27 @@
 //! Opening connections, and what the driver's errors mean.
 
+mod dsn;
+mod keys;
+mod libpq;
+
+pub use self::dsn::ignored_libpq_variables;
+use self::dsn::{Dsn, Wanted};
+use super::clients::KnownEntries;
 use super::tls;
-use crate::dsn::{take_from_pairs, take_from_url};
+use crate::dsn::{DataSource, Failure, Logins, Parsed as _};
 use crate::error::{Error, beginning};
+use crate::options::Options;
 use crate::row_values::{only_said, without_postgres_values};
 use crate::spare::Spare;
 use crate::tls::{Mode, Settings};
 use lockstep_core::Engine;
+use rand::seq::SliceRandom as _;
 use std::sync::Arc;
-use std::time::Duration;
-use tokio_postgres::config::{Host, SslMode};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use tokio_postgres::config::{LoadBalanceHosts, SslMode};
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{Client, Config};
+use tokio_postgres::{Client, Config, SimpleQueryMessage};
 use tokio_postgres_rustls::MakeRustlsConnect;
-
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-
-const KEEPALIVE: Duration = Duration::from_secs(10);
-
-/// A connection is given up when the server's machine has acknowledged nothing for this long.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
 
 /// What the agent's connections are called in `pg_stat_activity`.
 pub(super) const APPLICATION_NAME: &str = "lockstep";
@@ -45,68 +47,64 @@ const SEARCH_PATH: &str = "SELECT pg_catalog.set_config('search_path',
 
 /// Where a database is, and how to get in. Prints nothing secret.
 pub(crate) struct Server {
-    config: Config,
-    tls: Settings,
+    logins: Logins<Dsn>,
+    /// Which of the hosts took the last login.
+    last_host: AtomicUsize,
+    application: String,
+    user: String,
+    database: String,
+    pub(super) options: Options,
     /// Left by the watchdog of the previous execution.
     pub(super) watcher: Spare<Arc<Client>>,
+    /// Left by the previous census.
+    pub(super) known_entries: tokio::sync::Mutex<KnownEntries>,
     /// Host, port and database name.
     pub(crate) place: String,
 }
 
 impl Server {
-    /// Its connections have the name of this application, unless the data source name says otherwise.
+    /// With a data source name that never changes.
     pub(crate) fn new(dsn: &str, application: &str) -> Result<Self, Error> {
-        let unusable = |reason: &str| Error::InvalidDsn { engine: Engine::Postgres, reason: reason.to_owned() };
-        let is_url = ["postgres://", "postgresql://"].iter().any(|scheme| dsn.starts_with(scheme));
-        let take = if is_url { take_from_url } else { take_from_pairs };
-        let (dsn, taken) = take(dsn, &tls::NAMES.all());
-        // The parser's own error may repeat a part of the text.
-        let mut config: Config = dsn.parse().map_err(|_| {
-            unusable("it is neither a URL (postgres://user@host:port/database) nor a list of key=value pairs")
-        })?;
-        if config.get_hosts().is_empty() {
-            return Err(unusable("it names no host"));
-        }
-        let mut tls = Settings::read(&taken, &tls::NAMES).map_err(|reason| unusable(&reason))?;
-        if config.get_hosts().iter().all(|host| matches!(host, Host::Unix(_))) {
-            tls.mode = Mode::Off;
-        }
-        tls::connector(&tls).map_err(|reason| unusable(&reason))?;
-        config.ssl_mode(tls::driver_mode(tls.mode));
-        if config.get_application_name().is_none() {
-            config.application_name(application);
-        }
-        if config.get_connect_timeout().is_none() {
-            config.connect_timeout(CONNECT_TIMEOUT);
-        }
-        if config.get_keepalives_interval().is_none() {
-            // The driver would wait two hours before it asks whether a silent server is still there.
-            config.keepalives_idle(config.get_keepalives_idle().min(KEEPALIVE)).keepalives_interval(KEEPALIVE);
-        }
-        if config.get_tcp_user_timeout().is_none() {
-            config.tcp_user_timeout(SILENCE_MAX);
-        }
-        Ok(Self { place: place(&config), config, tls, watcher: Spare::default() })
+        Self::of(&DataSource::fixed(dsn), application, &Options::default())
     }
 
-    /// The data source name, read.
-    pub(super) fn config(&self) -> &Config {
-        &self.config
+    /// Its connections have the name of this application, unless the data source name says otherwise.
+    pub(super) fn of(source: &DataSource, application: &str, options: &Options) -> Result<Self, Error> {
+        let logins = Logins::<Dsn>::new(source).map_err(unusable)?;
+        let dsn = logins.current();
+        tls::connector(&dsn.tls).map_err(unusable)?;
+        let user = dsn.user().unwrap_or("the agent's user");
+        Ok(Self {
+            logins,
+            last_host: AtomicUsize::new(0),
+            application: application.to_owned(),
+            user: user.to_owned(),
+            database: dsn.hosts[0].get_dbname().unwrap_or(user).to_owned(),
+            options: options.clone(),
+            watcher: Spare::default(),
+            known_entries: tokio::sync::Mutex::default(),
+            place: dsn.place(),
+        })
     }
 
-    /// What it says of TLS.
-    pub(super) fn tls(&self) -> &Settings {
-        &self.tls
+    /// The host and the password of the last login.
+    pub(super) fn config(&self) -> Config {
+        self.logins.current().hosts[self.last_host.load(Ordering::Relaxed)].clone()
+    }
+
+    /// The TLS settings of the last login.
+    pub(super) fn tls(&self) -> Settings {
+        self.logins.current().tls.clone()
     }
 
     /// The role that the agent is.
     pub(super) fn user(&self) -> &str {
-        self.config.get_user().unwrap_or("the agent's user")
+        &self.user
     }
 
     /// The database's name.
     pub(crate) fn database(&self) -> &str {
-        self.config.get_dbname().unwrap_or_else(|| self.user())
+        &self.database
     }
 
     /// A connection for Lockstep's own queries, which run all the time. Nothing that others made in the application's schemas can take the place
@@ -135,25 +133,80 @@ impl Server {
 
     /// A connection as the server gives it.
     pub(crate) async fn connect_plain(&self) -> Result<Client, Error> {
-        let tls = self.connector()?;
-        let connected = match self.config.connect(tls.clone()).await {
-            Err(error) if self.tls.mode == Mode::Preferred && may_do_without_tls(&error) => {
-                self.config.clone().ssl_mode(SslMode::Disable).connect(tls).await
+        self.logins.log_in(|dsn| self.open(dsn)).await
+    }
+
+    /// Why new connections fail.
+    pub(super) async fn login_problem(&self) -> Option<String> {
+        self.logins.problem(async { drop(self.connect_plain().await) }).await
+    }
+
+    /// A connection to the first host that is of the wanted kind.
+    async fn open(&self, dsn: Arc<Dsn>) -> Result<Client, Failure> {
+        let mut order: Vec<usize> = (0..dsn.hosts.len()).collect();
+        if dsn.hosts[0].get_load_balance_hosts() == LoadBalanceHosts::Random {
+            order.shuffle(&mut rand::rng());
+        }
+        let (mut found, mut failures) = (None, Vec::new());
+        for index in order {
+            match self.open_host(&dsn, index).await {
+                Ok((client, true)) => {
+                    found = Some((index, client));
+                    break;
+                }
+                Ok((client, false)) if dsn.wanted == Wanted::PreferablyStandby => {
+                    found.get_or_insert((index, client));
+                }
+                Ok((_, false)) => {}
+                Err(failure) => failures.push(failure),
+            }
+        }
+        if let Some((index, client)) = found {
+            self.last_host.store(index, Ordering::Relaxed);
+            return Ok(client);
+        }
+        // A refusal says more than a host that is down.
+        let failure = failures.into_iter().max_by_key(|failure| matches!(failure.error, Error::Refused { .. }));
+        Err(failure.unwrap_or_else(|| {
+            let reason = "no server is of the kind that `target_session_attrs` asks for".to_owned();
+            Error::Unreachable { database: self.place.clone(), reason }.into()
+        }))
+    }
+
+    /// A connection, and whether its server is of the wanted kind.
+    async fn open_host(&self, dsn: &Dsn, index: usize) -> Result<(Client, bool), Failure> {
+        let (mut config, tls) = (dsn.hosts[index].clone(), tls::connector(&dsn.tls).map_err(unusable)?);
+        if config.get_application_name().is_none() {
+            config.application_name(&self.application);
+        }
+        let connected = match config.connect(tls.clone()).await {
+            Err(error) if dsn.tls.mode == Mode::Preferred && may_do_without_tls(&error) => {
+                config.ssl_mode(SslMode::Disable).connect(tls).await
             }
             connected => connected,
         };
-        let (client, connection) = connected.map_err(|error| self.refusal(&error))?;
+        let (client, connection) = connected.map_err(|error| self.failure(&error))?;
         // It ends with the client; its errors reach whoever waits for an answer.
         tokio::spawn(async move {
             let _ = connection.await;
         });
-        Ok(client)
+        if dsn.wanted == Wanted::Any {
+            return Ok((client, true));
+        }
+        let answer = client.simple_query("SELECT pg_catalog.pg_is_in_recovery()").await;
+        let is_true = |message: &_| matches!(message, SimpleQueryMessage::Row(row) if row.get(0) == Some("t"));
+        let is_standby = answer.map_err(|error| self.failure(&error))?.iter().any(is_true);
+        Ok((client, is_standby != (dsn.wanted == Wanted::Primary)))
     }
 
     /// What makes connections secure, those that cancel statements too.
     pub(super) fn connector(&self) -> Result<MakeRustlsConnect, Error> {
-        let failed = |reason| Error::InvalidDsn { engine: Engine::Postgres, reason };
-        tls::connector(&self.tls).map_err(failed)
+        tls::connector(&self.tls()).map_err(unusable)
+    }
+
+    fn failure(&self, error: &tokio_postgres::Error) -> Failure {
+        let is_server_full = error.code() == Some(&SqlState::TOO_MANY_CONNECTIONS);
+        Failure { error: self.refusal(error), is_server_full }
     }
 
     fn refusal(&self, error: &tokio_postgres::Error) -> Error {
@@ -169,6 +222,10 @@ impl Server {
     }
 }
 
+fn unusable(reason: String) -> Error {
+    Error::InvalidDsn { engine: Engine::Postgres, reason }
+}
+
 /// The server has TLS, and it failed or is not wanted there (`hostnossl`).
 fn may_do_without_tls(error: &tokio_postgres::Error) -> bool {
     is_of_tls(error) || error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION)
@@ -177,23 +234,6 @@ fn may_do_without_tls(error: &tokio_postgres::Error) -> bool {
 /// The driver tells the kind of an error in its text only.
 fn is_of_tls(error: &tokio_postgres::Error) -> bool {
     error.to_string().starts_with("error performing TLS handshake")
-}
-
-fn place(config: &Config) -> String {
-    let hosts: Vec<String> = config
-        .get_hosts()
-        .iter()
-        .enumerate()
-        .map(|(position, host)| {
-            let ports = config.get_ports();
-            let port = ports.get(position).or(ports.first()).copied().unwrap_or(5432);
-            match host {
-                Host::Tcp(name) => format!("{name}:{port}"),
-                Host::Unix(path) => format!("{}:{port}", path.display()),
-            }
-        })
-        .collect();
-    format!("{}/{}", hosts.join(","), config.get_dbname().or(config.get_user()).unwrap_or_default())
 }
 
 /// The message of an error with its causes, without values of rows.

@@ -2,11 +2,11 @@
 
 use super::Postgres;
 use super::connect::meaning;
+use super::standbys;
 use crate::error::Error;
-use crate::health::{Health, Standby, Volume};
+use crate::health::{Health, Volume};
 use std::path::Path;
 use std::time::Instant;
-use tokio_postgres::{Client, Row};
 
 /// What the agent's role may not see of others is NULL: they may be clients, at work.
 /// A standby that has replayed all that it received is not behind, however long ago the last transaction was; but only as long as
@@ -27,16 +27,10 @@ FROM pg_stat_activity
 WHERE datname = current_database() AND coalesce(backend_type, 'client backend') = 'client backend' AND pid <> pg_backend_pid()
     AND application_name <> current_setting('application_name')";
 
-/// What receives this server's log, a base backup on its way left out. While a standby catches up, the lag that the server
-/// measures is that of what it has sent, which says nothing of how old it is. A role that may not read more gets names only.
-const STANDBYS: &str = "
-SELECT coalesce(nullif(application_name, ''), client_addr::text, 'pid ' || pid), state,
-    (extract(epoch FROM replay_lag) * 1000)::bigint,
-    pg_wal_lsn_diff(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END,
-        replay_lsn)::bigint
-FROM pg_stat_replication WHERE state IS DISTINCT FROM 'backup' ORDER BY 1";
-
 pub(super) async fn read(database: &Postgres) -> Health {
+    if let Some(problem) = database.server.login_problem().await {
+        return Health { problem: Some(problem), ..Health::default() };
+    }
     let started = Instant::now();
     match ask(database).await {
         Ok(health) => {
@@ -58,27 +52,8 @@ async fn ask(database: &Postgres) -> Result<Health, Error> {
         sessions_lately: count(5),
         sessions_waiting_on_locks: count(2),
         oldest_transaction_ms: milliseconds(3),
-        standbys: standbys(database, &reader).await?,
+        standbys: standbys::read(&database.server, &reader).await?,
         volume: row.get::<_, Option<&str>>(4).and_then(|directory| Volume::of(Path::new(directory))),
         ..Health::default()
     })
-}
-
-async fn standbys(database: &Postgres, reader: &Client) -> Result<Vec<Standby>, Error> {
-    let rows = reader.query(STANDBYS, &[]).await;
-    let rows = rows.map_err(|error| meaning(&database.server.place, STANDBYS, &error))?;
-    Ok(rows.iter().map(standby).collect())
-}
-
-fn standby(row: &Row) -> Standby {
-    let lag_ms = row.get::<_, Option<i64>>(2).map_or(0, |ms| u64::try_from(ms).unwrap_or(0));
-    let (lag_ms, note) = match row.get::<_, Option<&str>>(1) {
-        Some("streaming") => (Some(lag_ms), String::new()),
-        Some(state) => {
-            let bytes = row.get::<_, Option<i64>>(3).unwrap_or(0);
-            (None, format!("it is not up to date: {state}, {} MiB behind", bytes >> 20))
-        }
-        None => (None, "the agent's role may not read it: GRANT pg_monitor to it".to_owned()),
-    };
-    Standby { name: format!("standby {}", row.get::<_, &str>(0)), lag_ms, note }
 }

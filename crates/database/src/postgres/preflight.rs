@@ -2,6 +2,8 @@
 //!
 //! Not looked at: free space on disk (SQL does not tell it), syntax (the server offers no check without running).
 
+mod columns;
+
 use super::connect::{Server, meaning};
 use super::{commits, rights};
 use crate::error::{Error, beginning};
@@ -28,6 +30,7 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
     }
     obstacles.extend(standby(server, &client).await?);
     obstacles.extend(rights::missing(server, &client, Some(&step.targets)).await?);
+    obstacles.extend(columns::full_tables(server, &client, &step.forward).await?);
     obstacles.extend(old_transactions(server, &client, &step.targets, limits).await?);
     obstacles.extend(prepared_transactions(server, &client, limits).await?);
     for assertion in &step.preconditions {

@@ -9,6 +9,8 @@ pub(crate) mod grants;
 pub(crate) mod health;
 pub(crate) mod hold;
 pub(crate) mod locks;
+#[allow(dead_code, reason = "an engine without a server has no passwords")]
+pub(crate) mod logins;
 pub(crate) mod plain_connections;
 pub(crate) mod schema;
 pub(crate) mod statistics;

@@ -6,8 +6,8 @@ use crate::conformance::{execute, forward, one_integer, owner, statements};
 use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Version};
-use lockstep_database::local_postgres::{LocalPostgres, Settings};
-use lockstep_database::{Database, Error, Limits, Owner, plain};
+use lockstep_database::local_postgres::{LocalPostgres, Settings, find_programs};
+use lockstep_database::{DataSource, Database, Error, Limits, Options, Owner, connect_with, plain};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -149,4 +149,65 @@ async fn a_standby_is_behind_only_with_what_its_primary_has_written() {
     assert!(!pair.replica.health().await.reachable);
     tokio::task::block_in_place(|| standby.restart()).unwrap();
     while pair.lag_ms().await != Some(0) {}
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn archivers_and_ignored_standbys_do_not_count() {
+    let pair = pair().await;
+    let archive = tempfile::tempdir().unwrap();
+    let mut archiver = tokio::process::Command::new(find_programs().unwrap().join("pg_receivewal"));
+    archiver
+        .args(["--no-loop", "--no-sync", "--dbname", &pair.server.dsn("shop"), "--directory"])
+        .arg(archive.path());
+    let _archiver = archiver.kill_on_drop(true).spawn().unwrap();
+    let streaming = "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'";
+    while one_integer(&pair.on_primary, streaming).await < 2 {}
+
+    let source = DataSource::fixed(as_user(&pair.server.dsn("shop"), AGENT));
+    let standbys = async |ignored: &str| {
+        let options = Options { ignored_standbys: vec![ignored.to_owned()], ..Options::default() };
+        let health = connect_with(Engine::Postgres, &source, &options).unwrap().health().await;
+        assert!(health.reachable, "{health:?}");
+        health.standbys.into_iter().map(|standby| standby.name).collect::<Vec<_>>()
+    };
+    assert_eq!(standbys("another").await, ["standby walreceiver"]);
+    assert!(standbys("walrec*").await.is_empty());
+    assert!(standbys("127.0.0.1").await.is_empty());
+
+    let slot = "SELECT pg_create_physical_replication_slot('delayed')";
+    plain::connect(Engine::Postgres, &pair.server.dsn("shop")).await.unwrap().batch(slot).await.unwrap();
+    pair.on_standby.batch("ALTER SYSTEM SET primary_slot_name = 'delayed'").await.unwrap();
+    pair.on_standby.batch("SELECT pg_reload_conf()").await.unwrap();
+    let uses_slot = "SELECT count(*) FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid WHERE replay_lsn IS NOT NULL";
+    while one_integer(&pair.on_primary, uses_slot).await == 0 {}
+    assert!(standbys("delayed").await.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_host_is_chosen_by_target_session_attrs() {
+    let pair = pair().await;
+    let (primary, standby) = (pair.server.port(), pair.standby.port());
+    for (wanted, ports, found) in [
+        ("primary", [standby, primary], Some(primary)),
+        ("read-write", [standby, primary], Some(primary)),
+        ("standby", [primary, standby], Some(standby)),
+        ("prefer-standby", [primary, standby], Some(standby)),
+        ("prefer-standby", [primary, primary], Some(primary)),
+        ("primary", [standby, standby], None),
+    ] {
+        let [first, second] = ports;
+        let dsn =
+            format!("postgres://{AGENT}@127.0.0.1:{first},127.0.0.1:{second}/shop?target_session_attrs={wanted}");
+        match (plain::connect(Engine::Postgres, &dsn).await, found) {
+            (Ok(connection), Some(port)) => {
+                assert_eq!(
+                    one_integer(&connection, "SELECT inet_server_port()").await,
+                    i64::from(port),
+                    "{wanted}"
+                );
+            }
+            (Err(error), None) => assert!(error.to_string().contains("target_session_attrs"), "{error}"),
+            (other, _) => panic!("{wanted}: {other:?}"),
+        }
+    }
 }

@@ -1,0 +1,64 @@
+//! A connection is its user's, also while it runs a routine or a trigger of somebody else.
+
+use crate::conformance::grants::{APPLICATION, as_user};
+use crate::conformance::{Stand, one_integer};
+use lockstep_database::local_mysql::{LocalMysql, Settings, chosen};
+use lockstep_database::{Database, plain};
+use std::sync::Arc;
+
+async fn users(database: &Arc<dyn Database>) -> Vec<String> {
+    let logins = database.census().await.unwrap().logins;
+    logins.into_iter().map(|login| login.user).filter(|user| user != "root").collect()
+}
+
+/// With `is_seen_idle`, the agent looks once before the connection does anything.
+async fn check(stand: Stand, is_seen_idle: bool) {
+    let (administrator, database) = (stand.administrator().await, stand.database());
+    let name = stand.dsn.rsplit('/').next().unwrap();
+    let (definer, wait) =
+        ("DEFINER = shop_owner@'127.0.0.1'", format!("DO GET_LOCK('{name}', 600), RELEASE_LOCK('{name}')"));
+    for sql in [
+        "CREATE TABLE users (id integer PRIMARY KEY)".to_owned(),
+        format!("CREATE {definer} PROCEDURE report() {wait}"),
+        format!("CREATE {definer} TRIGGER audit BEFORE INSERT ON users FOR EACH ROW {wait}"),
+    ] {
+        administrator.batch(&sql).await.unwrap();
+    }
+    let waiting =
+        "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND STATE = 'User lock'";
+    let lock = format!("DO GET_LOCK('{name}', 600)");
+    for sql in ["CALL report()", "INSERT INTO users VALUES (1)"] {
+        let application = plain::connect(chosen(), &as_user(&stand.administrator_dsn, APPLICATION)).await.unwrap();
+        if is_seen_idle {
+            assert_eq!(users(&database).await, [APPLICATION]);
+        }
+        administrator.batch(&lock).await.unwrap();
+        let running = tokio::spawn(async move { application.batch(sql).await });
+        while one_integer(&administrator, waiting).await == 0 {}
+        assert_eq!(users(&database).await, [APPLICATION], "{sql}");
+        administrator.batch(&format!("DO RELEASE_LOCK('{name}')")).await.unwrap();
+        running.await.unwrap().unwrap();
+    }
+
+    administrator.batch(&lock).await.unwrap();
+    let event = format!("CREATE {definer} EVENT tidy ON SCHEDULE AT NOW() DO {wait}");
+    administrator.batch(&format!("SET GLOBAL event_scheduler = ON; {event}")).await.unwrap();
+    while one_integer(&administrator, waiting).await == 0 {}
+    assert!(!users(&database).await.contains(&"shop_owner".to_owned()), "an event is no connection");
+    let _owner = stand.plain().await;
+    assert!(users(&database).await.contains(&"shop_owner".to_owned()));
+}
+
+#[tokio::test]
+async fn a_definer_is_no_client() {
+    for (has_threads, setting) in [(true, "performance-schema=ON"), (false, "performance-schema=OFF")] {
+        let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
+        let settings =
+            Settings { fsync: false, temporary: true, more: vec![setting.to_owned()], ..Settings::default() };
+        let server = LocalMysql::start(chosen(), &directory, &settings).unwrap();
+        let stand = crate::stand_on(&server, "shop").await;
+        let grant = "GRANT SELECT ON performance_schema.* TO lockstep@'127.0.0.1'";
+        stand.administrator().await.batch(grant).await.unwrap();
+        check(stand, !has_threads).await;
+    }
+}
