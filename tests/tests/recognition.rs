@@ -69,6 +69,13 @@ impl Story {
         connect(self.cluster.shards.engine, dsn).await.unwrap()
     }
 
+    /// Waits until the agent has looked again, which shows by its seeing a new user.
+    async fn look(&self, witness: &str) {
+        self.run(&format!("connection ignore --user {witness} --reason witness")).await;
+        let _connected = self.connect(&self.user(witness).await).await;
+        self.shows("connection list", &[witness, NODE]).await;
+    }
+
     async fn finish(self) {
         self.cluster.wait_for(CHANGE, Status::Settled).await;
         self.cluster.finish().await;
@@ -159,11 +166,8 @@ async fn statements_that_name_the_old_column_block(engine: Engine) {
         .await;
     story.shows("cluster why", &["retention time"]).await;
     // Two looks apart, so that the counts at the switch have been read.
-    for witness in ["first", "second"] {
-        story.run(&format!("connection ignore --user {witness} --reason witness")).await;
-        let _connected = story.connect(&story.user(witness).await).await;
-        story.shows("connection list", &[witness, NODE]).await;
-    }
+    story.look("first").await;
+    story.look("second").await;
     shop.batch("SELECT email FROM users").await.unwrap();
     shop.batch(OLD_QUERY).await.unwrap();
     shop.batch(OLD_QUERY).await.unwrap();
@@ -253,6 +257,51 @@ async fn a_release_is_recognised_by_its_application_name_and_confirmed_without_c
     drop(old);
     story.shows("cluster why", &["release shop 1", "no counter"]).await;
     story.run("release retire shop 1 --reason gone").await;
+    story.finish().await;
+}
+
+/// The server checks a deferred foreign key as the table's owner, which is the user of the old release here.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_owner_of_a_table_is_no_client_because_of_its_foreign_keys() {
+    let story = Story::start(Engine::Postgres, true, "1h").await;
+    story.run(&format!("release add shop 2 --user shop --needs {CHANGE}")).await;
+    let shop = story.connect(&story.user("shop").await).await;
+    story.run("release add shop 1 --user shop_owner").await;
+    story.run("release retire shop 1 --reason gone").await;
+    let file = story.cluster.shards.directory().join("0000_boss.sql");
+    std::fs::write(&file, "ALTER TABLE users ADD boss bigint REFERENCES users DEFERRABLE INITIALLY DEFERRED;")
+        .unwrap();
+    story.run(&format!("change apply {} --yes --no-rehearsal", file.display())).await;
+    shop.batch("UPDATE users SET boss = 1 WHERE id = 2").await.unwrap();
+    story.look("first").await;
+    story.look("second").await;
+    let listed = story.run("connection list").await;
+    assert!(!listed.lines().any(|line| line.starts_with("shop_owner")), "{listed}");
+    story.rename().await;
+    story.approve().await;
+    story.finish().await;
+}
+
+/// One user for both releases. PostgreSQL counts `FROM people` under the text `FROM users`, which it has seen first.
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_table_is_renamed_only_statements_with_its_old_name_block() {
+    let story = Story::start(Engine::Postgres, true, "1h").await;
+    story.run(&format!("release add shop 2 --user shop --needs {CHANGE}")).await;
+    let shop = story.connect(&story.user("shop").await).await;
+    shop.batch("SELECT mail FROM users; SELECT name FROM users").await.unwrap();
+    let file = story.cluster.shards.directory().join(format!("{CHANGE}.sql"));
+    std::fs::write(&file, "ALTER TABLE users RENAME TO people;").unwrap();
+    story.run(&format!("change apply {} --yes --no-rehearsal --retention 1h --detach", file.display())).await;
+    story.cluster.wait_for(CHANGE, Status::AwaitingApproval).await;
+    story.approve().await;
+    story.shows("cluster why", &["retention time"]).await;
+    story.look("first").await;
+    story.look("second").await;
+    shop.batch("SELECT mail FROM people; SELECT name FROM people; SELECT name FROM users").await.unwrap();
+    story.run(&format!("change approve {CHANGE} --all --now --reason early")).await;
+    let why = story.shows("cluster why", &["calls by user shop: 1", "SELECT name FROM users"]).await;
+    assert_eq!(why.matches("a statement names").count(), 1, "{why}");
+    story.run(&format!("connection override {CHANGE} --statements --reason harmless")).await;
     story.finish().await;
 }
 

@@ -113,8 +113,18 @@ impl Tracker {
         };
         let is_connected =
             |user: &String| self.before.logins.iter().chain(&census.logins).any(|login| login.user == *user);
-        let visitors = now.by_user.keys().filter(|user| now.of(user) > before.of(user) && !is_connected(user));
-        visitors.flat_map(|user| logins_of(user, known, now, &rule)).collect()
+        let has_risen = |user: &String| now.of(user) > before.of(user);
+        let mut visitors = BTreeSet::new();
+        for role in now.by_user.keys().filter(|role| has_risen(role) && !is_connected(role)) {
+            match now.members.get(role) {
+                None => visitors.extend([role]),
+                // The role cannot log in, so one of its members has acted as it.
+                Some(members) if members.iter().any(|member| is_connected(member) || has_risen(member)) => {}
+                Some(members) if members.len() <= 1 => visitors.extend(members),
+                Some(_) => visitors.extend([role]),
+            }
+        }
+        visitors.into_iter().flat_map(|user| logins_of(user, known, now, &rule)).collect()
     }
 }
 
@@ -183,7 +193,7 @@ mod tests {
     const WINDOW: Duration = Duration::from_secs(10);
 
     /// One look every 5 s. A row is who is connected (`USER[/NAME]`) and the counters (`USER=NUMBER`), then what the cluster knows afterwards.
-    /// Users that begin with `shop` belong to a release. `restart` and `pause` happen before the look.
+    /// Users that begin with `shop` belong to a release. `restart` and `pause` happen before the look. `members=` lists those of `group`.
     #[track_caller]
     fn check(rows: &[(&str, &str)]) {
         let interval = Duration::from_secs(5);
@@ -199,6 +209,10 @@ mod tests {
                     ("restart", _) => tracker = Tracker::new(interval),
                     ("pause", _) => now += WINDOW * 6,
                     ("of-server", _) => census.counters.get_or_insert_default().are_of_server = true,
+                    (_, Some(("members", users))) => {
+                        let members = users.split_terminator(',').map(str::to_owned).collect();
+                        census.counters.get_or_insert_default().members.insert("group".to_owned(), members);
+                    }
                     (_, Some((user, count))) => {
                         census
                             .counters
@@ -268,6 +282,19 @@ mod tests {
         ]);
         check(&[("job=5", ""), ("job=0", "")]);
         check(&[("of-server job=1 shop=1", ""), ("of-server job=2 shop=2", "shop")]);
+    }
+
+    #[test]
+    fn work_under_a_role_that_cannot_log_in_is_that_of_its_members() {
+        for (look, expected) in [
+            ("members=", ""),
+            ("members=job", "job"),
+            ("members=ann,job ann", "ann"),
+            ("members=ann,job job=1", "job"),
+            ("members=ann,job", "group"),
+        ] {
+            check(&[("group=1", ""), (&format!("group=2 {look}"), expected)]);
+        }
     }
 
     #[test]

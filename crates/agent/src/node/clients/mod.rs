@@ -1,6 +1,7 @@
 //! Watches who uses a node's database, so that steps also wait for applications that hold no session.
 
 mod connections;
+mod renames;
 mod statements;
 
 use super::duties::Surroundings;
@@ -117,7 +118,11 @@ impl ClientWatch for Watcher {
             let is_breaking = record.requires_understanding();
             (record.awaits_clients() || record.is_rollback()).then_some((flight.change, is_breaking))
         });
-        let Some((change, is_breaking)) = step else { return Vec::new() };
+        let Some((change, is_breaking)) = step else {
+            // The step may rename a table: its entries in the statistics must be known before.
+            self.read_statistics(self.settings.interval * LOOKS_PER_STATISTICS).await;
+            return Vec::new();
+        };
         if let (Err(error), true) = (self.look().await, is_breaking) {
             return vec![Obstacle {
                 kind: ObstacleKind::Unreachable,

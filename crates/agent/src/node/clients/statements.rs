@@ -3,6 +3,7 @@
 //! The server's counts are compared with those at the switch of clients. They can block a step, and never release one.
 
 use super::connections::Rule;
+use super::renames::Renames;
 use crate::view::spoken;
 use lockstep_core::change::Change;
 use lockstep_core::connection::{Attribution, Login};
@@ -36,6 +37,7 @@ pub(super) struct Tracker {
     missed: BTreeSet<ChangeId>,
     /// By change and statement.
     uses: BTreeMap<ChangeId, BTreeMap<String, Use>>,
+    renames: Renames,
     read_at: Option<Instant>,
 }
 
@@ -69,26 +71,30 @@ fn is_own(engine: Engine, change: &Change, statement: &Statement) -> bool {
 
 impl Tracker {
     pub(super) fn new(state: &State) -> Self {
-        Self { missed: contracting(state).map(|change| change.id).collect(), uses: BTreeMap::new(), read_at: None }
+        let missed = contracting(state).map(|change| change.id).collect();
+        Self { missed, uses: BTreeMap::new(), renames: Renames::default(), read_at: None }
     }
 
     /// The words to search the statistics for. None if there is nothing to compare, or the last reading is younger than `age_max`.
     pub(super) fn words_due(&mut self, state: &State, age_max: Duration, now: Instant) -> Vec<String> {
         let changes: BTreeMap<_, _> = contracting(state).map(|change| (change.id, change)).collect();
         self.uses.retain(|id, _| changes.contains_key(id));
+        self.renames.update(state);
         let is_recent = self.read_at.is_some_and(|at| now - at < age_max);
-        if is_recent && changes.len() == self.uses.len() {
+        if is_recent && self.renames.are_read() && changes.len() == self.uses.len() {
             return Vec::new();
         }
-        let objects = changes.into_values().flat_map(removed);
+        let objects = changes.into_values().flat_map(removed).chain(self.renames.objects());
         let words =
             objects.flat_map(|object| [Some(table_of(object)), object.table.as_ref().map(|_| &*object.name)]);
         BTreeSet::from_iter(words.flatten().map(str::to_owned)).into_iter().collect()
     }
 
-    pub(super) fn observe(&mut self, state: &State, statements: Vec<Statement>, now: Instant) {
+    pub(super) fn observe(&mut self, state: &State, mut statements: Vec<Statement>, now: Instant) {
         let Some(engine) = state.cluster().map(|cluster| cluster.engine) else { return };
         self.read_at = Some(now);
+        self.renames.observe(&statements);
+        statements.retain(|statement| !self.renames.is_outdated(statement));
         for change in contracting(state) {
             let is_switch = !self.uses.contains_key(&change.id) && !self.missed.remove(&change.id);
             let uses = self.uses.entry(change.id).or_default();
