@@ -3,10 +3,12 @@
 use crate::blueprint::Blueprint;
 use crate::census::Census;
 use crate::control::Control;
+use crate::dsn::DataSource;
 use crate::error::Error;
 use crate::health::Health;
 use crate::job::Job;
 use crate::ledger::{self, Ledger, Owner};
+use crate::options::Options;
 use crate::preflight::Limits;
 use crate::probe::Probe;
 use crate::sizes::Sizes;
@@ -189,9 +191,18 @@ pub trait Database: Debug + Send + Sync {
 ///
 /// [`Error::InvalidDsn`] when the text is no data source name of the engine. The error does not repeat it.
 pub fn connect(engine: Engine, dsn: &str) -> Result<Arc<dyn Database>, Error> {
+    connect_with(engine, &DataSource::fixed(dsn), &Options::default())
+}
+
+/// As [`connect`], with a data source name that is read again for each connection to a server.
+///
+/// # Errors
+///
+/// As [`connect`].
+pub fn connect_with(engine: Engine, source: &DataSource, options: &Options) -> Result<Arc<dyn Database>, Error> {
     match engine {
-        Engine::Sqlite => Ok(Arc::new(sqlite::Sqlite::new(dsn)?)),
-        Engine::Postgres => Ok(Arc::new(postgres::Postgres::new(dsn)?)),
-        Engine::Mariadb | Engine::Mysql => Ok(Arc::new(mysql::Mysql::new(engine, dsn)?)),
+        Engine::Sqlite => Ok(Arc::new(sqlite::Sqlite::new(source.reveal())?)),
+        Engine::Postgres => Ok(Arc::new(postgres::Postgres::new(source, options)?)),
+        Engine::Mariadb | Engine::Mysql => Ok(Arc::new(mysql::Mysql::new(engine, source, options)?)),
     }
 }

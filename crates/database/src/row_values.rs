@@ -16,7 +16,9 @@ pub(crate) fn without_postgres_values(
     const LIMIT_EXCEEDED: &str = "54";
     const CONSTRAINT_VIOLATION: &str = "23";
     const CHECK_OPTION_VIOLATION: &str = "44";
+    const TOO_MANY_COLUMNS: &str = "54011";
     match code.get(..2).unwrap_or_default() {
+        LIMIT_EXCEEDED if code == TOO_MANY_COLUMNS => (message.to_owned(), None),
         DATA_EXCEPTION | LIMIT_EXCEEDED => {
             // Servers quote in their own language.
             let is_quote = |character: char| "\"«»„“”「」『』".contains(character);

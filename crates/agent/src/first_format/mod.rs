@@ -179,7 +179,7 @@ async fn beginning(
 ) -> Result<Beginning, Error> {
     let state = &stored.state;
     let cluster = state.cluster.as_ref().ok_or_else(|| stored.not_member())?;
-    let found = config.database[0].connect()?.schema().await?;
+    let found = config.connect(&config.database[0])?.schema().await?;
     let accepted =
         schema::compare(state, ledger, &found, stored.schema.clone()).accepted(options.accepts_schema)?;
 

@@ -59,7 +59,7 @@ impl Own {
         let databases = config
             .database
             .iter()
-            .map(|database| Ok((config.node_name(database).to_owned(), database.connect()?)));
+            .map(|database| Ok((config.node_name(database).to_owned(), config.connect(database)?)));
         Ok(Self {
             agent_name: config.name.clone(),
             databases: databases.collect::<Result<_, _>>()?,

@@ -68,11 +68,13 @@ fn flags(section: &'static Section) -> impl Iterator<Item = Arg> {
         prefix => prefix.trim_end_matches('.'),
     };
     let file = |key| flag(key).value_name("FILE").help("File that holds the same secret.");
-    let both = move |setting: &Setting| {
+    let command = |key| flag(key).value_name("COMMAND").help("Shell command that prints the same secret.");
+    let all = move |setting: &Setting| {
         let is_hidden = setting.is_deprecated();
-        std::iter::once(value(setting)).chain(setting.file_key.map(file)).map(move |arg| arg.hide(is_hidden))
+        let others = setting.file_key.map(file).into_iter().chain(setting.command_key.map(command));
+        std::iter::once(value(setting)).chain(others).map(move |arg| arg.hide(is_hidden))
     };
-    section.settings.iter().flat_map(both).map(move |arg| arg.help_heading(heading))
+    section.settings.iter().flat_map(all).map(move |arg| arg.help_heading(heading))
 }
 
 fn value(setting: &Setting) -> Arg {

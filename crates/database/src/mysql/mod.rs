@@ -88,8 +88,12 @@ impl std::fmt::Debug for Mysql {
 }
 
 impl Mysql {
-    pub(crate) fn new(engine: Engine, dsn: &str) -> Result<Self, Error> {
-        let server = Server::new(engine, dsn)?;
+    pub(crate) fn new(
+        engine: Engine,
+        source: &crate::DataSource,
+        options: &crate::Options,
+    ) -> Result<Self, Error> {
+        let server = Server::of(engine, source, options)?;
         Ok(Self { server, claim: Mutex::new(None), reader: Mutex::new(None), prober: Mutex::new(None) })
     }
 

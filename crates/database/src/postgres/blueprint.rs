@@ -129,7 +129,7 @@ async fn dump(server: &Server, release: u32) -> Result<String, Error> {
     command.args(["--schema-only", "--exclude-schema=lockstep", "--no-tablespaces", "--no-security-labels"]);
     // It waits behind nobody for long, and nobody behind it.
     command.args(["--lock-wait-timeout=5s", "--no-password"]);
-    command.envs(environment(server)).env("LC_ALL", "C.UTF-8").stdin(Stdio::null());
+    command.env_remove("PGSERVICE").envs(environment(server)).env("LC_ALL", "C.UTF-8").stdin(Stdio::null());
     let output = tokio::task::spawn_blocking(move || command.output()).await;
     let output = output.map_err(|error| failed(error.to_string()))?;
     let output = output.map_err(|error| failed(format!("cannot run pg_dump: {error}")))?;

@@ -29,6 +29,7 @@ mod probe;
 mod rights;
 mod sample;
 mod sizes;
+mod standbys;
 mod tls;
 mod transaction;
 mod watchdog;
@@ -49,6 +50,7 @@ use crate::statistics::Statement;
 use crate::volume::Volume;
 pub use clients::Pooler;
 use connect::APPLICATION_NAME;
+pub use connect::ignored_libpq_variables;
 pub(crate) use connect::{Server, meaning};
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
@@ -77,8 +79,8 @@ impl std::fmt::Debug for Postgres {
 }
 
 impl Postgres {
-    pub(crate) fn new(dsn: &str) -> Result<Self, Error> {
-        let server = Server::new(dsn, APPLICATION_NAME)?;
+    pub(crate) fn new(source: &crate::DataSource, options: &crate::Options) -> Result<Self, Error> {
+        let server = Server::of(source, APPLICATION_NAME, options)?;
         Ok(Self {
             server,
             claim: Mutex::new(None),

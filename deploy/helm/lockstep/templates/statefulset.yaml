@@ -37,7 +37,7 @@ spec:
             # A directory of its own in the volume: its mode is the agent's to set.
             - {name: LOCKSTEP_DATA_DIR, value: /var/lib/lockstep/agent}
             - {name: LOCKSTEP_DATABASE_ENGINE, value: {{ .Values.database.engine }}}
-            - {name: LOCKSTEP_DATABASE_DSN_FILE, value: /run/lockstep/dsn}
+            - {name: LOCKSTEP_DATABASE_DSN_FILE, value: "/run/lockstep/dsns/$(LOCKSTEP_NAME)"}
             # For start.sh, and for `lockstep` in this container.
             - {name: FIRST_POD, value: "{{ .Release.Name }}-0"}
             - {name: PEERS, value: "{{ include "lockstep.addresses" (list . 7401) }}"}
@@ -66,7 +66,8 @@ spec:
             - {name: agent, mountPath: /var/lib/lockstep}
             - {name: files, mountPath: /etc/lockstep}
             - {name: admin, mountPath: /run/admin}
-            - {name: dsn, mountPath: /run/lockstep/dsn, subPathExpr: $(LOCKSTEP_NAME)}
+            # The whole Secret: Kubernetes does not update a file that is mounted by its subpath.
+            - {name: dsn, mountPath: /run/lockstep/dsns}
         {{- if .Values.postgres.enabled }}
         - name: postgres
           image: {{ .Values.postgres.image }}
