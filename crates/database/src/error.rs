@@ -283,6 +283,16 @@ pub enum Error {
         /// What to do.
         remedy: String,
     },
+    /// A guard of the step found something that the step would lose. The step can go on once somebody has fixed that.
+    #[error("{database}: {problem}; {remedy}")]
+    Blocked {
+        /// Where.
+        database: String,
+        /// The row or object that is in the way.
+        problem: String,
+        /// What to do.
+        remedy: String,
+    },
     /// The action itself is unusable.
     #[error("step `{step}` cannot be executed: {reason}")]
     InvalidAction {

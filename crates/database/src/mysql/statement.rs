@@ -3,6 +3,8 @@
 use super::sql::{Token, tokens};
 use super::under_lock::Section;
 use crate::error::{Error, beginning};
+use crate::guard;
+use lockstep_core::Engine;
 
 /// First words of what can be rolled back.
 const TRANSACTIONAL: [&str; 15] = [
@@ -46,6 +48,11 @@ pub(super) fn is_transactional(sql: &str) -> bool {
     let first = tokens.iter().find(|token| token.text() != "(");
     first.is_some_and(|first| is_one_of(first, &TRANSACTIONAL))
         && !COMMITTING_ALL_THE_SAME.iter().any(|words| begins(tokens, words))
+}
+
+/// The [guards](crate::guard) that the statements begin with.
+pub(super) fn leading_guards(statements: &[String]) -> &[String] {
+    &statements[..statements.iter().take_while(|sql| guard::is_query(Engine::Mysql, sql)).count()]
 }
 
 fn is_one_of(token: &Token<'_>, words: &[&str]) -> bool {

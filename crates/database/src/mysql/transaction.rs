@@ -9,6 +9,7 @@ use super::zero_dates;
 use crate::batches::Around;
 use crate::control::Control;
 use crate::error::Error;
+use crate::guard;
 use crate::job::Job;
 use crate::ledger_update::LedgerUpdate;
 use crate::retry::Attempts;
@@ -228,6 +229,16 @@ impl<'a> Run<'a> {
         let (place, connection) = (&self.server.place, &mut self.connection);
         let query = async { connection.query_first(sql).await.map_err(|error| meaning(place, sql, &error)) };
         cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, query).await
+    }
+
+    /// Fails when a [guard](crate::guard) finds a problem.
+    pub(super) async fn pass(&mut self, guard: &str) -> Result<(), Error> {
+        let texts = |row: mysql_async::Row| {
+            let text = |column| row.get_opt(column).and_then(Result::ok).unwrap_or_default();
+            (text(0), text(1))
+        };
+        let row = self.first_row(guard).await?;
+        guard::verdict(&self.server.place, row.map(texts))
     }
 
     /// All rows of a query; cancelled on request.

@@ -8,6 +8,7 @@ use super::watchdog::{Alarm, Watchdog};
 use crate::batches::Around;
 use crate::control::Control;
 use crate::error::Error;
+use crate::guard;
 use crate::holders;
 use crate::job::Job;
 use crate::ledger_update::LedgerUpdate;
@@ -107,6 +108,9 @@ impl<U: LedgerUpdate> Work for U {
 /// cut: until then the session keeps its locks.
 const END_WHEN_CUT_OFF: &str = "SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET tcp_keepalives_count = 3; SET tcp_user_timeout = 5000";
 
+/// A guard must see what was committed while it waited for its lock, whatever the database's default is.
+const SEE_LATEST_COMMITS: &str = "SET default_transaction_isolation = 'read committed'";
+
 impl<'a> Run<'a> {
     pub(super) async fn new(
         server: &'a Server,
@@ -119,6 +123,12 @@ impl<'a> Run<'a> {
         client.batch_execute(END_WHEN_CUT_OFF).await.map_err(|error| meaning(&server.place, "SET", &error))?;
         if let Action::Backfill(Backfill { table, write: RowWrite::Copy(_), .. }) = &job.action {
             silence_triggers(&client, &server.place, table).await?;
+        }
+        if let Action::Statements { statements, .. } = &job.action
+            && statements.iter().any(|sql| sql.contains(guard::SQLSTATE))
+        {
+            let set = client.batch_execute(SEE_LATEST_COMMITS).await;
+            set.map_err(|error| meaning(&server.place, "SET", &error))?;
         }
         let watchdog = Watchdog::start(server, &client, &job.patience).await?;
         let attempts = Attempts::new(&job.patience, control, progress);

@@ -7,6 +7,7 @@ use super::{Sqlite, backfill, preflight};
 use crate::control::Control;
 use crate::decision::{self, Begin, Decision, decide};
 use crate::error::{Error, beginning};
+use crate::guard;
 use crate::job::Job;
 use crate::ledger::{Reached, State};
 use crate::retry::Attempts;
@@ -15,6 +16,7 @@ use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Assertion};
+use rusqlite::OptionalExtension as _;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -162,6 +164,10 @@ fn is_undone(statement: &str, message: &str) -> bool {
 
 /// Runs one statement to its end; the number of rows that it changed.
 pub(super) fn run_one(here: &Here<'_>, statement: &str) -> Result<u64, Error> {
+    if guard::is_query(Engine::Sqlite, statement) {
+        let row = here.connection.query_row(statement, (), |row| Ok((row.get(0)?, row.get(1)?))).optional();
+        return guard::verdict(here.place, row.map_err(|error| here.meaning(statement, &error))?).map(|()| 0);
+    }
     let run = || -> rusqlite::Result<u64> {
         let changes_before = here.connection.total_changes();
         let mut prepared = here.connection.prepare(statement)?;
