@@ -8,6 +8,10 @@ pub(crate) struct Triggers {
     pub(crate) drop: Vec<String>,
 }
 
+/// A declaration for the block of a trigger that is dropped after a column that it uses: meanwhile it does nothing. Were it dropped
+/// first, it would miss the last writes of that column. 1054 is "unknown column".
+pub(crate) const OUTLIVES_COLUMN: &str = "DECLARE EXIT HANDLER FOR 1054 BEGIN END; ";
+
 /// Row triggers before UPDATE and INSERT. Each body is one statement, perhaps a block. They fire after the table's existing triggers.
 pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &str, on_insert: &str) -> Triggers {
     let (table, mut create, mut drop) = (found.sql(), Vec::new(), Vec::new());

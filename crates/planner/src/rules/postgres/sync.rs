@@ -37,6 +37,11 @@ impl Trigger {
         self.function_sql("CREATE OR REPLACE")
     }
 
+    /// A condition that it exists.
+    pub(crate) fn exists(&self) -> String {
+        format!("pg_catalog.to_regprocedure({}) IS NOT NULL", literal(&format!("{}()", self.function.sql())))
+    }
+
     /// Takes both away.
     pub(crate) fn drop(&self) -> Vec<String> {
         vec![
@@ -73,7 +78,7 @@ pub(crate) fn differs(one: &str, other: &str) -> String {
 }
 
 /// Text between dollar quotes that do not stand in it.
-fn dollar_quoted(text: &str) -> String {
+pub(crate) fn dollar_quoted(text: &str) -> String {
     let mut tags = ["$lockstep$".to_owned()].into_iter().chain((2..).map(|number| format!("$lockstep{number}$")));
     let tag = tags.find(|tag| !text.contains(tag)).unwrap_or_default();
     format!("{tag}{text}{tag}")
@@ -82,6 +87,14 @@ fn dollar_quoted(text: &str) -> String {
 /// An anonymous block with this body.
 pub(crate) fn do_block(body: &str) -> String {
     format!("DO {}", dollar_quoted(body))
+}
+
+/// A condition that the table has a column of this name.
+pub(crate) fn has_column(table: &Name, column: &str) -> String {
+    let [table, column] = [&table.sql(), column].map(literal);
+    format!(
+        "EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = {table}::pg_catalog.regclass AND attname = {column})"
+    )
 }
 
 /// The statements as one, which does nothing if the condition holds.

@@ -3,6 +3,8 @@
 
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
+use crate::rules::strategy::guard;
+use crate::rules::strategy::unknown_objects::{self, KnownObjects};
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {
@@ -67,10 +69,11 @@ impl<D: Dialect> DropTable<D> {
         }
         let mut leave = do_without(found);
         leave.require(self.precondition);
-        let drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &self.hide))
+        let mut drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &self.hide))
             .housekeeping()
             .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
-        let hide = hiding(found, found, self.hide, self.show);
+        let mut hide = hiding(found, found, self.hide, self.show);
+        guard_table(rule, found, &self.hidden, [&mut hide, &mut drop]);
         let is_lost = drop.step.revert.is_none();
         let steps = [vec![leave], detached_and_hidden(self.detach, hide), vec![drop]].concat();
         let drafts = of_name(found, found, steps).touching(&self.parents).with_hazards(self.hazards);
@@ -78,8 +81,43 @@ impl<D: Dialect> DropTable<D> {
     }
 }
 
+/// Keeps the steps that hide and drop a table from taking along what the plan does not know. Of an unknown table it knows nothing,
+/// and the statement means all of it.
+pub(crate) fn guard_table<D: Dialect>(
+    rule: &mut Rule<'_, D>,
+    found: &Found<D>,
+    hidden: &D::Name,
+    [hide, drop]: [&mut Draft; 2],
+) {
+    if found.is_known {
+        let known = KnownObjects::of(rule.catalog, found);
+        hide.require([known.only_on_table(&found.name)]);
+        guard::protect::<D>(drop, hidden, known.only_on_table(hidden));
+    }
+    for parent in found.table.parents() {
+        let names = unknown_objects::parts(&found.table).chain([found.to_string()]);
+        rule.catalog.outgoing.extend(names.map(|name| (parent.to_owned(), name)));
+    }
+}
+
+/// The same for a column, which is called `hidden` between the two steps.
+pub(crate) fn guard_column<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &Found<D>,
+    [column, hidden]: [&str; 2],
+    [hide, drop]: [&mut Draft; 2],
+) {
+    if !found.is_new {
+        let (known, shown) = (KnownObjects::of(rule.catalog, found), found.shown(column));
+        guard::protect::<D>(hide, &found.name, known.only_on_column(&shown, column));
+        guard::protect::<D>(drop, &found.name, known.only_on_column(&shown, hidden));
+    }
+}
+
 /// The statements that drop a column.
 pub(crate) struct DropColumn {
+    /// Its name while it is hidden.
+    pub(crate) hidden: String,
     /// Renames it to its hidden name.
     pub(crate) hide: String,
     /// Renames it back.
@@ -96,9 +134,10 @@ impl DropColumn {
         // What the same change made has no values that anybody misses.
         let again = self.add_again.filter(|_| rule.catalog.is_column_created_here(&found.to_string(), column));
         let revert = directed_revert(rule, &self.hide).or(again.map(Sql::statements));
-        let hide = hiding(found, &shown, self.hide, self.show);
-        let drop =
+        let mut hide = hiding(found, &shown, self.hide, self.show);
+        let mut drop =
             found.ddl(format!("drop {shown}"), Phase::Contract, self.drop, revert).unmerged().housekeeping();
+        guard_column(rule, found, [column, &self.hidden], [&mut hide, &mut drop]);
         [hide, drop.why("Approve it when the column has been hidden for long enough: its values are gone then.")]
     }
 }

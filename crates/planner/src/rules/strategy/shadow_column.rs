@@ -70,14 +70,6 @@ pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
         .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
 }
 
-/// Finds the rows in which a trigger has left NULL for a value that the new column cannot hold. `differs` is true where the old column is not
-/// what the way back gives: else a client wrote that NULL.
-pub(crate) fn all_fit<D: Dialect>(found: &Found<D>, both: [&Column; 2], using: &str, differs: &str) -> Assertion {
-    let (old, new) = (found.shown(&both[0].name), D::quote(&both[1].name));
-    let misfits = format!("CASE WHEN {new} IS NULL AND {differs} THEN ({using}) IS NOT NULL END");
-    found.no_row(format!("every value of {old} is one of {}", both[1].data_type), misfits)
-}
-
 /// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.
 pub(crate) fn fits<D: Dialect>(found: &Found<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
     let shown = found.shown(column);

@@ -3,8 +3,10 @@
 use crate::rules::mysql::column::conversion;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
+use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{revert_clause, sync};
+use crate::rules::strategy::guard;
 
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
 pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
@@ -35,9 +37,12 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let named = keys.named(rule, found);
     let go =
         Shadow { new: beside(&New::of(there)), shown: format!("the old form of {shown}"), keys, ..come.clone() };
-    let swap = swap(change, &come.new, &go.new);
+    let all_known = shadow::all_known(change, &there.name);
+    let swap = swap(change, &come.new, &go.new).with_precondition(all_known.clone());
     let compare = shadow_column::compare(shown, are_equal(change, &q(&other))).goes_through(found.rows);
-    let mut steps = come.build(rule, found)?.introduce(compare, &format!("{shown} as {}", new.data_type));
+    let mut built = come.build(rule, found)?;
+    built.add.require([all_known]);
+    let mut steps = built.introduce(compare, &format!("{shown} as {}", new.data_type));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
         || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
@@ -52,6 +57,7 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
     steps.extend(is_needed.then(|| shadow_column::in_effect(shown)));
     let mut retired = go.build(rule, found)?.retire();
+    guard::protect::<Mysql>(&mut retired.drop, &found.name, shadow::all_known(change, &other));
     retired.release.extend(fits.clone());
     let last = retired.steps(named).chain(fits);
     // Otherwise applications notice the old column: it is visible, or limits their values.

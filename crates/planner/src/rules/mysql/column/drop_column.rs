@@ -61,7 +61,8 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
     let add_again = add.map(|add| rule.alter(found, add, rule.adding_column(true)));
     drop.push(rule.drop_column(found, &hidden));
     let [hide, show] = rule.rename(found, "COLUMN", &column.name, &hidden);
-    let [hide, drop] = removal::DropColumn { hide, show, drop, add_again }.steps(rule, found, &column.name);
+    let [hide, drop] =
+        removal::DropColumn { hidden, hide, show, drop, add_again }.steps(rule, found, &column.name);
     let mut steps = Vec::from_iter(needs_value.then(|| optional(rule, found, column)));
     steps.extend([removal::do_without(found.shown(&column.name)), hide]);
     Ok([steps, without_indexes, vec![rule.with_room_for_versions(drop, &found.name)]].concat())

@@ -1,10 +1,13 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
+use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
-use crate::rules::mysql::dialect::bare;
+use crate::rules::mysql::dialect::{Mysql, bare};
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::sync;
+use crate::rules::strategy::guard;
+use crate::rules::strategy::shadow_column::Retirement;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     let there = found.column(from)?;
@@ -115,6 +118,7 @@ impl<'a> Both<'a> {
         };
         let mut built = shadow(&self.coming, &self.using, keys.twins(found), None).build(rule, found)?;
         built.add.require(self.same_default()?.into_iter().chain(self.fixed_offset()));
+        built.add.require([shadow::all_known(&self.change, &there.name)]);
         let shown_new = found.shown(&new.name);
         let name = format!("every row has the same in {} and {}", new.name, there.name);
         let are_equal = found.no_row(name, format!("NOT ({} <=> {})", q(&new.name), self.using));
@@ -123,13 +127,12 @@ impl<'a> Both<'a> {
         steps.extend(self.settled());
         let moving = new.on_update.is_some().then_some(new.name.as_str());
         let go = shadow(&self.going, &self.back, Keys::of(found, &there.name, &there.name)?, moving);
-        steps.extend(self.retirement(go, keys.named(rule, found))?);
-        if self.is_converted() {
-            let is_other = format!("NOT ({} <=> {})", q(&there.name), self.back);
-            let all_fit = shadow_column::all_fit(found, [there, &self.change.made], &self.using, &is_other);
-            // Clients can name the old column until it is dropped, also while it is hidden.
-            let approved = steps.iter_mut().filter(|draft| draft.step.needs_approval);
-            approved.for_each(|draft| draft.require([all_fit.clone()]));
+        let seal = self
+            .is_converted()
+            .then(|| Seal::new(&self.with_both(), [there, &self.change.made], [&self.using, &self.back]));
+        steps.extend(self.retirement(go, seal.as_ref(), keys.named(rule, found))?);
+        for draft in steps.iter_mut().filter(|draft| draft.step.needs_approval) {
+            draft.require(seal.as_ref().map(|seal| seal.check.clone()));
         }
         Ok(removal::of_name(found, shown, steps)
             .with_hazards(self.hazards())
@@ -139,6 +142,13 @@ impl<'a> Both<'a> {
     /// True when a directive says how values go.
     fn is_converted(&self) -> bool {
         self.using != q(&self.change.there.name)
+    }
+
+    /// The table while it has both columns.
+    fn with_both(&self) -> Found {
+        let mut found = self.change.found.clone();
+        found.table.columns.push(Column { name: self.coming.name.clone(), ..self.change.there.clone() });
+        found
     }
 
     fn refuse(&self) -> Result<(), Refused> {
@@ -162,10 +172,18 @@ impl<'a> Both<'a> {
     }
 
     /// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
-    fn retirement(&self, mut go: Shadow<'_>, last: Option<Draft>) -> Result<Vec<Draft>, Refused> {
-        let Redefinition { rule, found, shown, .. } = &self.change;
+    fn retirement(
+        &self,
+        mut go: Shadow<'_>,
+        seal: Option<&Seal>,
+        last: Option<Draft>,
+    ) -> Result<Vec<Draft>, Refused> {
+        let Redefinition { rule, found, there, shown, .. } = &self.change;
         if go.new.invisible || !rule.can_hide_columns() {
-            let mut retired = go.build(rule, found)?.retire();
+            let mut retired = self.retired(go, seal)?;
+            if let Some(seal) = seal {
+                seal.apply(&mut retired.drop);
+            }
             let why = "It cannot be hidden first: a rollback has to fill it again from the new column.";
             retired.drop = retired.drop.why(why);
             return Ok(retired.steps(last).collect());
@@ -173,11 +191,28 @@ impl<'a> Both<'a> {
         go.new.invisible = true;
         let [hide, show] =
             [&go.new, &self.going].map(|old| rule.alter(found, old.modifying(), rule.catalog_only()));
-        let hide = removal::hiding(found, shown, hide, show)
+        let mut hide = removal::hiding(found, shown, hide, show)
             .why("SELECT * no longer shows it. Statements that name it work until it is dropped.");
-        let retired = go.build(rule, found)?.retire();
+        guard::protect::<Mysql>(&mut hide, &found.name, shadow::all_known(&self.change, &there.name));
+        if let Some(seal) = seal {
+            seal.apply(&mut hide);
+        }
+        let retired = self.retired(go, seal)?;
         let retired = if self.is_copy { retired.of_hidden_copy() } else { retired };
         Ok(std::iter::once(hide).chain(retired.steps(last).map(Draft::housekeeping)).collect())
+    }
+
+    /// The steps that drop the old column. Clients can still write it, so it goes before its triggers.
+    fn retired(&self, go: Shadow<'_>, seal: Option<&Seal>) -> Result<Retirement, Refused> {
+        let Redefinition { rule, found, there, .. } = &self.change;
+        let drop = [vec![rule.drop_column(found, &there.name)], go.triggers.drop.clone()].concat();
+        let mut retired = go.build(rule, found)?.retire();
+        retired.drop.step.forward = one_by_one(drop);
+        guard::protect::<Mysql>(&mut retired.drop, &found.name, shadow::all_known(&self.change, &there.name));
+        if let Some(seal) = seal {
+            seal.remove(&mut retired.drop);
+        }
+        Ok(retired)
     }
 
     /// A directive must make the new default of the old one: else a client that says the new one would be taken for somebody who left it out.
@@ -243,8 +278,7 @@ impl<'a> Both<'a> {
     /// Whichever form a client writes, the other follows.
     fn triggers(&self) -> sync::Triggers {
         let Self { change: Redefinition { rule, found, there, new: last, .. }, coming, going, .. } = self;
-        let mut with = Found::clone(found);
-        with.table.columns.push(Column { name: coming.name.clone(), ..Column::clone(there) });
+        let (with, outlives) = (self.with_both(), sync::OUTLIVES_COLUMN);
         let [old, new] = [going, coming].map(|column| format!("NEW.{}", q(&column.name)));
         let [using, back] = [&self.using, &self.back].map(|expression| sync::over_new(&with, expression));
         let (mut declared, mut is_left_out) = initial(&found.table, coming, "lockstep_default");
@@ -262,12 +296,14 @@ impl<'a> Both<'a> {
         let can_shift = sync::can_shift(rule.target.engine, &going.data_type, &coming.data_type);
         let (mut set_new, set_old) = (sync::assign(&new, &using, can_shift), sync::assign(&old, &back, can_shift));
         if self.is_converted() {
-            // An error that is only NULL to a query could not be found again, so it still fails the write.
-            let mark = format!("IF {using} IS NULL THEN RESIGNAL; ELSE SET {new} = NULL; END IF");
+            // A misfit that could not be found again still fails the write: a query takes it for NULL, or it is what `back` makes of NULL.
+            let mark = format!(
+                "BEGIN SET {new} = NULL; IF {using} IS NULL OR {old} <=> {back} THEN RESIGNAL; END IF; END"
+            );
             set_new = sync::attempt(&coming.data_type, &set_new, &mark);
         }
         let on_insert = format!(
-            "BEGIN {declared}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
+            "BEGIN {declared}{outlives}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
         );
         let [old_is_kept, new_is_kept] = [going, coming].map(|column| {
             let [now, before] = ["NEW", "OLD"].map(|row| sync::of_row(row, &column.name, can_shift));
@@ -286,7 +322,7 @@ impl<'a> Both<'a> {
             false => [format!("IF NOT {agree} THEN {set_old}; END IF"), set_new],
         };
         let on_update = format!(
-            "BEGIN IF NOT {new_is_kept} THEN {after_new}; ELSEIF NOT {old_is_kept} THEN {after_old};{unfilled} END IF; END"
+            "BEGIN {outlives}IF NOT {new_is_kept} THEN {after_new}; ELSEIF NOT {old_is_kept} THEN {after_old};{unfilled} END IF; END"
         );
         sync::triggers(found, "sync", &there.name, &on_update, &on_insert)
     }

@@ -5,6 +5,7 @@ use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::{constraint, sync};
 use crate::rules::strategy::shadow_column::ShadowColumn;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 
 /// A column beside another one.
 #[derive(Clone)]
@@ -103,6 +104,11 @@ impl Keys {
             step.why("Keys get the names that the statement leaves them.").restored_at_once()
         })
     }
+}
+
+/// Asserts that the plan knows all that depends on the old column, which is called `present` when the step runs.
+pub(crate) fn all_known(Redefinition { rule, found, shown, .. }: &Redefinition<'_>, present: &str) -> Assertion {
+    KnownObjects::of(rule.catalog, found).only_on_column(shown, present)
 }
 
 /// With triggers on its table, a NOT NULL enum no longer gets its first label by itself.

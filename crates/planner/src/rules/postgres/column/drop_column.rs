@@ -36,6 +36,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &Ident, if_exists
         .with_hazard(dependents::subscribers(found, &[&hidden_name(found, &name)]))
         .with_hazards(by_position);
     forget(rule, found, &name);
+    let staying = attached.table.indexes.keys().chain(attached.table.constraints.keys());
+    rule.catalog.outgoing.extend(staying.chain([&name]).map(|part| (found.to_string(), part.clone())));
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
         drafts.warn(hazard!(RollbackNeedsValues(shown, known.name)));
     }
@@ -133,6 +135,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> 
     let nullable = known.nullable || needs_value(known);
     let hidden = Column { name: hidden_name(found, column), nullable, ..known.clone() };
     let statements = removal::DropColumn {
+        hidden: hidden.name.clone(),
         hide: table.rename_column(column, &hidden.name),
         show: table.rename_column(&hidden.name, column),
         drop: vec![table.alter_part("DROP COLUMN", &hidden.name)],

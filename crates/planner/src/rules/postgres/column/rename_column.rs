@@ -2,7 +2,7 @@
 
 use crate::catalog::table::PARTITION_BY;
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
-use crate::rules::postgres::column::{key_swap, order};
+use crate::rules::postgres::column::{key_swap, order, second_key};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::prelude::*;
@@ -48,14 +48,18 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         Shadow { original: from, there: &before, new: &coming, using: &q(from), trigger: &trigger, carried };
     let mut built = shadow::build(rule, found, &shown, second)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
+    second_key::await_decision(&mut built, second_key::racing_upserts(found, from));
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
-    steps.push(shadow::hide(found, [from, &spare], [&exchanged, &following]));
+    let mut hide = shadow::hide(found, [from, &spare], [&exchanged, &following]);
+    shadow::guard_unknown(rule, found, [from, from], &mut hide);
+    steps.push(hide);
     let carried = &lookups(rule, found, from, &spare)?;
     let hidden =
         Shadow { original: from, there: &after, new: &hidden, using: &q(to), trigger: &following, carried };
-    let retired = shadow::build(rule, found, &found.shown(from), hidden)?.retire();
+    let mut retired = shadow::build(rule, found, &found.shown(from), hidden)?.retire();
+    shadow::guard_unknown(rule, found, [from, &spare], &mut retired.drop);
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
     Ok(functions

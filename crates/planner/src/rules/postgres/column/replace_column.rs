@@ -3,8 +3,10 @@
 
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
+use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
-use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column};
+use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column, second_key};
+use crate::rules::postgres::dialect::SHARE;
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references::with_column;
@@ -35,10 +37,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     let Replacement { there, wanted, ways, keeps_default } = change;
     shadow::check(rule, found, there, &wanted.data_type)?;
     let by_position = order::check(rule, found, &there.name)?;
-    let deferred = shadow::deferred_by_name(rule, found, &there.name);
+    let mut deferred = shadow::deferred_by_name(rule, found, &there.name);
+    add_missing(&mut deferred, second_key::undeferred(found, &there.name, wanted));
+    let all_known = shadow::all_known(rule, found, &there.name, &there.name);
     let (keeps_name, is_directed) = (wanted.name == there.name, ways.again.is_none());
     let mut drafts = if keeps_name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
-    drafts.steps[0].require([dependents::column_is_free(found, &there.name)]);
+    drafts.steps[0].require([dependents::column_is_free(found, &there.name), all_known]);
     drafts.steps[0].require(dependents::partitions_are_plain(found, &there.name));
     let may_round =
         matches!([there, wanted].map(|column| kind(&column.data_type)), [Number, Number] | [Time, Time]);
@@ -69,7 +73,10 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let new = Column { nullable: true, ..after.clone() };
     let old = Column { name: hidden.clone(), default: shared(there), ..there.clone() };
     let both_ways = shadow::trigger(found, [there, &new], [using, back], from, Flow::Both(Misfit::BecomesNull));
-    let all_fit = all_fit(found, [there, &new], [using, back]);
+    let sealed = shadow::trigger(found, [there, &new], [using, back], from, Flow::Sealed);
+    // A client may have written NULL into the new column: then the old one has what `back` makes of it.
+    let is_suspect = sync::differs(&q(from), &format!("({back})::{}", there.data_type));
+    let search = Search::new(found, [there, &new], using, &is_suspect);
     let (back, forth) = (with_column(back, from, hidden), with_column(using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
     let [carried, kept] = shadow::both(rule, found, [from, to, hidden])?;
@@ -77,6 +84,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let come = Shadow { original: from, there, new: &new, using, trigger: &both_ways, carried: &carried };
     let mut built = shadow::build(rule, found, &shown, come)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
+    built.add.append(search.create.clone(), search.drop.clone());
+    await_decision(found, change, &mut built);
     let differs = sync::differs(&q(to), &format!("({using})::{}", new.data_type));
     let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
     let [forward, revert] =
@@ -87,7 +96,9 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let mut moved = found.ddl(name, Phase::Contract, forward, revert).restored_at_once().why(why);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
     steps.extend(key_swap::steps(rule, found, [there, &new], moved));
-    steps.push(shadow::hide(found, [from, hidden], [&both_ways, &following]).with_precondition(all_fit));
+    let mut hide = shadow::hide(found, [from, hidden], [&both_ways, &following]);
+    shadow::guard_unknown(rule, found, [from, from], &mut hide);
+    steps.push(search.before(found, hide, [from, hidden], [&both_ways, &sealed]));
     let go =
         Shadow { original: from, there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
     let retired = retire(rule, found, &found.shown(from), go)?;
@@ -111,10 +122,11 @@ fn accepting_misfits(mut built: ShadowColumn, mut compare: Draft, what: &str) ->
     built.introduce(compare, what).into_iter().chain(not_null).collect()
 }
 
-/// See [`shadow_column::all_fit`].
-fn all_fit(found: &Found, [old, new]: [&Column; 2], [using, back]: [&str; 2]) -> Assertion {
-    let is_other = sync::differs(&q(&old.name), &format!("({back})::{}", old.data_type));
-    shadow_column::all_fit(found, [old, new], using, &is_other)
+/// See [`second_key::await_decision`].
+fn await_decision(found: &Found, Replacement { there, wanted, .. }: Replacement<'_>, built: &mut ShadowColumn) {
+    let mut hazards = second_key::undeferred(found, &there.name, wanted);
+    hazards.extend(second_key::racing_upserts(found, &there.name));
+    second_key::await_decision(built, hazards);
 }
 
 /// The statements by which a default goes from one column to the other, if it is volatile: then only one of them can have it.
@@ -159,14 +171,21 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         draft.step.requires = ClientRequirement::Understands;
     }
     built.add.require(merging);
+    await_decision(found, change, &mut built);
     let mut differs = sync::differs(&q(coming), &format!("({})::{to}", ways.using));
     if is_zoned(&there.data_type) != is_zoned(to) {
         // Where clocks are put forward, an hour has no moment of its own.
         differs += &format!(" OR {}", sync::differs(&q(name), &format!("({back_from_new})::{}", there.data_type)));
     }
     let compare = shadow::proof(found, &new_form, [coming, name], &differs);
-    let accepts_misfits = matches!(at_first, Misfit::BecomesNull);
-    let introduce = if accepts_misfits { accepting_misfits } else { ShadowColumn::introduce };
+    // No client writes the new column, so each NULL in it beside a value is suspect.
+    let search = matches!(at_first, Misfit::BecomesNull).then(|| {
+        Search::new(found, [there, &new], &ways.using, &format!("pg_catalog.num_nonnulls({}) = 1", q(name)))
+    });
+    if let Some(search) = &search {
+        built.add.append(search.create.clone(), search.drop.clone());
+    }
+    let introduce = if search.is_some() { accepting_misfits } else { ShadowColumn::introduce };
     let mut steps = introduce(built, compare, &format!("{shown} as {to}"));
 
     let mut swap = swap(
@@ -175,11 +194,14 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
         going,
         [&before_swap, &after_swap],
     );
-    if accepts_misfits {
+    shadow::guard_unknown(rule, found, [name, name], &mut swap);
+    if let Some(search) = search {
+        let seal = misfits::seal(found, &before_swap);
         let strict =
-            step(format!("take only {to} in {shown}"), Phase::Contract, before_swap.replace(), first.replace());
+            step(format!("take only {to} in {shown}"), Phase::Contract, seal, first.replace()).holds(found, SHARE);
         steps.push(strict.why("Writes of other values fail from here on, so that the swap loses none."));
-        swap.require([all_fit(found, [there, &new], [&ways.using, &back_from_new])]);
+        swap.require([search.check]);
+        swap.append(search.drop, search.create);
         swap.step.needs_approval = false;
     }
     // A job may have created partitions in the meantime.
@@ -201,9 +223,11 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     if holds_more {
         // Clients need not wait for the rest, which takes longer to restore.
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
-        let lenient =
-            step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), after_swap.replace())
-                .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
+        // A rollback compares the columns after this step's revert, and must miss no open transaction.
+        let seal = misfits::seal(found, &after_swap);
+        let mut lenient = step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), seal)
+            .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
+        lenient.add_targets(&[found.to_string()]);
         steps.extend([lenient.restored_at_once(), fits.clone()]);
     }
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
@@ -259,8 +283,10 @@ fn distinct_as(found: &Found, column: &str, to: &str) -> Vec<Assertion> {
 
 /// Takes the old column away, by the reverse of the steps that would build it. Its sequences go over to the other one.
 fn retire(rule: &Rule<'_>, found: &Found, shown: &str, old: Shadow<'_>) -> Result<Retirement, Refused> {
-    let (going, staying) = (old.new, old.there);
+    let (column, going, staying) = (old.original, old.new, old.there);
     let mut built = shadow::build(rule, found, shown, old)?;
     move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);
-    Ok(built.retire())
+    let mut retired = built.retire();
+    shadow::guard_unknown(rule, found, [column, &going.name], &mut retired.drop);
+    Ok(retired)
 }

@@ -2,17 +2,19 @@
 
 use crate::catalog::table::{Identity, REPLICA_IDENTITY};
 use crate::rules::postgres::column::conversion::kind;
-use crate::rules::postgres::column::{key_swap, not_null};
+use crate::rules::postgres::column::{key_swap, misfits, not_null, second_key};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::regclass;
+use crate::rules::postgres::dialect::{Postgres, regclass};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
 use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::sync::Trigger;
+use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column::ShadowColumn;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 use std::collections::BTreeSet;
 
 /// A column beside another one.
@@ -94,18 +96,25 @@ pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[
 
 /// What holds for any second column beside this one.
 pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
-    let (Table { constraints, indexes, .. }, mut hazards) =
-        (&found.table, vec![hazard!(PreparedSelectAll(found))]);
-    // ON CONFLICT waits for a concurrent insert on the one index that it names, and a shadow has a second one.
-    let keys = constraints.values().filter(|key| is_key(key)).map(|key| &key.definition);
-    let indexes = indexes.values().filter(|index| index.unique).map(|index| &index.definition);
-    let is_unique = keys.chain(indexes).any(|key| references::mentions(key, column));
-    hazards.extend(is_unique.then(|| hazard!(UpsertsRace(found.shown(column)))));
+    let mut hazards = vec![hazard!(PreparedSelectAll(found))];
+    hazards.extend(second_key::racing_upserts(found, column));
     // The backfill writes every row, so the server applies these checks to rows that were exempt.
-    let checks = constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
+    let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
     let unvalidated = checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid);
     hazards.extend(unvalidated.map(|(name, _)| hazard!(FillMeetsCheck(name))));
     [hazards, dependents::taking_from_rows(rule, found, column)].concat()
+}
+
+/// Asserts that the plan knows all that depends on one of the two forms of `column`, which is called `present` when the step runs.
+pub(crate) fn all_known(rule: &Rule<'_>, found: &Found, column: &str, present: &str) -> Assertion {
+    let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
+    let known = KnownObjects::of(rule.catalog, found).and(pointing.into_iter().map(|key| key.name));
+    known.only_on_column(&found.shown(column), present)
+}
+
+/// Makes the step check [`all_known`] under its lock.
+pub(crate) fn guard_unknown(rule: &Rule<'_>, found: &Found, [column, present]: [&str; 2], draft: &mut Draft) {
+    guard::protect::<Postgres>(draft, &found.name, all_known(rule, found, column, present));
 }
 
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
@@ -229,22 +238,32 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
     let table = &found.name;
 
     let collation = clause("COLLATE", Attributes::of(new).collation);
-    let mut make = vec![table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type))];
-    make.extend(new.default.as_ref().map(|default| table.set_default(&new.name, default)));
-    make.extend(trigger.create());
-    make.push(copy_of_grants(table, &there.name, &new.name));
-    make.extend(carried.statistics.iter().flat_map(Statistics::create));
+    let column = table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type));
+    let default = new.default.as_ref().map(|default| table.set_default(&new.name, default));
+    let writers = Vec::from_iter(default.into_iter().chain(trigger.create()));
+    let mut attributes = vec![copy_of_grants(table, &there.name, &new.name)];
+    attributes.extend(carried.statistics.iter().flat_map(Statistics::create));
+    let (first_keys, constraints): (Vec<_>, Vec<_>) =
+        carried.constraints.iter().partition(|(_, key)| second_key::comes_first(key, new));
+    let make = if first_keys.is_empty() {
+        together([vec![column], writers, attributes].concat())
+    } else {
+        // Nothing writes the column until these keys are deferred.
+        let empty = sync::unless(&sync::has_column(table, &new.name), &[vec![column], attributes].concat());
+        let keys = first_keys.iter().flat_map(|(name, key)| drop_constraint::back(found, name, key));
+        one_by_one([vec![empty], keys.collect(), vec![sync::unless(&trigger.exists(), &writers)]].concat())
+    };
     let mut unmake = trigger.drop();
     unmake.extend(carried.statistics.iter().map(Statistics::drop));
     unmake.push(table.alter_part("DROP COLUMN", &new.name));
-    let add = found
-        .ddl(format!("add {shown}"), Phase::Expand, make, unmake)
+    let add = Draft::new(format!("add {shown}"), Phase::Expand, make, Some(together(unmake)))
+        .holds(found, ACCESS_EXCLUSIVE)
         .why("The new form beside the old one; a trigger writes each when a client writes the other.")
         .scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
     let not_null = (!there.nullable).then_some(not_null);
-    let Carried { indexes, keys, constraints, pointing, .. } = carried;
+    let Carried { indexes, keys, pointing, .. } = carried;
     let index = |(name, sql): &(String, String)| {
         let step = build::build(table, sql.clone(), &table.beside(name));
         step.scans(found.rows).why("What the old form has, the new one has too; built online.")
@@ -384,6 +403,8 @@ pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
 pub(crate) enum Flow {
     /// The misfit is that of the new column.
     Both(Misfit),
+    /// As `Both`, and a client's write of a misfit fails. A row that has one already can still be updated.
+    Sealed,
     /// From the old column to the new one.
     Forward(Misfit),
     Back(Misfit),
@@ -407,9 +428,9 @@ impl Misfit {
     fn assign(self, target: &str, value: &str) -> String {
         match self {
             Self::Fails => format!("{target} := {value}"),
-            Self::BecomesNull => format!(
-                "BEGIN {target} := {value}; EXCEPTION WHEN data_exception OR integrity_constraint_violation THEN {target} := NULL; END"
-            ),
+            Self::BecomesNull => {
+                format!("BEGIN {target} := {value}; EXCEPTION WHEN {} THEN {target} := NULL; END", misfits::ERRORS)
+            }
         }
     }
 }
@@ -427,7 +448,11 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
         is_other = format!("{is_other} OR ({old_form} IS NULL AND {new_form} IS NOT NULL)");
     }
     let made = format!("  lockstep_made {};\n", new.data_type);
-    let misfit = if let Flow::Both(misfit) = flow { misfit } else { Misfit::of_new(there, new) };
+    let misfit = match flow {
+        Flow::Both(misfit) => misfit,
+        Flow::Sealed => Misfit::BecomesNull,
+        Flow::Forward(_) | Flow::Back(_) => Misfit::of_new(there, new),
+    };
     let make = misfit.assign("lockstep_made", &using);
     let trigger = |declarations: &str, body: String| Trigger::new(&found.name, "sync", of, declarations, &body);
     let set_old = match flow {
@@ -436,7 +461,7 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
             let set_old = misfit.assign(&old_form, &back);
             return trigger(&made, format!("  {make};\n  IF {is_other} THEN\n    {set_old};\n  END IF;\n"));
         }
-        Flow::Both(_) => format!("{old_form} := {back}"),
+        Flow::Both(_) | Flow::Sealed => format!("{old_form} := {back}"),
     };
     let initial = clause(":=", new.default.as_ref());
     let mut is_given = sync::differs(&new_form, "lockstep_initial");
@@ -447,12 +472,23 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
     }
     let new_changed = sync::differs(&new_form, &format!("OLD.{}", q(&new.name)));
     let old_changed = sync::differs(&old_form, &format!("OLD.{}", q(&there.name)));
-    let body = format!(
+    let mut body = format!(
         "  {make};\n  IF TG_OP = 'INSERT' THEN\n    IF NOT ({is_given}) THEN\n      {new_form} := lockstep_made;\n    \
          ELSIF {is_other} THEN\n      {set_old};\n    END IF;\n  ELSIF {new_changed} THEN\n    IF {is_other} THEN\n      \
          {set_old};\n    END IF;\n  ELSIF {old_changed} OR ({new_form} IS NULL AND {old_form} IS NOT NULL) THEN\n    \
          {new_form} := lockstep_made;\n  ELSIF {old_form} IS NULL AND {new_form} IS NOT NULL AND ({is_other}) THEN\n    \
          {set_old};\n  END IF;\n"
     );
-    trigger(&format!("  lockstep_initial {}{initial};\n{made}", new.data_type), body)
+    let mut declarations = format!("  lockstep_initial {}{initial};\n{made}", new.data_type);
+    if matches!(misfit, Misfit::BecomesNull) {
+        // Converting again raises the error. A misfit that is what `back` makes of NULL could not be found later, so it always fails.
+        let can_be_found = sync::differs(&old_form, &format!("({back})::{}", there.data_type));
+        let mut reject = format!("lockstep_made := {using}");
+        if !matches!(flow, Flow::Sealed) {
+            reject = format!("IF NOT ({can_be_found}) THEN {reject}; END IF");
+        }
+        declarations += &format!("  lockstep_written boolean := TG_OP = 'INSERT' OR {old_changed};\n");
+        body += &format!("  IF lockstep_written AND {new_form} IS NULL THEN\n    {reject};\n  END IF;\n");
+    }
+    trigger(&declarations, body)
 }

@@ -1,0 +1,90 @@
+//! The unique index that a second column gets beside that of the first, and the legal writes that it could reject.
+//!
+//! An index is only deferred once it is attached to its constraint. So the twin of a deferrable key is built while the second column
+//! has nothing but NULL. No such way exists for upserts: `ON CONFLICT` waits for a concurrent insert on the index that it names, and
+//! fails on the other one. Where writes can fail, an operator decides when the index is built.
+
+use crate::catalog::postgres::Checking;
+use crate::draft::{Draft, statements_of};
+use crate::name::joined;
+use crate::rules::postgres::column::conversion::is_citext;
+use crate::rules::postgres::dialect::{Found, is_key};
+use crate::rules::postgres::references;
+use crate::rules::strategy::shadow_column::ShadowColumn;
+use crate::wording::{Hazard, hazard};
+use lockstep_core::schema::{Column, Constraint};
+
+/// True for a deferrable key that can be built on the empty column `new`: no two NULLs collide in it. Under `citext` other values
+/// are equal, so that key must wait for older releases to leave.
+pub(crate) fn comes_first(key: &Constraint, new: &Column) -> bool {
+    is_deferrable(key)
+        && key.columns.contains(&new.name)
+        && !key.definition.starts_with("UNIQUE NULLS NOT DISTINCT")
+        && !is_citext(&new.data_type)
+}
+
+/// The hazard of racing upserts, if a key that `ON CONFLICT` can name is on the column.
+pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
+    let keys = found.table.constraints.values().filter(|key| is_key(key) && !is_deferrable(key));
+    let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
+    let is_unique = keys.map(|key| &key.definition).chain(indexes).any(|key| references::mentions(key, column));
+    is_unique.then(|| hazard!(UpsertsRace(found.shown(column))))
+}
+
+/// The hazards of the deferrable keys of a column that is replaced by one like `wanted`.
+pub(crate) fn undeferred(found: &Found, column: &str, wanted: &Column) -> Vec<Hazard> {
+    let new = Column { name: column.to_owned(), ..wanted.clone() };
+    let mut hazards = Vec::new();
+    for (name, key) in &found.table.constraints {
+        if is_deferrable(key) && references::mentions(&key.definition, column) {
+            hazards.extend((!comes_first(key, &new)).then(|| hazard!(KeyNotDeferred(name))));
+            let is_immediate = Checking::of(&key.definition).deferral == Some(" DEFERRABLE");
+            hazards.extend(is_immediate.then(|| hazard!(TwinNotDeferred(name))));
+        }
+    }
+    hazards
+}
+
+/// Makes the first step that builds a unique index wait for approval, if there are `hazards`.
+pub(crate) fn await_decision(built: &mut ShadowColumn, hazards: impl IntoIterator<Item = Hazard>) {
+    let reason = joined(hazards, "; ", |hazard| hazard.to_string());
+    let builds_one = |draft: &&mut Draft| {
+        statements_of(&draft.step.forward).iter().any(|statement| statement.starts_with("CREATE UNIQUE INDEX "))
+    };
+    let first = std::iter::once(&mut built.add).chain(&mut built.attach).find(builds_one);
+    if let Some(draft) = first.filter(|_| !reason.is_empty()) {
+        *draft = draft.clone().awaits_approval(reason);
+    }
+}
+
+fn is_deferrable(key: &Constraint) -> bool {
+    is_key(key) && Checking::of(&key.definition).deferral.is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::plan::postgres_steps;
+    use lockstep_core::step::Phase;
+
+    #[test]
+    fn an_index_that_can_reject_legal_writes_needs_a_decision() {
+        const RENAME: &str = "ALTER TABLE t RENAME COLUMN a TO b";
+        const RETYPE: &str = "ALTER TABLE t ALTER COLUMN a TYPE bigint";
+        for (key, change, expected) in [
+            ("UNIQUE (a)", RENAME, Some("(23505) or a deadlock (40P01)")),
+            ("PRIMARY KEY (a)", RETYPE, Some("(23505) or a deadlock (40P01)")),
+            ("UNIQUE (a) DEFERRABLE", RETYPE, Some("SET CONSTRAINTS ALL DEFERRED")),
+            ("UNIQUE NULLS NOT DISTINCT (a) DEFERRABLE INITIALLY DEFERRED", RETYPE, Some("is not deferred while")),
+            ("UNIQUE (a) DEFERRABLE INITIALLY DEFERRED", RETYPE, None),
+            ("UNIQUE (a) DEFERRABLE", RENAME, None),
+            ("CHECK (a > 0)", RENAME, None),
+        ] {
+            let schema = format!("CREATE TABLE t (id int NOT NULL UNIQUE, a int, {key})");
+            let steps = postgres_steps(&schema, change).unwrap();
+            let asking = steps.iter().find(|step| step.needs_approval && step.phase != Phase::Contract);
+            let reason = asking.map(|step| step.approval_reason.as_str());
+            assert_eq!(reason.is_some(), expected.is_some(), "{key}: {reason:?}");
+            assert!(reason.unwrap_or_default().contains(expected.unwrap_or_default()), "{key}: {reason:?}");
+        }
+    }
+}

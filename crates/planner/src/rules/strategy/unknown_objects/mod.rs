@@ -1,0 +1,110 @@
+//! Checks that a step takes along no object that its plan did not know.
+//!
+//! A node can have more than the schema that a plan was made for: what `drift.ignore` hides, and what somebody created a moment ago.
+//! The server would drop such an object with its column or table, without a word. So the plan lists the names that it knows, and each
+//! node looks in its own catalog for others. Lockstep's own objects, whose names begin with `lockstep_`, always count as known.
+
+mod mysql;
+mod postgres;
+mod sqlite;
+
+use crate::catalog::Catalog;
+use crate::draft::catalog_assertion;
+use crate::name::joined;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::Found;
+use crate::rules::strategy::guard::PROBLEM;
+use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_core::step::Assertion;
+use std::collections::BTreeSet;
+
+/// The objects on a table that a plan knows.
+pub(crate) struct KnownObjects<'a, D: Dialect> {
+    found: &'a Found<D>,
+    names: BTreeSet<String>,
+}
+
+impl<'a, D: Dialect> KnownObjects<'a, D> {
+    /// What the table's own definition has.
+    pub(crate) fn of_table(found: &'a Found<D>) -> Self {
+        Self { found, names: parts(&found.table).collect() }
+    }
+
+    /// Also what its partitions have, what is no part of a table, and what goes with an earlier statement of the change.
+    pub(crate) fn of(catalog: &Catalog, found: &'a Found<D>) -> Self {
+        let statistics = catalog.objects("statistics").map(|(key, _)| key.clone());
+        Self::of_table(found).and(around(catalog, &found.to_string())).and(statistics)
+    }
+
+    /// Adds names.
+    pub(crate) fn and(mut self, names: impl IntoIterator<Item = String>) -> Self {
+        self.names.extend(names);
+        self
+    }
+
+    /// Asserts that nothing else is on a column. `shown` is its name for people, and `present` its name when the step runs.
+    pub(crate) fn only_on_column(&self, shown: &str, present: &str) -> Assertion {
+        let (table, key) = (self.found.sql(), self.found.to_string());
+        let objects = match D::ENGINE {
+            Engine::Postgres => postgres::on_column(&table, present),
+            Engine::Mariadb | Engine::Mysql => mysql::on_column(&key, present),
+            Engine::Sqlite => sqlite::on_column(&key, present),
+        };
+        self.only(shown, &objects)
+    }
+
+    /// Asserts that nothing else is on the table, which is called `present` when the step runs.
+    pub(crate) fn only_on_table(&self, present: &D::Name) -> Assertion {
+        let objects = match D::ENGINE {
+            Engine::Postgres => postgres::on_table(&D::table_sql(present)),
+            Engine::Mariadb | Engine::Mysql => mysql::on_table(&present.to_string()),
+            Engine::Sqlite => sqlite::on_table(&present.to_string()),
+        };
+        self.only(&self.found.to_string(), &objects)
+    }
+
+    /// Asserts that the table `original` has nothing else that its `copy` lacks. MariaDB and MySQL, where a copy starts with all indexes.
+    pub(crate) fn only_left_by_copy(&self, original: &str, copy: &str) -> Assertion {
+        self.only(&self.found.to_string(), &mysql::left_by_copy(original, copy))
+    }
+
+    /// `objects` is a query with the columns `name` and `description`.
+    fn only(&self, shown: &str, objects: &str) -> Assertion {
+        let literal = |text: &str| lockstep_sql::literal(D::ENGINE, text);
+        let rest = literal(&format!(" depends on {shown}, and the plan does not know it"));
+        let problem = match D::ENGINE {
+            Engine::Mariadb | Engine::Mysql => format!("CONCAT(description, {rest})"),
+            Engine::Postgres | Engine::Sqlite => format!("description || {rest}"),
+        };
+        let mut query = format!(
+            "SELECT {problem} AS {PROBLEM}, 'drop it, and create it again after the change if you need it' AS remedy \
+             FROM ({objects}) AS objects WHERE substr(name, 1, 9) <> 'lockstep_' AND substr(name, 1, 10) <> '~lockstep_'"
+        );
+        if !self.names.is_empty() {
+            query += &format!(" AND name NOT IN ({})", joined(&self.names, ", ", |name| literal(name)));
+        }
+        catalog_assertion(format!("the plan knows all that depends on {shown}"), query)
+    }
+}
+
+/// The names of what belongs to a table without being part of its definition: rules, partitions with their parts, and postponed drops.
+fn around(catalog: &Catalog, table: &str) -> Vec<String> {
+    let suffix = format!(" of {table}");
+    let rules = catalog.objects("rule").filter_map(|(key, _)| key.strip_suffix(&suffix));
+    let postponed = catalog.outgoing.iter().chain(&catalog.outgoing_keys).chain(&catalog.kept);
+    let postponed = postponed.filter(|(of, _)| of == table).map(|(_, name)| name.as_str());
+    let mut names: Vec<String> = rules.chain(postponed).map(str::to_owned).collect();
+    for (key, child) in catalog.schema.tables.iter().filter(|(_, child)| child.parents().any(|of| of == table)) {
+        names.push(key.clone());
+        names.extend(parts(child).chain(around(catalog, key)));
+    }
+    names
+}
+
+/// The names of a table's indexes, constraints, triggers and policies.
+pub(crate) fn parts(table: &Table) -> impl Iterator<Item = String> {
+    let policies = table.options.keys().filter_map(|option| option.strip_prefix("policy "));
+    let others = table.indexes.keys().chain(table.constraints.keys()).chain(table.triggers.keys());
+    others.map(String::as_str).chain(policies).map(str::to_owned)
+}

@@ -1,0 +1,121 @@
+//! A value that the new column cannot hold is never lost, whenever it is written.
+
+use super::{execute, ground, position};
+use lockstep_core::Engine;
+use lockstep_core::step::Action;
+use lockstep_database::local_mysql::chosen;
+use lockstep_database::plain::{Connection, Value};
+use lockstep_tests::golden::{Golden, Ground};
+use lockstep_tests::solo::{Desk, Solo};
+use lockstep_tests::wait::until;
+
+const PARTS: &str =
+    "CREATE TABLE parts (id int PRIMARY KEY, size text, note text); INSERT INTO parts VALUES (1, '7', NULL);";
+
+const RENAMED: &str = "-- lockstep: as mm using trim(size)::int back mm::text
+    ALTER TABLE parts ALTER COLUMN size TYPE int USING trim(size)::int;";
+
+const SWAPPED: &str = "-- lockstep: as size using trim(size)::int back size::text
+    ALTER TABLE parts ALTER COLUMN size TYPE int USING trim(size)::int;";
+
+const MYSQL_PARTS: &str =
+    "CREATE TABLE parts (id int PRIMARY KEY, size int, note text); INSERT INTO parts VALUES (1, 7, NULL);";
+
+const MYSQL_RENAMED: &str = "-- lockstep: as mm using size + 0 back mm + 0
+    ALTER TABLE parts MODIFY size tinyint;";
+
+async fn number(client: &Connection, query: &str) -> Option<i64> {
+    client.query(query, &[]).await.unwrap().first().and_then(|row| row.first()).and_then(Value::as_integer)
+}
+
+async fn until_told(desk: &Desk, change: &str, what: &str, is_told: impl Fn(&str) -> bool) {
+    until(what, || async { Some(desk.story(change)).filter(|story| !is_told(story)).map_or(Ok(()), Err) }).await;
+}
+
+/// A client commits `misfit` while the step `waiting` waits for its lock. The change waits and names the row, until that is corrected.
+async fn commit_during_lock_wait(ground: &Ground, golden: Golden, waiting: &str, misfit: &str, column: &str) {
+    let (stand, plan) = golden.stand(ground, golden.name()).await.unwrap();
+    let (node, client) = (Solo::start(stand.shared()).await.unwrap(), stand.application().await.unwrap());
+    let (desk, change) = (node.desk(), golden.name());
+    desk.apply_up_to(plan.change, |step| step.name.starts_with(waiting)).await.unwrap();
+    client.batch(&format!("BEGIN; INSERT INTO parts (id, size) VALUES (77, {misfit})")).await.unwrap();
+
+    let commit = async {
+        let waits =
+            |story: &str| ["LockHolder", "LockHeld", "lock_timeouts: 1"].iter().any(|sign| story.contains(sign));
+        until_told(&desk, change, "the step waits for its lock", waits).await;
+        client.batch("COMMIT").await.unwrap();
+        until_told(&desk, change, "the row is named", |story| story.contains("size of row (id)=(77)")).await;
+    };
+    tokio::select! {
+        ended = desk.settle(change) => panic!("the change does not wait: {ended:?}"),
+        () = commit => {}
+    }
+    assert_eq!(number(&client, &format!("SELECT id FROM parts WHERE size = {misfit}")).await, Some(77));
+    let another = client.batch(&format!("INSERT INTO parts (id, size) VALUES (78, {misfit})")).await;
+    assert!(another.is_err(), "the old column is not sealed");
+
+    client.batch("UPDATE parts SET size = '52' WHERE id = 77").await.unwrap();
+    desk.settle(change).await.unwrap();
+    assert_eq!(number(&client, &format!("SELECT {column} FROM parts WHERE id = 77")).await, Some(52));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn postgres_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
+    let ground = ground(Engine::Postgres).await;
+    commit_during_lock_wait(&ground, Golden::of("hide", PARTS, RENAMED), "hide", "'XL'", "mm").await;
+    commit_during_lock_wait(&ground, Golden::of("swap", PARTS, SWAPPED), "take only", "'XL'", "size").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mysql_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
+    let ground = ground(chosen()).await;
+    commit_during_lock_wait(&ground, Golden::of("hide", MYSQL_PARTS, MYSQL_RENAMED), "hide", "999", "mm").await;
+}
+
+/// Unknown clients can name a hidden column. Each of their writes reaches the new column or fails, after every statement of the drop.
+#[tokio::test(flavor = "multi_thread")]
+async fn mysql_loses_no_write_of_a_hidden_column() {
+    let ground = ground(chosen()).await;
+    let (mut stand, plan) = Golden::of("drop", MYSQL_PARTS, MYSQL_RENAMED).stand(&ground, "drop").await.unwrap();
+    let (steps, drop) = (&plan.change.steps, position(&plan.change.steps, "drop parts.size"));
+    execute(&mut stand, &steps[..drop]).await;
+    let (agent, client) = (stand.agent().await.unwrap(), stand.application().await.unwrap());
+    let Action::Statements { statements, .. } = &steps[drop].forward else { panic!("it has statements") };
+    let mut accepted = 0;
+    for (id, statement) in (10..).zip(statements) {
+        agent.execute(statement, &[]).await.unwrap();
+        let misfit = client.batch(&format!("INSERT INTO parts (id, size) VALUES (-{id}, 999)")).await;
+        assert!(misfit.is_err(), "a misfit is accepted after {statement}");
+        if client.batch(&format!("INSERT INTO parts (id, size) VALUES ({id}, 5)")).await.is_ok() {
+            assert_eq!(number(&client, &format!("SELECT mm FROM parts WHERE id = {id}")).await, Some(5));
+            accepted += 1;
+        }
+        let new_release =
+            format!("INSERT INTO parts (id, mm) VALUES (1{id}, 6); UPDATE parts SET mm = {id} WHERE id = 1");
+        client.batch(&new_release).await.unwrap_or_else(|error| panic!("after {statement}: {error}"));
+        assert_eq!(number(&client, "SELECT mm FROM parts WHERE id = 1").await, Some(id));
+    }
+    assert!(accepted > 0);
+}
+
+/// No search could tell such a misfit from a NULL that the new release wrote, so its write fails.
+async fn misfit_equals_back_of_null(engine: Engine, golden: Golden, misfit: &str) {
+    let ground = ground(engine).await;
+    let (mut stand, plan) = golden.stand(&ground, golden.name()).await.unwrap();
+    execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "hide")]).await;
+    let client = stand.application().await.unwrap();
+    for write in ["INSERT INTO parts (id, size) VALUES (2, {})", "UPDATE parts SET size = {} WHERE id = 1"] {
+        assert!(client.batch(&write.replace("{}", misfit)).await.is_err(), "{write} is accepted");
+    }
+    client.batch("UPDATE parts SET mm = NULL; UPDATE parts SET note = 'no size'").await.unwrap();
+    assert_eq!(number(&client, &format!("SELECT id FROM parts WHERE size = {misfit}")).await, Some(1));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_misfit_that_looks_like_null_is_rejected() {
+    let change = RENAMED.replace("back mm::text", "back coalesce(mm::text, 'XL')");
+    misfit_equals_back_of_null(Engine::Postgres, Golden::of("null", PARTS, &change), "'XL'").await;
+    let change = MYSQL_RENAMED.replace("back mm + 0", "back coalesce(mm, 999)");
+    misfit_equals_back_of_null(chosen(), Golden::of("null", MYSQL_PARTS, &change), "999").await;
+}
