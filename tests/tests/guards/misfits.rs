@@ -68,14 +68,14 @@ async fn postgres_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn mysql_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
+async fn mariadb_or_mysql_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
     let ground = ground(chosen()).await;
     commit_during_lock_wait(&ground, Golden::of("hide", MYSQL_PARTS, MYSQL_RENAMED), "hide", "999", "mm").await;
 }
 
 /// Unknown clients can name a hidden column. Each of their writes reaches the new column or fails, after every statement of the drop.
 #[tokio::test(flavor = "multi_thread")]
-async fn mysql_loses_no_write_of_a_hidden_column() {
+async fn mariadb_or_mysql_loses_no_write_of_a_hidden_column() {
     let ground = ground(chosen()).await;
     let (mut stand, plan) = Golden::of("drop", MYSQL_PARTS, MYSQL_RENAMED).stand(&ground, "drop").await.unwrap();
     let (steps, drop) = (&plan.change.steps, position(&plan.change.steps, "drop parts.size"));

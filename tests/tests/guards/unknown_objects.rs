@@ -101,7 +101,7 @@ async fn postgres() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
-    const COPY: &str = "ALTER TABLE users MODIFY id bigint";
+    const COPY: &str = "ALTER TABLE users MODIFY id bigint NOT NULL";
     let index = |change, step, create| Case { change, step, create, drop: "DROP INDEX try_it ON users" };
     let trigger = |change, step, create| Case { change, step, create, drop: "DROP TRIGGER try_it" };
     let cases = [

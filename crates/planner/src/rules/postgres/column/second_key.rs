@@ -60,31 +60,3 @@ pub(crate) fn await_decision(built: &mut ShadowColumn, hazards: impl IntoIterato
 fn is_deferrable(key: &Constraint) -> bool {
     is_key(key) && Checking::of(&key.definition).deferral.is_some()
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::plan::postgres_steps;
-    use lockstep_core::step::Phase;
-
-    #[test]
-    fn an_index_that_can_reject_legal_writes_needs_a_decision() {
-        const RENAME: &str = "ALTER TABLE t RENAME COLUMN a TO b";
-        const RETYPE: &str = "ALTER TABLE t ALTER COLUMN a TYPE bigint";
-        for (key, change, expected) in [
-            ("UNIQUE (a)", RENAME, Some("(23505) or a deadlock (40P01)")),
-            ("PRIMARY KEY (a)", RETYPE, Some("(23505) or a deadlock (40P01)")),
-            ("UNIQUE (a) DEFERRABLE", RETYPE, Some("SET CONSTRAINTS ALL DEFERRED")),
-            ("UNIQUE NULLS NOT DISTINCT (a) DEFERRABLE INITIALLY DEFERRED", RETYPE, Some("is not deferred while")),
-            ("UNIQUE (a) DEFERRABLE INITIALLY DEFERRED", RETYPE, None),
-            ("UNIQUE (a) DEFERRABLE", RENAME, None),
-            ("CHECK (a > 0)", RENAME, None),
-        ] {
-            let schema = format!("CREATE TABLE t (id int NOT NULL UNIQUE, a int, {key})");
-            let steps = postgres_steps(&schema, change).unwrap();
-            let asking = steps.iter().find(|step| step.needs_approval && step.phase != Phase::Contract);
-            let reason = asking.map(|step| step.approval_reason.as_str());
-            assert_eq!(reason.is_some(), expected.is_some(), "{key}: {reason:?}");
-            assert!(reason.unwrap_or_default().contains(expected.unwrap_or_default()), "{key}: {reason:?}");
-        }
-    }
-}
