@@ -37,8 +37,8 @@ pub struct Solo {
 struct Log {
     state: Mutex<State>,
     applied: watch::Sender<LogIndex>,
-    /// Why the node does not get on, as it says itself.
-    trouble: Mutex<Option<String>>,
+    /// What the node is doing, as it says itself.
+    progress: Mutex<Vec<Progress>>,
 }
 
 impl Solo {
@@ -68,7 +68,7 @@ impl Solo {
         let log = Arc::new(Log {
             state: Mutex::default(),
             applied: watch::channel(LogIndex(0)).0,
-            trouble: Mutex::default(),
+            progress: Mutex::default(),
         });
         log.apply(
             ActorRole::Agent,
@@ -245,7 +245,13 @@ impl Desk {
         Ok(change.status(false))
     }
 
-    fn story(&self, name: &str) -> String {
+    /// The steps of a change, what it waits for, and what the node is doing.
+    ///
+    /// # Panics
+    ///
+    /// Never: nobody panics with the state.
+    #[must_use]
+    pub fn story(&self, name: &str) -> String {
         let state = self.log.state.lock().expect("nobody panicked with the state");
         let steps = state.change_named(name).map(|change| {
             change
@@ -254,8 +260,8 @@ impl Desk {
                 .map(|record| format!("{}: {:?}", record.step.name, record.status))
                 .collect::<Vec<_>>()
         });
-        let trouble = self.log.trouble.lock().expect("nobody panicked with it");
-        format!("{steps:#?}\nit waits for {:#?}\nthe node says {trouble:?}", state.gates())
+        let progress = self.log.progress.lock().expect("nobody panicked with it");
+        format!("{steps:#?}\nit waits for {:#?}\nthe node says {progress:?}", state.gates())
     }
 }
 
@@ -328,8 +334,7 @@ impl Neighbours for Log {
 
 impl ProgressSink for Log {
     fn progress(&self, progress: Vec<Progress>) {
-        *self.trouble.lock().expect("nobody panicked with it") =
-            progress.into_iter().find_map(|progress| progress.last_error);
+        *self.progress.lock().expect("nobody panicked with it") = progress;
     }
 
     fn health(&self, _: &Health) {}

@@ -21,6 +21,7 @@ mod dsn;
 pub mod error;
 mod failed_batch;
 pub mod first_format;
+mod guard;
 pub mod health;
 mod holders;
 pub mod job;

@@ -1,6 +1,7 @@
 //! What preflight looks for, and how it says what it found.
 
 use crate::error::Error;
+use crate::guard;
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
@@ -71,7 +72,7 @@ impl Violation {
         if rows.is_empty() {
             return None;
         }
-        if !names_remedies {
+        if !names_remedies && !guard::names_problem(violations_query) {
             return Some(Self {
                 problem: format!("`{name}` does not hold"),
                 remedy: format!("correct the rows that this query finds there: {violations_query}"),

@@ -1,6 +1,7 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
 use crate::name;
+use crate::rules::strategy::guard;
 use crate::wording::Hazard;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
 use serde::Serialize;
@@ -548,7 +549,8 @@ impl Drafts {
     /// True when a statement has the word, in whatever case.
     fn mentions(&self, word: &str) -> bool {
         // Lockstep's own blocks and queries of the server's catalog are full of words that are no columns.
-        let says = |text: &String| name::first_word(text) != "do" && name::has_word(text, word);
+        let says =
+            |text: &String| name::first_word(text) != "do" && !guard::is_in(text) && name::has_word(text, word);
         let asserts = |assertion: &Assertion| !assertion.names_remedies && says(&assertion.violations_query);
         let acts = |action: &Action| match action {
             Action::Nothing => false,

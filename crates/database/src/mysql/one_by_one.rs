@@ -5,7 +5,7 @@
 //! finishes what it was at when it died), or it is another, so the statement is done. What the agent left running is over before
 //! anybody looks ([`super::claim::run_alone`]). Statements of which the schema does not tell are harmless when done twice (`ANALYZE`,
 //! a comment, a column's place) or refused ([`super::statement::check`]). A [`Section`] counts as one statement, and finds out by itself what is
-//! left of it.
+//! left of it. Guards count as a part of the statement that follows them.
 
 use super::definer;
 use super::doubt;
@@ -62,27 +62,40 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     })?;
     let section_at = |position: usize| Section::at(statements.get(position..)?);
     let interrupted_at = cursor.before.is_some().then_some(cursor.done);
+    let guards_at = |position: usize| statement::leading_guards(statements.get(position..).unwrap_or_default());
+    let running = cursor.done + guards_at(cursor.done).len();
     if let Some(before) = cursor.before.take()
-        && section_at(cursor.done).is_none()
+        && section_at(running).is_none()
         && fingerprint(run).await? != before
     {
-        if let Some(left) = statements.get(cursor.done).and_then(|sql| statement::drop_what_is_left(sql)) {
-            run_one(run, &left, true).await?;
+        if let Some(left) = statements.get(running).and_then(|sql| statement::drop_what_is_left(sql)) {
+            run_one(run, &left, None, true).await?;
         }
-        tracing::info!(database = run.server.place, statement = cursor.done + 1, "done before the agent stopped");
-        cursor.done += 1;
+        tracing::info!(database = run.server.place, statement = running + 1, "done before the agent stopped");
+        cursor.done = running + 1;
     }
     // The session of the earlier attempt is gone, and its settings with it.
     for sql in statements.iter().take(cursor.done).filter(|sql| statement::is_session_setting(sql)) {
         run.alone(sql).await?;
     }
     let mut next = cursor.done;
-    while let Some(sql) = statements.get(next) {
-        let (position, section) = (next, section_at(next));
+    loop {
+        let (position, guards) = (next, guards_at(next));
+        if interrupted_at.is_some() && !guards.is_empty() {
+            // Whoever fixes what a guard finds changes the schema: that must not look as if the interrupted statement had been done.
+            let reached = Cursor { done: position, before: None }.reached();
+            run.write(&Confirm { state: State::Claimed, reached }).await?;
+        }
+        for guard in guards {
+            run.pass(guard).await?;
+        }
+        next += guards.len();
+        let Some(sql) = statements.get(next) else { break };
+        let section = section_at(next);
         next += section.as_ref().map_or(1, Section::len);
         run.attempts.next_transaction();
         if statement::is_transactional(sql) {
-            run.write(&OneStatement { sql, position, undoes_unfinished_work }).await?;
+            run.write(&OneStatement { sql, position: next - 1, undoes_unfinished_work }).await?;
             continue;
         }
         let before = Some(fingerprint(run).await?);
@@ -90,7 +103,7 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         run.write(&Confirm { state: State::Claimed, reached: claimed.reached() }).await?;
         let result = match &section {
             Some(section) => section.run(run, undoes_unfinished_work || interrupted_at == Some(position)).await,
-            None => run_one(run, sql, undoes_unfinished_work).await,
+            None => run_one(run, sql, guards.last(), undoes_unfinished_work).await,
         };
         if let Err(error) = &result
             && section.is_none()
@@ -132,8 +145,13 @@ async fn fingerprint(run: &Run<'_>) -> Result<String, Error> {
     Ok(introspect::schema(run.server).await?.hashed().within(&run.job.scope).fingerprint().0)
 }
 
-/// Runs one statement until it had its locks. One that was interrupted had no effect.
-async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> Result<(), Error> {
+/// Runs one statement until it had its locks. One that was interrupted had no effect. Its `guard` is checked again before each attempt.
+async fn run_one(
+    run: &mut Run<'_>,
+    sql: &str,
+    guard: Option<&String>,
+    undoes_unfinished_work: bool,
+) -> Result<(), Error> {
     run.go_on().await?;
     if undoes_unfinished_work && definer::is_created(run.server, &mut run.connection, sql).await? {
         return Ok(());
@@ -143,6 +161,9 @@ async fn run_one(run: &mut Run<'_>, sql: &str, undoes_unfinished_work: bool) -> 
     let sql = &definer::put_in(run.server, &mut run.connection, sql).await?;
     loop {
         run.wait_for_holders().await?;
+        if let Some(guard) = guard {
+            run.pass(guard).await?;
+        }
         run.attempts.begin();
         match attempt(run, sql).await {
             Err(Error::Busy { .. }) => run.pause().await?,

@@ -247,6 +247,10 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &tokio_postgres::Erro
     if is_lost(error) {
         return Error::ConnectionLost { database, what, reason };
     }
+    if let Some(raised) = error.as_db_error().filter(|raised| raised.code().code() == crate::guard::SQLSTATE) {
+        let (problem, remedy) = (raised.message().to_owned(), raised.hint().unwrap_or_default().to_owned());
+        return Error::Blocked { database, problem, remedy };
+    }
     match error.code() {
         Some(&(SqlState::LOCK_NOT_AVAILABLE | SqlState::T_R_DEADLOCK_DETECTED | SqlState::T_R_SERIALIZATION_FAILURE)) => {
             Error::Busy { database, what, attempts: 1, waited_ms: 0 }

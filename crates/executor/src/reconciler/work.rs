@@ -4,8 +4,9 @@ use super::attempts::Attempts;
 use super::running::{Next, Running};
 use crate::duty::{Duty, detour};
 use crate::failpoint::{self, Failpoint};
-use lockstep_core::in_flight::{Failure, Measurement, ObstacleKind, Stage};
+use lockstep_core::in_flight::{Failure, Measurement, Obstacle, ObstacleKind, Stage};
 use lockstep_core::progress::Activity;
+use lockstep_core::step::Phase;
 use lockstep_core::{Command, Step, Version};
 use lockstep_database::{Error, Job, Kind};
 use tokio::time::Instant;
@@ -93,6 +94,7 @@ impl Running {
                 Next::AtOnce
             }
             Err(Error::Cancelled { .. }) => Next::AtOnce,
+            Err(error @ Error::Blocked { .. }) => self.blocked(job, error.to_string()),
             Err(error) => self.failed(duty, job, &error).await,
         }
     }
@@ -138,6 +140,10 @@ impl Running {
             return Ok(Some(Next::AtOnce));
         };
         obstacles.extend(clients);
+        let violation = obstacles.iter().find(|obstacle| obstacle.kind == ObstacleKind::Violations);
+        if let Some(Obstacle { message, remedy, .. }) = violation.filter(|_| step.phase == Phase::Contract) {
+            return Ok(Some(self.blocked(job, format!("{message}; {remedy}"))));
+        }
         let is_lasting = |kind| LASTING.contains(&kind);
         let worst = obstacles
             .into_iter()
@@ -149,6 +155,19 @@ impl Running {
                 Err(Problem::Obstacle { lasting: is_lasting(obstacle.kind), message: obstacle.message })
             }
         }
+    }
+
+    /// The step would lose a value or an object. It waits, without a deadline, until somebody has fixed that.
+    fn blocked(&mut self, job: &Job, message: String) -> Next {
+        if let Some(attempts) = &mut self.attempts {
+            attempts.begin_again(&self.parts.settings);
+            if attempts.failures.is_due(Instant::now()) {
+                let node = &self.parts.owner.node_name;
+                tracing::warn!(%node, version = %job.version, step = %job.step_name, by = message, "blocked");
+            }
+        }
+        self.show_error(Some(message));
+        Next::After(self.parts.settings.recheck_interval)
     }
 
     fn step(&self, version: Version) -> Option<Step> {

@@ -80,6 +80,28 @@ async fn violation_is_told_once_and_the_step_goes_on_when_it_is_mended() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_contract_step_waits_for_a_violation_that_appears_after_its_node_was_ready() {
+    let mut cluster = Cluster::of(2).await;
+    cluster.settings.ready_recheck_interval = Duration::from_secs(3_600);
+    let [duplicate, fix] = ["INSERT INTO users VALUES (5000, 'User 1')", "DELETE FROM users WHERE id = 5000"];
+    cluster.sql(1, duplicate).await;
+    (0..2).for_each(|index| cluster.start(index));
+    cluster.submit("unique", vec![Step { phase: Phase::Contract, ..unique_names() }]);
+    let have_answered = |state: &State| {
+        state.flights().any(|flight| matches!(&flight.stage, Stage::Preparing { reports } if reports.len() == 2))
+    };
+    cluster.until("node-0 is ready, and node-1 is not", have_answered).await;
+    cluster.sql(0, duplicate).await;
+    cluster.sql(1, fix).await;
+    cluster
+        .shows(0, "that it tries again", |progress| progress.attempts > 2 && progress.last_error.is_some())
+        .await;
+    cluster.sql(0, fix).await;
+    cluster.settled(1).await;
+    assert_eq!(cluster.reports(|report| matches!(report, Command::ReportExecuteFailed { .. })), 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn failure_on_one_node_reverts_all() {
     let cluster = Cluster::running(2).await;
     cluster.sql(1, "INSERT INTO users VALUES (5000, 'User 1')").await;

@@ -45,6 +45,8 @@ pub struct Catalog {
     pub(crate) outgoing_keys: BTreeSet<(String, String)>,
     /// Foreign keys and indexes that this change has dropped and that stay because it creates them again, with their tables.
     pub(crate) kept: BTreeSet<(String, String)>,
+    /// Columns and partitions that this change has dropped, and what is on them, with their tables: they stay until its last steps.
+    pub(crate) outgoing: BTreeSet<(String, String)>,
     /// The DROP statements of this change whose objects it has not created again, and whose owners are noted.
     pub(crate) dropped: BTreeSet<String>,
 }
@@ -219,5 +221,6 @@ impl Catalog {
         self.created_columns.clear();
         self.created_objects.clear();
         self.dropped.clear();
+        self.outgoing.clear();
     }
 }

@@ -9,7 +9,7 @@ mod postgres;
 mod prelude;
 mod rule;
 mod sqlite;
-mod strategy;
+pub(crate) mod strategy;
 mod triggers;
 
 pub(crate) use postgres::before_row_security;

@@ -155,7 +155,7 @@ messages! {
          {columns}: add that there first";
     TriggersOff(triggers, table): "trigger {triggers} of {table} does not fire until it is enabled again";
     TwinNotDeferred(name): "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
-         must use `SET CONSTRAINTS ALL DEFERRED`";
+         must use `SET CONSTRAINTS ALL DEFERRED`, or their writes fail at once (23505 for a unique key, 23503 for a foreign key)";
     TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";
     TwoFormsMoveColumn(column): "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
          column, where an INSERT without a list of columns writes its values elsewhere: name the columns";
@@ -164,8 +164,9 @@ messages! {
          column a new name with `-- lockstep: as`";
     UniqueGap(old, new): "duplicates can get in after the drop of {old}, until the new {new} is built: to replace an index, \
          create the new one first, under another name";
-    UpsertsRace(column): "meanwhile {column} has a second unique index: of two upserts of one new key at the same moment, \
-         one can fail with a duplicate key and must be retried";
+    UpsertsRace(column): "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
+         ON CONFLICT` that name this key and have the same new value, one can fail with a duplicate key (23505) or a \
+         deadlock (40P01), and must be retried";
     ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";
     ViolationsFail(name): "from here on writes fail that break {name}";
     WidensLater(column, from, to): "the new release starts before the swap, and must work with {column} as {from} and as {to}";
@@ -204,6 +205,8 @@ messages! {
          plan does, before and after";
     ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
+    KeyNotDeferred(name): "the twin of {name} is not deferred while it is built: an INSERT or UPDATE that leaves a duplicate \
+         for a moment, as an exchange of two values does, fails at once with a duplicate key (23505)";
     KeysMerge(column): "the unique key of {column} may take other values for duplicates from here on: a write can fail, and \
          REPLACE or an upsert can meet another row";
     MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \

@@ -6,6 +6,7 @@ pub(crate) mod change_type;
 pub(crate) mod conversion;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
+pub(crate) mod misfits;
 pub(crate) mod redefinition;
 pub(crate) mod rename_column;
 pub(crate) mod shadow;

@@ -10,11 +10,14 @@
 
 use crate::rules::mysql::column::conversion;
 use crate::rules::mysql::column::shadow::Keys;
+use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::prelude::*;
 use crate::rules::mysql::schema::collation;
 use crate::rules::mysql::table::copy::Copy;
 use crate::rules::mysql::{apply_clause, constraint};
+use crate::rules::strategy::guard;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 use std::collections::BTreeMap;
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.
@@ -68,11 +71,14 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, clauses: &[Clause]) -> Pl
     let (moved, named): (Vec<_>, Vec<_>) =
         children.iter().map(|(table, key)| names.follow(rule, table, key)).unzip();
     last.extend(moved);
-    last.push(names.swap(&come));
+    let (known, mut swap, mut gone) = (KnownObjects::of(rule.catalog, found), names.swap(&come), names.gone());
+    guard::protect::<Mysql>(&mut swap, name, known.only_left_by_copy(name, &names.copy));
+    guard::protect::<Mysql>(&mut gone, &names.old, known.only_left_by_copy(&names.old, name));
+    last.push(swap);
     let is_needed = is_needed(found, &becomes, clauses);
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
     last.extend(trigger::named(rule.target.engine, &found.table, name, &names.old));
-    last.extend(named.into_iter().chain([names.gone()]).chain(keys.named(rule, found)));
+    last.extend(named.into_iter().chain([gone]).chain(keys.named(rule, found)));
     if changed.is_empty() {
         // Nobody can tell.
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);

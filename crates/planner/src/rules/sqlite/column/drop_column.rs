@@ -35,7 +35,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
     let is_of_own = rule.catalog.is_column_created_here(&found.name, &known.name.to_lowercase());
     let name = if is_of_own { known.name.clone() } else { own("dropped", &[&found.name, &known.name]) };
     let (hide, show) = (found.rename_column(&known.name, &name), found.rename_column(&name, &known.name));
-    steps.extend((!is_of_own).then(|| removal::hiding(found, &shown, hide, show)));
+    let mut hide = (!is_of_own).then(|| removal::hiding(found, &shown, hide, show));
     // SQLite can add it again exactly, and nothing goes with it.
     let is_plain = known.generated.is_none() && known.default.as_deref().map_or(known.nullable, is_constant);
     let stands_alone = is_plain && !found.table.constraints.values().any(|one| is_own(one, &known.name));
@@ -44,7 +44,10 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column) -> Result<Vec<Draft>, R
     let mut drop = Draft { is_of_own, ..drop }.goes_through(found.rows).housekeeping();
     drop.impact.rewrites = known.generated.is_none();
     let why = "Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.";
-    steps.push(drop.why(why));
+    if let Some(hide) = &mut hide {
+        removal::guard_column(rule, found, [&known.name, &name], [hide, &mut drop]);
+    }
+    steps.extend(hide.into_iter().chain([drop.why(why)]));
     Ok(steps)
 }
 

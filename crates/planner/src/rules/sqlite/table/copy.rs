@@ -4,9 +4,12 @@
 //! own triggers notice.
 
 use crate::catalog::trigger::Event;
+use crate::rules::sqlite::dialect::Sqlite;
 use crate::rules::sqlite::prelude::*;
 use crate::rules::sqlite::table::definition::{IndexKey, is_row_id, keys};
+use crate::rules::strategy::guard;
 use crate::rules::strategy::table_copy::TableCopy;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -205,7 +208,9 @@ impl Copy {
         let create = format!("CREATE TABLE {count} (differs CONSTRAINT {check} CHECK (NOT differs))");
         let insert = format!("INSERT INTO {count} SELECT 1 WHERE {differ}");
         let forward = [stop, vec![create, insert, format!("DROP TABLE {count}")], rest].concat();
-        self.equality(&self.from).into_iter().fold(found.contract(name, forward, back), Draft::with_precondition)
+        let mut step = found.contract(name, forward, back);
+        guard::protect::<Sqlite>(&mut step, &self.from, KnownObjects::of_table(found).only_on_table(&self.from));
+        self.equality(&self.from).into_iter().fold(step, Draft::with_precondition)
     }
 
     fn equality(&self, name: &str) -> Vec<Assertion> {

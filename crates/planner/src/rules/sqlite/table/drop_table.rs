@@ -25,8 +25,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, head: &Head) -> Planned {
         vec![removal::do_without(name), gone(name)]
     } else {
         let hidden = own("hidden", &[name]);
-        let hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
-        vec![removal::do_without(name), hide.restored_at_once(), gone(&hidden).housekeeping()]
+        let mut hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
+        let mut drop = gone(&hidden).housekeeping();
+        removal::guard_table(rule, &found, &hidden, [&mut hide, &mut drop]);
+        vec![removal::do_without(name), hide.restored_at_once(), drop]
     };
     rule.catalog.drop_table(name);
     let drafts = if found.is_new { on(name, steps) } else { removal::of_name(&found, name, steps) };
