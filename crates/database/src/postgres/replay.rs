@@ -1,6 +1,7 @@
 //! How far standbys have replayed the server's log.
 
 use super::connect::{Server, meaning};
+use super::standbys::is_ignored;
 use crate::database::ReplayPosition;
 use crate::error::Error;
 use tokio_postgres::{Client, Row};
@@ -15,7 +16,7 @@ ORDER BY 1";
 
 pub(super) async fn positions(server: &Server, client: &Client) -> Result<Vec<ReplayPosition>, Error> {
     let rows = client.query(SQL, &[]).await.map_err(|error| meaning(&server.place, SQL, &error))?;
-    Ok(rows.iter().map(position).collect())
+    Ok(rows.iter().filter(|row| !is_ignored(server, row)).map(position).collect())
 }
 
 fn position(row: &Row) -> ReplayPosition {

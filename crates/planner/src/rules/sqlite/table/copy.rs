@@ -18,6 +18,9 @@ use crate::tokens::{Token, is_syntax};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase, RowWrite};
+use crate::rules::sqlite::dialect::Sqlite;
+use crate::rules::strategy::guard;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -230,7 +233,9 @@ impl Copy {
         let create = format!("CREATE TABLE {count} (differs CONSTRAINT {check} CHECK (NOT differs))");
         let insert = format!("INSERT INTO {count} SELECT 1 WHERE {differ}");
         let forward = [stop, vec![create, insert, format!("DROP TABLE {count}")], rest].concat();
-        self.equality(&self.from).into_iter().fold(found.contract(name, forward, back), Draft::with_precondition)
+        let mut step = found.contract(name, forward, back);
+        guard::protect::<Sqlite>(&mut step, &self.from, KnownObjects::of_table(found).only_on_table(&self.from));
+        self.equality(&self.from).into_iter().fold(step, Draft::with_precondition)
     }
 
     fn equality(&self, name: &str) -> Vec<Assertion> {

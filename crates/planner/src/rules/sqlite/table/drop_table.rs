@@ -38,8 +38,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         vec![removal::do_without(name), gone(name)]
     } else {
         let hidden = own("hidden", &[name]);
-        let hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
-        vec![removal::do_without(name), hide.restored_at_once(), gone(&hidden).housekeeping()]
+        let mut hide = removal::hiding(&found, name, renaming(name, &hidden), renaming(&hidden, name));
+        let mut drop = gone(&hidden).housekeeping();
+        removal::guard_table(rule, &found, &hidden, [&mut hide, &mut drop]);
+        vec![removal::do_without(name), hide.restored_at_once(), drop]
     };
     let sources = full_text::sources(rule.catalog, name);
     rule.catalog.drop_table(name);
