@@ -96,8 +96,8 @@ impl Case {
         let hazards: Vec<String> = plan
             .statements
             .iter()
-            .flat_map(|statement| statement.prevented.iter().chain(&statement.hazards))
-            .map(ToString::to_string)
+            .flat_map(|statement| &statement.messages)
+            .map(|message| message.text.clone())
             .collect();
         for expected in self.expected("hazard") {
             ensure!(

@@ -43,7 +43,7 @@ pub async fn check(connection: &Connection, plan: &Plan) -> Result<()> {
     // That is announced as a hazard, and not as a lock.
     let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
     let may_rewrite = hazards
-        .any(|hazard| matches!(hazard, Hazard::RollbackRewrites(..) | Hazard::RollbackRewritesNarrower(..)));
+        .any(|hazard| matches!(hazard, Hazard::RollbackRewrites { .. } | Hazard::RollbackRewritesNarrower { .. }));
     for (step, note) in plan.change.steps.iter().zip(&plan.notes).rev() {
         let allowed = Allowed { note, is_revert: true, targets: &step.targets, may_rewrite };
         let revert = step.revert.as_ref().unwrap_or(&Action::Nothing);

@@ -74,7 +74,7 @@ async fn check(ground: &Ground, database: &str, change: &str, last: Phase) -> Re
     let (mut stand, plan) = Golden::of(database, PEOPLE, change).stand(ground, database).await?;
     let hazards = &plan.statements[0].hazards;
     ensure!(
-        hazards.iter().any(|hazard| matches!(hazard, lockstep_planner::Hazard::PreparedSelectAll(_))),
+        hazards.iter().any(|hazard| matches!(hazard, lockstep_planner::Hazard::PreparedSelectAll { .. })),
         "no warning: {hazards:?}"
     );
 

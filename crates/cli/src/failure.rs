@@ -1,6 +1,7 @@
 //! Why a command did not do what was asked: text, hints and exit code.
 
 use crate::exit::Exit;
+use crate::view::Refusal;
 use lockstep_client::{Error, Kind, Outcome, Problem};
 
 /// Why a command did not do what was asked.
@@ -12,12 +13,14 @@ pub(crate) struct Failure {
     pub(crate) message: String,
     /// What to do, one thing each.
     pub(crate) hints: Vec<String>,
+    /// Set when the planner has refused a statement.
+    pub(crate) refusal: Option<Box<Refusal>>,
 }
 
 impl Failure {
     /// A failure without hints.
     pub(crate) fn new(exit: Exit, message: impl Into<String>) -> Self {
-        Self { exit, message: message.into(), hints: Vec::new() }
+        Self { exit, message: message.into(), hints: Vec::new(), refusal: None }
     }
 
     /// The command line or a file is wrong.

@@ -3,6 +3,7 @@
 use crate::name;
 use crate::rules::strategy::guard;
 use crate::wording::Hazard;
+use crate::wording::Notice;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -255,6 +256,8 @@ pub(crate) struct Drafts {
     pub(crate) hazards: Vec<Hazard>,
     /// What it would have broken as written, and the steps do not.
     pub(crate) prevented: Vec<Hazard>,
+    /// Why the statement, or a part of it, is skipped.
+    pub(crate) notices: Vec<Notice>,
     /// Tables that it touches, as the catalog names them, or `*` for all: decides what may be done out of the file's order.
     pub(crate) touches: Vec<String>,
     /// The columns of these tables that it changes, makes or drops, under all their names. `None`: any.
@@ -488,8 +491,10 @@ impl Drafts {
 
     /// Adds a hazard.
     pub(crate) fn warn(&mut self, hazard: Hazard) {
-        let is_prevented =
-            matches!(hazard, Hazard::BreaksClients(_) | Hazard::BreaksOmittingClients(_) | Hazard::HoldsRowLocks);
+        let is_prevented = matches!(
+            hazard,
+            Hazard::BreaksClients { .. } | Hazard::BreaksOmittingClients { .. } | Hazard::HoldsRowLocks
+        );
         if is_prevented { &mut self.prevented } else { &mut self.hazards }.push(hazard);
     }
 
@@ -582,6 +587,7 @@ impl Drafts {
         self.renames.extend(more.renames);
         add_missing(&mut self.hazards, more.hazards);
         add_missing(&mut self.prevented, more.prevented);
+        add_missing(&mut self.notices, more.notices);
         more.touches.into_iter().for_each(|table| add_missing(&mut self.touches, [table]));
         self.as_written = self.as_written.take().into_iter().chain(more.as_written).reduce(Impact::and);
     }

@@ -21,4 +21,4 @@ pub use catalog::Catalog;
 pub use change::plan_change;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
-pub use wording::Hazard;
+pub use wording::{Hazard, Notice, codes};

@@ -1,6 +1,5 @@
 //! Beside each golden lies the plan of its change. `lockstep-tests` runs every one of these plans on the real engine. `docs/rules/` shows them to people.
 
-mod clauses;
 mod every_clause;
 mod golden;
 mod rule_book;
@@ -34,6 +33,9 @@ fn text_of(plan: &Plan) -> String {
         let _ = writeln!(text, "as written, line {}: {:?}", statement.line, statement.as_written);
         for hazard in statement.prevented.iter().chain(&statement.hazards) {
             let _ = writeln!(text, "  hazard: {hazard}");
+        }
+        for notice in &statement.notices {
+            let _ = writeln!(text, "  note: {notice}");
         }
     }
     for (step, note) in plan.change.steps.iter().zip(&plan.notes) {
@@ -101,7 +103,7 @@ fn a_call_that_may_write_needs_approval() {
         let warns = plan.statements[1]
             .hazards
             .iter()
-            .any(|hazard| matches!(hazard, lockstep_planner::Hazard::CallMayWrite(_)));
+            .any(|hazard| matches!(hazard, lockstep_planner::Hazard::CallMayWrite { .. }));
         assert_eq!((asks, warns), (expected, expected), "{statement}");
     };
     for (statement, expected) in [

@@ -32,7 +32,7 @@ fn columns_come_and_go_at_once_only_where_there_is_room() {
     }
     let hazards = planned(800, "ALTER TABLE users ADD COLUMN email varchar(50);").statements.remove(0).hazards;
     assert!(
-        hazards.iter().any(|hazard| matches!(hazard, lockstep_planner::Hazard::RowVersions(..))),
+        hazards.iter().any(|hazard| matches!(hazard, lockstep_planner::Hazard::RowVersions { .. })),
         "{hazards:?}"
     );
 }

@@ -24,11 +24,11 @@ pub(crate) fn create(root: &Path, engine: &str, about: &str, name: &str) -> anyh
     println!("1. write the statement behind `-- change` in {}", shown(&golden));
     println!("2. write its steps in {}, and its refusals and hazards in crates/planner/src/wording", shown(&rule));
     println!("3. call the rule from crates/planner/src/rules/{engine}/mod.rs");
-    if engine == "postgres" {
-        println!(
-            "   give it the statement's type from crates/sql/src/postgres; add a variant or a field there if none fits"
-        );
-    }
+    let syntax = match engine {
+        "postgres" => "crates/sql/src/postgres".to_owned(),
+        _ => format!("crates/planner/src/rules/{engine}/syntax"),
+    };
+    println!("   give it the statement's type from {syntax}; add a variant or a field there if none fits");
     Ok(())
 }
 
@@ -48,18 +48,16 @@ fn declare(file: &Path, name: &str) -> anyhow::Result<()> {
 }
 
 fn skeleton(engine: &str) -> String {
-    let (imports, parameter) = match engine {
-        "postgres" => (
-            "use crate::rules::postgres::dialect::Rule;\nuse crate::rules::rule::Planned;\n\
-             use crate::wording::Refused::Unreadable;\nuse lockstep_sql::postgres::Statement;"
-                .to_owned(),
-            "_statement: &Statement",
-        ),
-        _ => (format!("use crate::rules::{engine}::prelude::*;"), "_words: Reader<'_>"),
+    let (context, statements) = match engine {
+        "postgres" => ("Rule", "lockstep_sql::postgres".to_owned()),
+        _ => ("RuleContext", format!("crate::rules::{engine}::syntax")),
     };
     format!(
-        "//! What the statement would do to clients, and the steps that avoid it.\n\n{imports}\n\n\
-         /// The steps for the statement.\npub(crate) fn plan(_rule: &mut Rule<'_>, {parameter}) -> Planned {{\n    Err(Unreadable)\n}}\n"
+        "//! What the statement would do to clients, and the steps that avoid it.\n\n\
+         use crate::rules::{engine}::dialect::{context};\nuse crate::rules::rule::Planned;\n\
+         use crate::wording::Refused::Unreadable;\nuse {statements}::Statement;\n\n\
+         /// The steps for the statement.\n\
+         pub(crate) fn plan(_rule: &mut {context}<'_>, _statement: &Statement) -> Planned {{\n    Err(Unreadable)\n}}\n"
     )
 }
 

@@ -71,7 +71,7 @@ impl Scene {
         let behind = Node::begin(golden, ground, "behind", &forms, &witness, seed).await?;
         let loses_values = golden.forgets();
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
-        let needs_values = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues(..)));
+        let needs_values = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues { .. }));
         Ok(Some(Self { plan, forms, ahead, behind, loses_values, needs_values, fits: Vec::new() }))
     }
 

@@ -163,6 +163,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
     let mut remarks: Vec<String> = left_out
         .map(|left| format!("not run: line {}, `{}`: {}", left.line, one_line(&left.sql), left.why))
         .collect();
+    remarks.extend(plan.notices());
     remarks.extend(plan.planned.remarks.iter().cloned());
     remarks.extend(basis(&plan.basis));
     remarks.extend(plan.rehearsal.iter().flat_map(|rehearsal| rehearsed(rehearsal, look)));

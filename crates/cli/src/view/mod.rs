@@ -11,7 +11,7 @@ mod why;
 pub(crate) use findings::schema_groups;
 pub(crate) use observation::{Answer, Freshness, Observation, Status, bare, voters_heard};
 pub(crate) use overview::Overview;
-pub(crate) use plan::{Basis, ClusterCheck, Conflict, Plan, Rehearsal, RevertByHand};
+pub(crate) use plan::{Basis, ClusterCheck, Conflict, Plan, Refusal, Rehearsal, RevertByHand};
 pub(crate) use review::{Concern, concerns};
 pub(crate) use why::Why;
 

@@ -32,6 +32,21 @@ pub(crate) struct Plan {
     pub(crate) cluster: Option<ClusterCheck>,
 }
 
+/// A statement that the planner refuses.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Refusal {
+    /// The file's name.
+    pub(crate) file: String,
+    /// Of the statement's first word.
+    pub(crate) line: usize,
+    /// Stays the same in later releases.
+    pub(crate) code: String,
+    /// Why.
+    pub(crate) reason: String,
+    /// What to do.
+    pub(crate) remedy: String,
+}
+
 /// What a plan was made against.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
@@ -135,6 +150,12 @@ impl Plan {
     pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &Hazard)> {
         let statements = self.planned.statements.iter();
         statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard)))
+    }
+
+    /// Why statements are skipped, a line each.
+    pub(crate) fn notices(&self) -> impl Iterator<Item = String> {
+        let statements = self.planned.statements.iter();
+        statements.flat_map(|one| one.notices.iter().map(|notice| format!("line {}: {notice}", one.line)))
     }
 
     /// Warnings about the databases that it would not reach.

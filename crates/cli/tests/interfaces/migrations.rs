@@ -1,4 +1,4 @@
-//! What people write into migrations: directives in SQL files, and plan files.
+//! What people write into migrations, directives and plan files, and the codes with which the planner answers.
 
 use crate::released::{self, Facts};
 use crate::source::Source;
@@ -25,6 +25,11 @@ fn directives_only_grow() {
         facts.insert(format!("-- lockstep: {form}"));
     }
     released::check("directives", &facts);
+}
+
+#[test]
+fn codes_of_refusals_and_hazards_only_grow() {
+    released::check("codes", &lockstep_planner::codes().map(|(kind, code)| format!("{kind} {code}")).collect());
 }
 
 #[test]

@@ -25,7 +25,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("change cancel", ORDER),
     ("change list", &["Vec<lockstep_client::view::ChangeSummary>"]),
     ("change pause", ORDER),
-    ("change plan", &["Vec<view::Plan>"]),
+    ("change plan", &["Vec<view::Plan>", "view::Refusal"]),
     ("change resume", ORDER),
     ("change retry", ORDER),
     ("change rollback", ORDER),

@@ -21,7 +21,7 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
         let replaced = drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function");
         if let Some((function, (segment, line))) = replaced.and_then(|made| outdated.remove_entry(&made.name)) {
             if !can_overtake(&segments[segment..]) {
-                return Err((statement.line, refusal!(FunctionReplacedTooLate(function, line))));
+                return Err((statement.line, refusal!(FunctionReplacedTooLate { function, line })));
             }
             segments[segment].extend(steps.map(|placed| Placed { reached: Phase::Validate, ..placed }));
             continue;

@@ -60,7 +60,7 @@ impl Copies {
             self.read.iter().find_map(|(line, read)| Some((line, read.intersection(before).find(is_gone)?)));
         let Some((line, (table, column))) = lost else { return };
         let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
-        let hazard = hazard!(WritesAfterCopyLost(what, line));
+        let hazard = hazard!(WritesAfterCopyLost { what, line });
         for step in drafts.steps.iter_mut().map(|draft| &mut draft.step).filter(|step| step.needs_approval) {
             step.approval_reason = hazard.to_string();
         }

@@ -9,7 +9,7 @@ mod replace_object;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Impact, Role};
 use crate::script::{self, Directive, LeftOut, Script, Statement};
-use crate::wording::{Hazard, Refused, hazard};
+use crate::wording::{Hazard, Notice, Refused, hazard};
 use crate::{footprint, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::{STEPS_MAX, Spec};
@@ -80,9 +80,37 @@ pub struct Explained {
     pub prevented: Vec<Hazard>,
     /// What can still go wrong.
     pub hazards: Vec<Hazard>,
+    /// Why it is skipped, or a part of it.
+    #[serde(skip)]
+    pub notices: Vec<Notice>,
+    /// The three lists above, with their codes.
+    pub messages: Vec<Message>,
     /// Statements that follow it to give columns the names that the directive `as` asks for.
     #[serde(skip)]
     pub renames: Vec<String>,
+}
+
+/// A hazard or a notice, for programs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Message {
+    /// What it is.
+    pub kind: MessageKind,
+    /// Stays the same in later releases.
+    pub code: String,
+    /// For people; may be reworded.
+    pub text: String,
+}
+
+/// What a [`Message`] is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MessageKind {
+    /// A risk that remains.
+    Hazard,
+    /// A risk of the statement as written, which the plan avoids.
+    Prevented,
+    /// Information that needs no decision.
+    Note,
 }
 
 /// The file cannot be planned. Nothing was submitted.
@@ -104,7 +132,7 @@ pub enum Error {
         /// Of the statement's first word.
         line: usize,
         /// Why, and what would make it safe.
-        refusal: Refusal,
+        refusal: Box<Refusal>,
     },
 }
 
@@ -117,7 +145,11 @@ impl Error {
         let [reason, remedy] = refused.sentences();
         // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
         let finding = refused.finding().filter(|_| target.engine == Engine::Postgres);
-        Self::Refused { file: file.to_owned(), line, refusal: Refusal { reason, remedy, finding } }
+        Self::Refused {
+            file: file.to_owned(),
+            line,
+            refusal: Box::new(Refusal { code: refused.code(), reason, remedy, finding }),
+        }
     }
 }
 
@@ -125,6 +157,8 @@ impl Error {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}; {remedy}")]
 pub struct Refusal {
+    /// Stays the same in later releases.
+    pub code: String,
     /// Why.
     pub reason: String,
     /// What to do.
@@ -271,7 +305,11 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
         draft.step.needs_approval |= !accepted;
         let name = &draft.step.name;
-        let hazard = if accepted { hazard!(IrreversibleAccepted(name)) } else { hazard!(Irreversible(name)) };
+        let hazard = if accepted {
+            hazard!(IrreversibleAccepted { step: name })
+        } else {
+            hazard!(Irreversible { step: name })
+        };
         drafts.hazards.push(hazard);
     }
 }
@@ -287,12 +325,24 @@ fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained
             drafts.warn(Hazard::AnnouncedTooEarly);
         }
         if let Some(created) = drafts.protects.filter(|created| is_late(line) && !is_late(*created)) {
-            drafts.warn(hazard!(ProtectedLate(created)));
+            drafts.warn(hazard!(ProtectedLate { line: created }));
         }
-        let Drafts { as_written, prevented, hazards, renames, .. } = drafts;
-        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, renames }
+        let Drafts { as_written, prevented, hazards, notices, renames, .. } = drafts;
+        let messages = messages(&prevented, &hazards, &notices);
+        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, notices, messages, renames }
     };
     drafted.into_iter().map(explain_one).collect()
+}
+
+fn messages(prevented: &[Hazard], hazards: &[Hazard], notices: &[Notice]) -> Vec<Message> {
+    let of_hazard = |kind| move |hazard: &Hazard| Message { kind, code: hazard.code(), text: hazard.to_string() };
+    let of_notice =
+        |notice: &Notice| Message { kind: MessageKind::Note, code: notice.code(), text: notice.to_string() };
+    let prevented = prevented.iter().map(of_hazard(MessageKind::Prevented));
+    prevented
+        .chain(hazards.iter().map(of_hazard(MessageKind::Hazard)))
+        .chain(notices.iter().map(of_notice))
+        .collect()
 }
 
 /// The steps of a change on PostgreSQL 15.

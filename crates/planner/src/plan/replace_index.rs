@@ -24,7 +24,7 @@ pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
             unique(drafts, true).filter(|_| drafts.subject() == table.as_ref()).map(|work| work.name.clone())
         };
         for old in behind.iter().filter_map(|(_, drafts)| replaced(drafts)) {
-            build.warn(hazard!(UniqueGap(old, new)));
+            build.warn(hazard!(UniqueGap { old, new }));
         }
         if let Some((_, drop)) = ahead.iter_mut().find(|(_, drafts)| replaced(drafts).is_some()) {
             let builds = |draft: &&Draft| draft.index.as_ref().is_some_and(|work| !work.is_drop);

@@ -39,9 +39,9 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
             let waits = |draft: &Draft| draft.step.phase == Phase::Contract && draft.effect.is_none();
             let is_long = steps[at..at + gap].iter().skip(1).any(|(_, draft)| waits(draft));
             if is_long && ["policy", "trigger"].contains(&object.kind) {
-                return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays(object))));
+                return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays { object })));
             }
-            let hazard = hazard!(AbsentMeanwhile(object, drafted[steps[at + gap].0].0.line));
+            let hazard = hazard!(AbsentMeanwhile { object, line: drafted[steps[at + gap].0].0.line });
             // What would block the new view or function must not show only when the old one is gone.
             let mut needed = steps[at + gap].1.step.preconditions.clone();
             needed.retain(|_| ["view", "function"].contains(&object.kind));

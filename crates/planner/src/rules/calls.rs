@@ -23,7 +23,7 @@ pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statem
     let Some(first) = drafts.steps.first_mut() else { return };
     let executed = statements.iter().flat_map(|statement| executed(engine, statement)).collect();
     let Some(function) = writer(engine, catalog, executed) else { return };
-    let hazard = hazard!(CallMayWrite(function));
+    let hazard = hazard!(CallMayWrite { function });
     (first.is_of_own, first.step.needs_approval) = (false, true);
     first.step.approval_reason = hazard.to_string();
     drafts.warn(hazard);

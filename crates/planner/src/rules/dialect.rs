@@ -57,6 +57,6 @@ pub(crate) trait Dialect: Clone {
 
     /// The refusal for a table without a [`Self::batch_key`].
     fn no_batch_key(table: &Self::Name) -> Refused {
-        refusal!(NoUniqueKey(table))
+        refusal!(NoUniqueKey { table })
     }
 }

@@ -24,7 +24,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     let first = name::first_word(&rest[0].sql);
     let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
     if writes_rows && let Some(function) = asks_its_session(target.engine, &rest[0].sql) {
-        return (1, Err(refusal!(SessionFunction(function))));
+        return (1, Err(refusal!(SessionFunction { function })));
     }
     let by_engine = |catalog: &mut Catalog| match target.engine {
         Engine::Postgres => postgres::plan(target, rest, catalog),

@@ -5,7 +5,7 @@ use crate::draft::{Draft, Drafts, EVERYTHING, IndexWork, Revert, Role, Sql, asse
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::script::Statement;
-use crate::wording::{Hazard, Refused, refusal};
+use crate::wording::{Notice, Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
 use std::fmt::{self, Display};
@@ -32,7 +32,7 @@ impl<D: Dialect> Rule<'_, D> {
 
     /// What directives say undoes a change of something whose present state is not known.
     pub(crate) fn revert_of(&self, kind: &str, name: impl Display) -> Result<Option<Vec<String>>, Refused> {
-        self.statement.revert_or(refusal!(UnknownPrevious(kind, name)))
+        self.statement.revert_or(refusal!(UnknownPrevious { kind, name }))
     }
 
     /// A table as far as it is known. An unknown one has no columns.
@@ -48,8 +48,8 @@ impl<D: Dialect> Rule<'_, D> {
         let table = name.to_string();
         match self.catalog.table(&table) {
             Known::Table(_) => Ok(self.assumed(name)),
-            Known::Absent => Err(refusal!(NoTable(table))),
-            Known::Unknown => Err(refusal!(UnknownTable(table))),
+            Known::Absent => Err(refusal!(NoTable { table })),
+            Known::Unknown => Err(refusal!(UnknownTable { table })),
         }
     }
 
@@ -105,12 +105,12 @@ impl<D: Dialect> Found<D> {
 
     pub(crate) fn column(&self, column: &str) -> Result<&Column, Refused> {
         let known = self.table.columns.iter().find(|known| D::same(&known.name, column));
-        known.ok_or_else(|| refusal!(NoColumn(self, column)))
+        known.ok_or_else(|| refusal!(NoColumn { table: self, column }))
     }
 
     /// Refuses a name that one of its columns has.
     pub(crate) fn refuse_taken(&self, name: &str) -> Result<(), Refused> {
-        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists(self.shown(name), name))))
+        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists { shown: self.shown(name), name })))
     }
 
     /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.
@@ -186,11 +186,11 @@ pub(crate) fn anywhere(steps: Vec<Draft>) -> Drafts {
 }
 
 /// Drafts that do nothing to a table, and say why.
-pub(crate) fn nothing(table: impl Display, hazard: Hazard) -> Drafts {
-    nothing_at_all(hazard).touching([table])
+pub(crate) fn nothing(table: impl Display, notice: Notice) -> Drafts {
+    nothing_at_all(notice).touching([table])
 }
 
 /// The same, for what belongs to no table.
-pub(crate) fn nothing_at_all(hazard: Hazard) -> Drafts {
-    Drafts::default().with_hazard(hazard)
+pub(crate) fn nothing_at_all(notice: Notice) -> Drafts {
+    Drafts { notices: vec![notice], ..Drafts::default() }
 }

@@ -42,7 +42,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             draft.step.approval_reason = format!("{first} {fire} for every row that is filled{remedy}");
         }
         for trigger in triggers {
-            add_missing(&mut fired, [hazard!(BackfillFiresTrigger(trigger, remedy))]);
+            add_missing(&mut fired, [hazard!(BackfillFiresTrigger { trigger, remedy })]);
         }
     }
     fired.into_iter().for_each(|hazard| drafts.warn(hazard));
@@ -89,7 +89,7 @@ pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
     tables.dedup();
     for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
         let fired = fired_by(catalog, &tables, event, sql);
-        fired.iter().for_each(|trigger| drafts.warn(hazard!(WriteFiresTrigger(trigger, done))));
+        fired.iter().for_each(|trigger| drafts.warn(hazard!(WriteFiresTrigger { trigger, done })));
     }
 }
 

@@ -15,250 +15,242 @@ impl From<Hazard> for String {
 }
 
 messages! {
-    /// A risk of a statement, or why nothing is done for it.
+    /// A risk of a statement.
     #[derive(serde::Serialize)]
     #[serde(into = "String")]
     pub enum Hazard[1];
 
     // Several engines.
-    Absent(kind, name): "there is no {kind} {name}: nothing is done";
-    AbsentMeanwhile(object, line):
+    AbsentMeanwhile { object, line }:
         "there is no {object} until line {line} has run: requests that need it fail, and what it does is not done";
-    Already(name, state): "{name} is {state} already: nothing is done";
     AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
          into a file of its own";
-    BackfillFiresTrigger(trigger, remedy):
+    BackfillFiresTrigger { trigger, remedy }:
         "{trigger} fires for every row that is filled, on a rollback too: the step waits for approval{remedy}";
-    BothTypes(column, from, to): "clients that understand the change read and write {column} as {from} and as {to}";
-    BreaksClients(name): "as written every client that says {name} fails from that moment on";
-    CallMayWrite(function): "it calls function {function}, which may write to any table, and a rollback does not revert \
+    BothTypes { column, from, to }: "clients that understand the change read and write {column} as {from} and as {to}";
+    BreaksClients { name }: "as written every client that says {name} fails from that moment on";
+    CallMayWrite { function }: "it calls function {function}, which may write to any table, and a rollback does not revert \
          that: check the function before you approve";
-    ChangesNothing: "it changes nothing: nothing is done";
     DuplicatesFail: "from here on writes fail that would make two rows equal";
-    Exists(kind, name): "{kind} {name} already exists: nothing is done";
-    FillLeavesNull(column, expression): "where `{expression}` gives NULL or an error, a client's write succeeds without \
+    FillLeavesNull { column, expression }: "where `{expression}` gives NULL or an error, a client's write succeeds without \
          setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";
     HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
-    IfNotExistsIgnored(name): "IF NOT EXISTS is left out: a table {name} that is there already would not be this one";
-    Irreversible(step): "nothing undoes `{step}`: it waits for approval; `-- lockstep: revert STATEMENT` above the \
+    IfNotExistsIgnored { name }: "IF NOT EXISTS is left out: a table {name} that is there already would not be this one";
+    Irreversible { step }: "nothing undoes `{step}`: it waits for approval; `-- lockstep: revert STATEMENT` above the \
          statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
-    IrreversibleAccepted(step): "nothing undoes `{step}`";
-    KeepsNewName(column): "the column is called {column} in the end, so that clients tell the two forms apart";
-    KeyActionsStop(name): "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
-    LocksAllRows(because): "it runs in one transaction, which holds the locks of all its rows: {because}";
+    IrreversibleAccepted { step }: "nothing undoes `{step}`";
+    KeepsNewName { column }: "the column is called {column} in the end, so that clients tell the two forms apart";
+    KeyActionsStop { name }: "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
+    LocksAllRows { because }: "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "one transaction, as long as its query takes";
-    ManyRows(rows): "{rows} rows in one statement";
-    MayAllowNull(name, table):
+    ManyRows { rows }: "{rows} rows in one statement";
+    MayAllowNull { name, table }:
         "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
-    MisfitBecomesNull(column): "where {column} cannot hold what a running release writes, it gets NULL, and the change waits \
+    MisfitBecomesNull { column }: "where {column} cannot hold what a running release writes, it gets NULL, and the change waits \
          until that row is corrected; a key or check of the column can still reject the write";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RowsLost: "the last step cannot be taken back: the rows are gone";
-    TriggerFiresForAll(table): "from this step on, every client's writes to `{table}` fire the trigger";
-    TwoFormsBreakInsert(column): "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
+    TriggerFiresForAll { table }: "from this step on, every client's writes to `{table}` fire the trigger";
+    TwoFormsBreakInsert { column }: "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
          columns fails: name the columns";
-    InsertOfBothNames(old, new): "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
+    InsertOfBothNames { old, new }: "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
          columns from the database, such as Rails, must ignore the name that it does not use";
-    UnexpectedNull(column):
+    UnexpectedNull { column }:
         "clients of an older release may not expect NULL in {column}; rows with NULL stand in the way of a rollback";
-    ActsWhileHidden(name): "{name} stays in force until the drop, and can reject writes or delete rows: drop it in an \
+    ActsWhileHidden { name }: "{name} stays in force until the drop, and can reject writes or delete rows: drop it in an \
          earlier statement, or approve the last steps together";
-    AgentIsDefiner(kind, name): "when Lockstep creates {kind} {name}, also in a rollback, the agent's user becomes its \
+    AgentIsDefiner { kind, name }: "when Lockstep creates {kind} {name}, also in a rollback, the agent's user becomes its \
          DEFINER: if it must run with fewer rights, recreate it by hand";
     ValuesLost: "the last step cannot be taken back: the values are gone";
-    WiderAfterSwap(column, data_type): "{column} takes values that do not fit {data_type} only after the swap, and \
+    WiderAfterSwap { column, data_type }: "{column} takes values that do not fit {data_type} only after the swap, and \
          once it has any, nothing can be rolled back";
-    WriteFiresTrigger(trigger, done): "{trigger} fires for every row that is {done}";
-    WritesAfterCopyLost(what, line): "what clients write to {what} after line {line} has copied it is lost: copy by a \
+    WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
+    WritesAfterCopyLost { what, line }: "what clients write to {what} after line {line} has copied it is lost: copy by a \
          trigger, too, or drop it in a change of its own once they write elsewhere";
 
     // PostgreSQL.
-    ArrayNeedsCast(name, after): "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
+    ArrayNeedsCast { name, after }: "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
          {name}, fails: leave the cast out";
     CastApplies: "from this step on, the server may apply this cast in statements of the running release";
-    CheckedAtOtherTime(constraint):
+    CheckedAtOtherTime { constraint }:
         "a client meets what breaks {constraint} earlier or later in its transaction from here on";
     DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
     ExtensionFiles: "its files must be on every node";
-    FillMeetsCheck(name): "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
+    FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
-    FollowsSource(column, expression): "until the last step, an UPDATE that changes `{expression}` also changes {column} \
+    FollowsSource { column, expression }: "until the last step, an UPDATE that changes `{expression}` also changes {column} \
          where the two were equal, even if a client wrote that value: to keep such values, add the column in an earlier \
          change, and backfill it with SET NOT NULL";
     ForeignServer: "its server must be there on every node; whether the rows there are as the columns say shows when \
          they are read";
-    FunctionLosesTable(function, name): "{function} uses {name}, and will fail";
-    FunctionMayUseColumn(name, column): "{name} may use {column}: replace it before the old column goes";
-    FunctionNeedsColumns(function, table): "{function} takes the columns of {table} by position, and may fail while \
+    FunctionLosesTable { function, name }: "{function} uses {name}, and will fail";
+    FunctionMayUseColumn { name, column }: "{name} may use {column}: replace it before the old column goes";
+    FunctionNeedsColumns { function, table }: "{function} takes the columns of {table} by position, and may fail while \
          the table has an extra one";
-    FunctionUsesOldName(function, table): "{function} uses {table}: replace it before the old name goes";
-    GrantedToAll(rights, objects): "every role of the server gets {rights} on {objects}";
-    HasValue(name, value): "type {name} has {value} already: nothing is done";
-    HiddenKeepsPosition(column): "{column} keeps its position until the last step, and an INSERT without a list of \
+    FunctionUsesOldName { function, table }: "{function} uses {table}: replace it before the old name goes";
+    GrantedToAll { rights, objects }: "every role of the server gets {rights} on {objects}";
+    HiddenKeepsPosition { column }: "{column} keeps its position until the last step, and an INSERT without a list of \
          columns writes into it what is meant for the next one: name the columns";
-    IdentityStartsOver(sequence): "the numbers begin where the statement says, and not behind those that are there: \
+    IdentityStartsOver { sequence }: "the numbers begin where the statement says, and not behind those that are there: \
          `SELECT setval('{sequence}', ...)` moves them on";
-    IndexIncomplete(index): "no query uses index {index} until one of each partition is attached to it";
-    JsonbNormalizes(column): "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
+    IndexIncomplete { index }: "no query uses index {index} until one of each partition is attached to it";
+    JsonbNormalizes { column }: "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
-    Kept(name, line): "{name} is not dropped: line {line} creates the same again";
-    LabelChangesLater(name, from, to): "type {name} has {from} until older releases have left, and {to} from then on. A \
+    LabelChangesLater { name, from, to }: "type {name} has {from} until older releases have left, and {to} from then on. A \
          release that runs before must work with both labels: declare it with `--understands`";
-    NeitherName(from, to): "clients say neither {from} nor {to} until the change is through";
-    NoIdentity(column): "{column} has no identity: nothing is done";
-    NoLongerComputed(column): "between this step and the switch, rows are written without a value in {column}";
-    NullBecomesDefault(column): "until the old form is gone, a client that inserts NULL into {column} gets the default \
+    NeitherName { from, to }: "clients say neither {from} nor {to} until the change is through";
+    NoLongerComputed { column }: "between this step and the switch, rows are written without a value in {column}";
+    NullBecomesDefault { column }: "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
-    NullStopsChange(column, name): "a row with NULL in {column} stops the change, also one that the old release writes \
+    NullStopsChange { column, name }: "a row with NULL in {column} stops the change, also one that the old release writes \
          later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
          row type fail; ONLY no longer leaves partitions out; Rails needs `self.primary_key` in the model";
-    OmittingFails(column): "from here on, a write that gives {column} no value fails";
-    OnConflictFails(name): "ON CONFLICT that relies on {name} fails from here on";
+    OmittingFails { column }: "from here on, a write that gives {column} no value fails";
+    OnConflictFails { name }: "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
     OverlapsFail: "from here on writes fail that would make two rows overlap";
-    PreparedResultType(column): "a client that prepared a statement that reads {column} gets `cached plan must not \
+    PreparedResultType { column }: "a client that prepared a statement that reads {column} gets `cached plan must not \
          change result type` until it prepares it again: turn prepared statements off first \
          (docs/guide/prepared.md)";
-    PreparedSelectAll(table): "a prepared `SELECT * FROM {table}` fails until it is prepared again: name the columns, or \
+    PreparedSelectAll { table }: "a prepared `SELECT * FROM {table}` fails until it is prepared again: name the columns, or \
          prepare nothing (for Rails, psycopg, JDBC and PgBouncer: docs/guide/prepared.md)";
-    ProtectedLate(line): "this runs only after the switch, and what line {line} creates is usable long before: move it up behind that line";
+    ProtectedLate { line }: "this runs only after the switch, and what line {line} creates is usable long before: move it up behind that line";
     PublishedWithoutKey: "UPDATE and DELETE fail from here on in a published table that has neither a primary key nor \
          a replica identity";
-    ReadersWait(view): "{view} cannot be read until the new one is filled and indexed: if that takes long, create it under \
+    ReadersWait { view }: "{view} cannot be read until the new one is filled and indexed: if that takes long, create it under \
          another name first, then drop the old one and rename the new one";
     RevokeWaits: "it waits for older releases to leave, also for what this file creates: name that in a REVOKE before it";
-    RollbackDropsAttribute(attribute): "a rollback takes {attribute} away for good: where the change runs again, \
+    RollbackDropsAttribute { attribute }: "a rollback takes {attribute} away for good: where the change runs again, \
          statements that were prepared for it before read NULL and write nothing, without an error; clients have to \
          prepare them again";
-    RollbackDropsTypeName(name): "a rollback takes away what {name} meant in statements that clients have prepared \
+    RollbackDropsTypeName { name }: "a rollback takes away what {name} meant in statements that clients have prepared \
          since: they have to prepare them again";
     RollbackKeepsComment: "a rollback leaves the comment: what it was before is not known";
-    RollbackKeepsSequence(sequence):
+    RollbackKeepsSequence { sequence }:
         "a rollback leaves {sequence} where it stands; numbers that were given meanwhile may be given again";
-    RollbackNeedsValues(column, name): "rows that clients write without {column} have no value in it, and going back \
+    RollbackNeedsValues { column, name }: "rows that clients write without {column} have no value in it, and going back \
          needs a value in each: `-- lockstep: backfill {name} = EXPRESSION` says which";
-    RollbackRecreatesView(name): "a rollback recreates view {name} and the views on it: anything else that depends on them is in the way";
-    RollbackRewrites(table): "a rollback rewrites {table} under ACCESS EXCLUSIVE";
-    RollbackRewritesNarrower(table, data_type):
+    RollbackRecreatesView { name }: "a rollback recreates view {name} and the views on it: anything else that depends on them is in the way";
+    RollbackRewrites { table }: "a rollback rewrites {table} under ACCESS EXCLUSIVE";
+    RollbackRewritesNarrower { table, data_type }:
         "a rollback rewrites {table} under ACCESS EXCLUSIVE, and fails when a value does not fit {data_type} any more";
-    RowNeedsAttribute(name): "clients that write a value of {name} as ROW(...) must leave no attribute out";
-    RowShowsBothColumns(user, column): "{user} may take {column} out of a whole row by its name, as in `to_jsonb(NEW) - 'name'`: \
+    RowNeedsAttribute { name }: "clients that write a value of {name} as ROW(...) must leave no attribute out";
+    RowShowsBothColumns { user, column }: "{user} may take {column} out of a whole row by its name, as in `to_jsonb(NEW) - 'name'`: \
          meanwhile the row has that value under another name, too";
-    SequenceKeepsType(column, sequence, to): "the sequence of {column} keeps its own type and end: `ALTER SEQUENCE \
+    SequenceKeepsType { column, sequence, to }: "the sequence of {column} keeps its own type and end: `ALTER SEQUENCE \
          {sequence} AS {to}` gives it the column's";
-    SequenceRestarts(name): "sequence {name} may give numbers that are taken";
-    Skipped(reason): "{reason}: nothing is done";
-    SmallTable(rows): "one transaction: about {rows} rows here, on other nodes there may be more";
+    SequenceRestarts { name }: "sequence {name} may give numbers that are taken";
+    SmallTable { rows }: "one transaction: about {rows} rows here, on other nodes there may be more";
     SubscribersMissRows: "rows that are written until a rollback do not reach subscribers";
-    SubscribersNeedColumns(table, columns): "if {table} is published, subscribers stop unless their table has \
+    SubscribersNeedColumns { table, columns }: "if {table} is published, subscribers stop unless their table has \
          {columns}: add that there first";
-    TriggersOff(triggers, table): "trigger {triggers} of {table} does not fire until it is enabled again";
-    TwinNotDeferred(name): "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
+    TriggersOff { triggers, table }: "trigger {triggers} of {table} does not fire until it is enabled again";
+    TwinNotDeferred { name }: "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
          must use `SET CONSTRAINTS ALL DEFERRED`, or their writes fail at once (23505 for a unique key, 23503 for a foreign key)";
-    TwoForms(column): "for a while `SELECT *` shows {column} in two forms: name the columns";
-    TwoFormsMoveColumn(column): "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
+    TwoForms { column }: "for a while `SELECT *` shows {column} in two forms: name the columns";
+    TwoFormsMoveColumn { column }: "for a while `SELECT *` shows {column} in two forms, and in the end as the last \
          column, where an INSERT without a list of columns writes its values elsewhere: name the columns";
-    TypeChangesAtSwap(column, from, to): "{column} stays {from} until the swap, which waits for older releases to leave. A \
+    TypeChangesAtSwap { column, from, to }: "{column} stays {from} until the swap, which waits for older releases to leave. A \
          release that runs before the swap must work with both {from} and {to}: declare it with `--understands`, or give the \
          column a new name with `-- lockstep: as`";
-    UniqueGap(old, new): "duplicates can get in after the drop of {old}, until the new {new} is built: to replace an index, \
+    UniqueGap { old, new }: "duplicates can get in after the drop of {old}, until the new {new} is built: to replace an index, \
          create the new one first, under another name";
-    UpsertsRace(column): "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
+    UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
          ON CONFLICT` that name this key and have the same new value, one can fail with a duplicate key (23505) or a \
          deadlock (40P01), and must be retried";
-    ViolationsBlockRollback(name): "rows that break {name} from here on stand in the way of a rollback";
-    ViolationsFail(name): "from here on writes fail that break {name}";
-    WidensLater(column, from, to): "the new release starts before the swap, and must work with {column} as {from} and as {to}";
+    ViolationsBlockRollback { name }: "rows that break {name} from here on stand in the way of a rollback";
+    ViolationsFail { name }: "from here on writes fail that break {name}";
+    WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
     // MariaDB and MySQL.
-    BreaksOmittingClients(column): "as written every client that leaves {column} out fails from that moment on";
-    CommentLost(old, old_sql, new_sql): "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
+    BreaksOmittingClients { column }: "as written every client that leaves {column} out fails from that moment on";
+    CommentLost { old, old_sql, new_sql }: "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
     ConversionFailsWrites: "a write fails if the directive itself raises an error, as for an invalid date: cover such values with CASE";
-    CopyFailsIgnore(key, table): "while {key} of {table} points at the copy, an UPDATE IGNORE or DELETE IGNORE that would \
+    CopyFailsIgnore { key, table }: "while {key} of {table} points at the copy, an UPDATE IGNORE or DELETE IGNORE that would \
          break it fails instead of skipping the row";
-    CopyFailsOldTransactions(name): "a transaction that began before the copy can fail when it updates or deletes \
+    CopyFailsOldTransactions { name }: "a transaction that began before the copy can fail when it updates or deletes \
          rows of {name}, and must be retried";
-    CopyHasOtherType(what): "clients that understand the change read {what} in both forms; until the copy has the \
+    CopyHasOtherType { what }: "clients that understand the change read {what} in both forms; until the copy has the \
          name, only the old form's values fit";
-    CopyIsIrreversible(name): "there is no way back once the copy has the name of {name}: it waits for approval";
-    CopyMissesTruncate(name):
+    CopyIsIrreversible { name }: "there is no way back once the copy has the name of {name}: it waits for approval";
+    CopyMissesTruncate { name }:
         "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name";
-    CopyReusesNumbers(name): "numbers of rows of {name} that were deleted last may be given again";
-    CopyTakesRoom(name): "a second {name} takes as much room again until the old form is gone, and each write is done \
+    CopyReusesNumbers { name }: "numbers of rows of {name} that were deleted last may be given again";
+    CopyTakesRoom { name }: "a second {name} takes as much room again until the old form is gone, and each write is done \
          in both until the copy takes the name";
-    DefaultComesLate(name): "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";
-    EventRuns(name): "event {name} runs by itself on every node, and a rollback does not revert what it writes";
-    ExplicitNullLost(old, new): "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
+    DefaultComesLate { name }: "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";
+    EventRuns { name }: "event {name} runs by itself on every node, and a rollback does not revert what it writes";
+    ExplicitNullLost { old, new }: "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
          default instead: set NULL by an UPDATE";
-    FilledValueGoesStale(column): "an UPDATE by a running release that changes what {column} is made of does not \
+    FilledValueGoesStale { column }: "an UPDATE by a running release that changes what {column} is made of does not \
          change {column}: compare before you drop the former";
-    HiddenColumnBreaksInsert(column): "until the last step has dropped {column}, it counts as a column, also while it is \
+    HiddenColumnBreaksInsert { column }: "until the last step has dropped {column}, it counts as a column, also while it is \
          hidden: an INSERT without a list of columns that leaves it out fails, so name the columns";
-    IgnoreLeftOut(table): "IGNORE is left out: the change stops at a row of {table} that does not fit, instead of deleting or \
+    IgnoreLeftOut { table }: "IGNORE is left out: the change stops at a row of {table} that does not fit, instead of deleting or \
         altering it";
-    ImplicitDefaultLost(column): "meanwhile an INSERT that leaves out {column} fails: give it a default in an earlier change";
-    InsertSelectNeedsName(column): "meanwhile INSERT ... SELECT works only with the name of {column} that is NOT NULL: the \
+    ImplicitDefaultLost { column }: "meanwhile an INSERT that leaves out {column} fails: give it a default in an earlier change";
+    InsertSelectNeedsName { column }: "meanwhile INSERT ... SELECT works only with the name of {column} that is NOT NULL: the \
          old one until the step `settle`, then the new one";
-    OldNameIgnored(column): "from the step `settle` on, an INSERT that names {column} gets the default in its place: approve \
+    OldNameIgnored { column }: "from the step `settle` on, an INSERT that names {column} gets the default in its place: approve \
          that step only when no release uses this name";
-    ForeignKeyUnchecked(name): "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
+    ForeignKeyUnchecked { name }: "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
          plan does, before and after";
-    ImplicitValue(value, quoted): "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
+    ImplicitValue { value, quoted }: "rows that are there get {value}, which is what the server puts in; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
-    KeyNotDeferred(name): "the twin of {name} is not deferred while it is built: an INSERT or UPDATE that leaves a duplicate \
+    KeyNotDeferred { name }: "the twin of {name} is not deferred while it is built: an INSERT or UPDATE that leaves a duplicate \
          for a moment, as an exchange of two values does, fails at once with a duplicate key (23505)";
-    KeysMerge(column): "the unique key of {column} may take other values for duplicates from here on: a write can fail, and \
+    KeysMerge { column }: "the unique key of {column} may take other values for duplicates from here on: a write can fail, and \
          REPLACE or an upsert can meet another row";
-    MoreColumns(table): "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
+    MoreColumns { table }: "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
-    OtherColumns(table): "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";
+    OtherColumns { table }: "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";
     NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
-    ParentComesLater(name, target):
+    ParentComesLater { name, target }:
         "{name} points at {target}, which comes later: until then it takes no row that points there";
-    ReferencesIgnored(name): "MySQL reads REFERENCES behind column {name} and makes no foreign key";
-    RollbackCopies(table): "a rollback copies {table} while writes wait";
-    RollbackCopiesCharset(table):
+    ReferencesIgnored { name }: "MySQL reads REFERENCES behind column {name} and makes no foreign key";
+    RollbackCopies { table }: "a rollback copies {table} while writes wait";
+    RollbackCopiesCharset { table }:
         "a rollback copies {table} while writes wait, and fails on characters that the old set does not have";
-    RollbackCopiesChecked(table, check):
+    RollbackCopiesChecked { table, check }:
         "a rollback copies {table} while writes wait, and fails where a row breaks {check} by then";
-    RollbackCopiesKeyless(table): "a rollback copies {table} while writes wait: it has no primary key";
-    RollbackCopiesNarrower(table, data_type):
+    RollbackCopiesKeyless { table }: "a rollback copies {table} while writes wait: it has no primary key";
+    RollbackCopiesNarrower { table, data_type }:
         "a rollback copies {table} while writes wait, and fails when a value does not fit {data_type} any more";
     RollbackDropsPartitions: "a rollback drops the new partitions with the rows that they have by then";
-    RollbackKeepsOption(name, table): "a rollback leaves the {name} of {table} as it is";
-    RollbackNeedsDefiner(name): "a rollback gives trigger {name} its DEFINER back: if that is another user, the agent needs the \
+    RollbackKeepsOption { name, table }: "a rollback leaves the {name} of {table} as it is";
+    RollbackNeedsDefiner { name }: "a rollback gives trigger {name} its DEFINER back: if that is another user, the agent needs the \
          right to set definers (docs/mariadb.md)";
-    RollbackUnchecked(name): "a rollback brings {name} back without a look at rows that break it";
-    RowVersions(table, most, table_sql): "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
+    RollbackUnchecked { name }: "a rollback brings {name} back without a look at rows that break it";
+    RowVersions { table, most, table_sql }: "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
          beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";
-    TimestampMoves(old, new):
+    TimestampMoves { old, new }:
         "until {old} is gone, an UPDATE that sets {new} to what it is moves it to the present time all the same";
-    UpsertDuplicates(name): "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
-    WiderAfterDrop(column, data_type):
+    UpsertDuplicates { name }: "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
+    WiderAfterDrop { column, data_type }:
         "{column} takes values that do not fit {data_type} only once the old form is gone";
 
     // SQLite.
     BatchesMissWrites: "rows that clients write while the batches run may be missed or met in their new form";
-    FullTextIndexLosesContent(index, content): "the full-text index {index} reads {content}, which is gone afterwards: \
+    FullTextIndexLosesContent { index, content }: "the full-text index {index} reads {content}, which is gone afterwards: \
         drop the index and create it again";
-    GoesWithOldTable(what):
+    GoesWithOldTable { what }:
         "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
     InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";
-    InsertsGetDefault(name): "rows that clients insert without `{name}` get its default, not the backfill's value";
-    PragmaIgnored(sql): "`{sql}` is left out: it is about one connection only, and the executor has its own";
+    InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
+    PragmaIgnored { sql }: "`{sql}` is left out: it is about one connection only, and the executor has its own";
     QueriesScan: "queries that used the index read the table";
-    ConflictClausesDiffer(column): "meanwhile OR IGNORE and OR REPLACE mishandle a value that breaks NOT NULL or a CHECK of \
+    ConflictClausesDiffer { column }: "meanwhile OR IGNORE and OR REPLACE mishandle a value that breaks NOT NULL or a CHECK of \
          {column}";
-    Rebuilt(table): "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
-    ReplaceActsAsUpdate(table):
+    Rebuilt { table }: "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
+    ReplaceActsAsUpdate { table }:
         "meanwhile a REPLACE of an existing key in `{table}` can act as an UPDATE, without ON DELETE actions or INSERT triggers";
-    StaleReturning(name):
+    StaleReturning { name }:
         "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
-    TakenTogether(count): "the {count} statements from here on are taken together; after a rollback the table lacks its \
+    TakenTogether { count }: "the {count} statements from here on are taken together; after a rollback the table lacks its \
          comments and constraint names, and its triggers may fire in another order";
-    UnknownUsers(name): "whether foreign keys, views or triggers name `{name}` is not known";
+    UnknownUsers { name }: "whether foreign keys, views or triggers name `{name}` is not known";
 }

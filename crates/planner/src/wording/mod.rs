@@ -1,24 +1,33 @@
-//! Refusals and hazards as types, and their sentences.
+//! Refusals, hazards and notices as types, and their sentences.
 //!
-//! A rule says which one it means and of what: `refusal!(NoColumn(table, column))`, `hazard!(RollbackCopies(table))`, or
-//! `Hazard::RowsLost` for one without fields. To add one, add its entry to [`refusals`] or [`hazards`].
+//! A rule says which one it means and of what: `refusal!(NoColumn { table, column: name })`, `hazard!(RollbackCopies { table })`, or
+//! `Hazard::RowsLost` for one without fields. To add one, add its entry to [`refusals`], [`hazards`] or [`notices`].
+//!
+//! An entry's name in snake case is its code in the JSON output. Programs match on it: never rename an entry, or reuse a name.
 
-/// Declares an enum from entries `Variant(fields): "sentence with {fields}", ...;`. The number of sentences is in square brackets.
+/// Declares an enum from entries `Variant { fields }: "sentence with {fields}", ...;`. The number of sentences is in square brackets.
 macro_rules! messages {
-    (@type $field:ident) => { Box<str> };
-    ($(#[$doc:meta])* $visibility:vis enum $name:ident[$count:literal]; $($variant:ident $(($($field:ident),+))?: $($text:literal),+;)+) => {
+    ($(#[$doc:meta])* $visibility:vis enum $name:ident[$count:literal]; $($variant:ident $({ $($field:ident),+ })?: $($text:literal),+;)+) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[allow(missing_docs, reason = "the sentence says what a variant and its fields mean")]
         $visibility enum $name {
-            $($variant $(($(messages!(@type $field)),+))?,)+
+            $($variant $({ $($field: Box<str>),+ })?,)+
         }
 
         impl $name {
+            pub(super) const NAMES: &[&str] = &[$(stringify!($variant)),+];
+
+            /// The name by which programs know it.
+            #[must_use]
+            $visibility fn code(&self) -> String {
+                heck::AsSnakeCase(match self { $(Self::$variant { .. } => stringify!($variant),)+ }).to_string()
+            }
+
             #[allow(unused_variables, reason = "a field may be there for a decision only")]
             pub(crate) fn sentences(&self) -> [String; $count] {
                 match self {
-                    $(Self::$variant $(($($field),+))? => [$(format!($text)),+],)+
+                    $(Self::$variant $({ $($field),+ })? => [$(format!($text)),+],)+
                 }
             }
         }
@@ -26,18 +35,38 @@ macro_rules! messages {
 }
 
 mod hazards;
+mod notices;
 mod refusals;
 pub(crate) mod statements;
 
-/// A [`Refused`] whose fields are anything that displays.
-macro_rules! refusal {
-    ($variant:ident($($field:expr),+ $(,)?)) => { $crate::wording::Refused::$variant($($field.to_string().into()),+) };
+/// A variant of one of the enums, whose fields are anything that displays.
+macro_rules! message {
+    (@value $field:ident) => { $field };
+    (@value $field:ident $value:expr) => { $value };
+    ($name:ident $variant:ident { $($field:ident $(: $value:expr)?),+ $(,)? }) => {
+        $crate::wording::$name::$variant { $($field: $crate::wording::message!(@value $field $($value)?).to_string().into()),+ }
+    };
 }
 
-/// A [`Hazard`] whose fields are anything that displays.
+macro_rules! refusal {
+    ($($entry:tt)+) => { $crate::wording::message!(Refused $($entry)+) };
+}
+
 macro_rules! hazard {
-    ($variant:ident($($field:expr),+ $(,)?)) => { $crate::wording::Hazard::$variant($($field.to_string().into()),+) };
+    ($($entry:tt)+) => { $crate::wording::message!(Hazard $($entry)+) };
+}
+
+macro_rules! notice {
+    ($($entry:tt)+) => { $crate::wording::message!(Notice $($entry)+) };
 }
 
 pub use hazards::Hazard;
-pub(crate) use {hazard, refusal, refusals::Refused};
+pub use notices::Notice;
+pub(crate) use {hazard, message, notice, refusal, refusals::Refused};
+
+/// Every code, after `refusal`, `hazard` or `note`.
+pub fn codes() -> impl Iterator<Item = (&'static str, String)> {
+    let all = [("refusal", Refused::NAMES), ("hazard", Hazard::NAMES), ("note", Notice::NAMES)];
+    all.into_iter()
+        .flat_map(|(kind, names)| names.iter().map(move |name| (kind, heck::AsSnakeCase(name).to_string())))
+}

@@ -23,14 +23,14 @@ pub(crate) fn refusal(table: &[Entry], begins: impl Fn(&str) -> bool) -> Option<
     let all =
         table.iter().flat_map(|(heads, reason, remedy)| heads.iter().map(move |head| (head, reason, remedy)));
     let (head, reason, remedy) = all.filter(|(head, ..)| begins(head)).max_by_key(|(head, ..)| head.len())?;
-    Some(refusal!(Statement(head, reason, remedy)))
+    Some(refusal!(UnsupportedStatement { head, reason, remedy }))
 }
 
 /// MariaDB and MySQL: CREATE, ALTER or DROP of what belongs to the server. `is_next` tells whether a word follows the verb.
 pub(crate) fn of_server(verb: &str, is_next: impl Fn(&str) -> bool) -> Option<Refused> {
     let kinds = ["DATABASE", "SCHEMA", "USER", "ROLE", "TABLESPACE", "SERVER", "LOGFILE"];
     let kind = kinds.into_iter().find(|kind| is_next(kind))?;
-    Some(refusal!(Statement(format!("{verb} {kind}"), OF_SERVER, BY_HAND)))
+    Some(refusal!(UnsupportedStatement { head: format!("{verb} {kind}"), reason: OF_SERVER, remedy: BY_HAND }))
 }
 
 pub(crate) const POSTGRES: &[Entry] = &[

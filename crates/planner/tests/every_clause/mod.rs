@@ -10,8 +10,9 @@ mod vocabulary;
 use crate::golden::{before_change, goldens, parts};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
+use lockstep_planner::plan::Message;
 use lockstep_planner::script::{self, LeftOut, Statement};
-use lockstep_planner::{Catalog, Hazard, Plan, Target, plan};
+use lockstep_planner::{Catalog, Plan, Target, plan};
 use mutation::Mutation;
 use std::collections::BTreeSet;
 
@@ -19,14 +20,14 @@ use std::collections::BTreeSet;
 #[derive(PartialEq)]
 struct Outcome {
     steps: Vec<Step>,
-    hazards: Vec<Hazard>,
+    messages: Vec<Message>,
     left_out: Vec<LeftOut>,
 }
 
 impl Outcome {
     fn of(plan: Plan) -> Self {
-        let hazards = plan.statements.into_iter().flat_map(|statement| statement.hazards).collect();
-        Self { steps: plan.change.steps, hazards, left_out: plan.left_out }
+        let messages = plan.statements.into_iter().flat_map(|statement| statement.messages).collect();
+        Self { steps: plan.change.steps, messages, left_out: plan.left_out }
     }
 }
 
@@ -121,7 +122,6 @@ fn check(engine: Engine, version: u32) {
 }
 
 #[test]
-#[ignore = "PostgreSQL's rules still lose clauses"]
 fn postgres() {
     check(Engine::Postgres, 15);
 }

@@ -63,7 +63,10 @@ fn steps(text: &mut String, plan: &Plan) {
         let _ = writeln!(text, "\nPrevented: {}.", one_line(&prevented.to_string()));
     }
     for hazard in plan.statements.iter().flat_map(|statement| &statement.hazards) {
-        let _ = writeln!(text, "\nHazard: {}.", one_line(&hazard.to_string()));
+        let _ = writeln!(text, "\nHazard `{}`: {}.", hazard.code(), one_line(&hazard.to_string()));
+    }
+    for notice in plan.statements.iter().flat_map(|statement| &statement.notices) {
+        let _ = writeln!(text, "\nNote `{}`: {}.", notice.code(), one_line(&notice.to_string()));
     }
 }
 

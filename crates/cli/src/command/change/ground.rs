@@ -248,9 +248,11 @@ impl Ground {
 
 impl Ground {
     fn refused(&self, error: &lockstep_planner::plan::Error) -> Failure {
-        let failure = Failure::usage(error.to_string());
-        let is_in_the_dark = self.basis == Basis::Nothing && self.cluster.is_none();
-        if is_in_the_dark && matches!(error, lockstep_planner::plan::Error::Refused { .. }) {
+        let mut failure = Failure::usage(error.to_string());
+        let lockstep_planner::plan::Error::Refused { file, line, refusal } = error.clone() else { return failure };
+        let lockstep_planner::plan::Refusal { code, reason, remedy, .. } = *refusal;
+        failure.refusal = Some(Box::new(crate::view::Refusal { file, line, code, reason, remedy }));
+        if self.basis == Basis::Nothing && self.cluster.is_none() {
             return failure
                 .hint("--schema FILE plans against the schema in an SQL file, such as a dump without its data");
         }

@@ -61,7 +61,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             output::write(&render::review(&[], &[], Some(&failure)))?;
             return Err(failure);
         }
-        plans => plans?,
+        Err(failure) => {
+            if let Some(refusal) = failure.refusal.as_ref().filter(|_| !context.output.is_table()) {
+                context.output.print(refusal, |_| String::new())?;
+            }
+            return Err(failure);
+        }
+        Ok(plans) => plans,
     };
     let refusal = refuse(&plans, arguments.until_usable).err();
     if context.output.is_markdown() {

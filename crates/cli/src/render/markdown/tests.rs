@@ -60,7 +60,7 @@ fn comment_full_of(text: &str) -> String {
     check.conflict = Some(Conflict { change: text(), object: text(), ..sample::conflict() });
     plan.reverts_by_hand = vec![RevertByHand { line: 1, sql: text() }];
     for statement in &mut plan.planned.statements {
-        (statement.sql, statement.hazards) = (text(), vec![Hazard::Skipped(text().into())]);
+        (statement.sql, statement.hazards) = (text(), vec![Hazard::LocksAllRows { because: text().into() }]);
         statement.as_written.iter_mut().for_each(|impact| impact.locks[0].table = text());
     }
     plan.planned.notes.iter_mut().flat_map(|note| &mut note.impact.locks).for_each(|lock| lock.table = text());

@@ -133,6 +133,8 @@ fn statements() -> Vec<Explained> {
         as_written,
         prevented: Vec::new(),
         hazards: hazards.to_vec(),
+        notices: Vec::new(),
+        messages: Vec::new(),
         renames: Vec::new(),
     };
     let cost = |mode, rewrites, scans, rows_estimate| {
@@ -143,7 +145,7 @@ fn statements() -> Vec<Explained> {
             3,
             "ALTER TABLE users\n  ADD COLUMN team integer NOT NULL DEFAULT next_team()",
             cost(EXCLUSIVE, true, true, Some(1_200_000)),
-            &[Hazard::TwoForms("users.team".into())],
+            &[Hazard::TwoForms { column: "users.team".into() }],
         ),
         explained(6, "CREATE INDEX users_team ON users (team)", cost(("SHARE", "writes"), false, true, None), &[]),
         explained(

@@ -94,7 +94,11 @@ impl RuleContext<'_> {
 
     /// Refuses what would become NOT NULL so.
     pub(crate) fn refuse_copied_not_null(&self, shown: &str, data_type: &str) -> Result<(), Refused> {
-        if self.copies_for_not_null(data_type) { Err(refusal!(TimestampNotNull(shown))) } else { Ok(()) }
+        if self.copies_for_not_null(data_type) {
+            Err(refusal!(TimestampNotNull { column: shown }))
+        } else {
+            Ok(())
+        }
     }
 
     /// Refuses a column that comes or goes where writes would wait for it: MariaDB rewrites a table that has an index of a VIRTUAL column.
@@ -103,7 +107,12 @@ impl RuleContext<'_> {
         let is_on_one = |key: &Key| key.columns().iter().any(|name| found.column(name).is_ok_and(is_virtual));
         let key = schema::keys(&found.table).find(is_on_one).filter(|_| !self.is_mysql());
         key.map_or(Ok(()), |key| {
-            Err(refusal!(IndexOnVirtualColumn(key.name, found, quote(&key.name), found.sql())))
+            Err(refusal!(IndexOnVirtualColumn {
+                index: key.name,
+                table: found,
+                index_sql: quote(&key.name),
+                table_sql: found.sql()
+            }))
         })
     }
 
@@ -124,6 +133,7 @@ impl RuleContext<'_> {
 
     /// What a person should know where the server cannot be asked.
     pub(crate) fn versions_hazard(&self, found: &TableInfo) -> Option<Hazard> {
-        self.is_old_mysql().then(|| hazard!(RowVersions(found, ROW_VERSIONS_MAX, found.sql())))
+        self.is_old_mysql()
+            .then(|| hazard!(RowVersions { table: found, most: ROW_VERSIONS_MAX, table_sql: found.sql() }))
     }
 }

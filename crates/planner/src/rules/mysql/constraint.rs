@@ -8,7 +8,7 @@ use crate::rules::mysql::schema;
 use crate::rules::mysql::syntax::key::{ForeignKey, Key};
 use crate::rules::mysql::syntax::text::{includes, quote, quoted_list, same};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, Phase};
@@ -93,13 +93,13 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
         schema::constraint(&found.table, &key.name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey)
     {
         return match key.if_not_exists {
-            true => Ok(nothing(found, hazard!(Exists("constraint", format!("{name} of {found}"))))),
-            false => Err(refusal!(NewNameExists(format!("constraint {name} of {found}"), name))),
+            true => Ok(nothing(found, notice!(Exists { kind: "constraint", name: format!("{name} of {found}") }))),
+            false => Err(refusal!(NewNameExists { shown: format!("constraint {name} of {found}"), name })),
         };
     }
     key.columns.iter().try_for_each(|column| found.column(column).map(drop))?;
     if rule.lacks_table(&key.target) {
-        return Err(refusal!(NoParentTable(key.target)));
+        return Err(refusal!(NoParentTable { target: key.target }));
     }
     let (name, index) = schema::put_foreign_key(rule.table_mut(found), &found.name, key);
     let drops = [Some(key.named(&name).dropping()), index.as_ref().map(Key::dropping)];
@@ -119,7 +119,7 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
     Ok(on(found, vec![added.can_follow_release(), proven.can_follow_release()])
         .touching([key.target.clone()])
         .instead_of(COPY.rewriting(found, found.rows))
-        .with_hazard(hazard!(ForeignKeyUnchecked(name))))
+        .with_hazard(hazard!(ForeignKeyUnchecked { name })))
 }
 
 /// DROP FOREIGN KEY, DROP CONSTRAINT and DROP CHECK, with what the catalog has under the name.
@@ -137,24 +137,24 @@ pub(crate) fn drop_known(
         found.ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert).why(why)
     };
     match known.kind {
-        ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
+        ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone { table: found })),
         ConstraintKind::ForeignKey => {
             let stops = key
                 .as_ref()
                 .and_then(|key| key.on_delete.or(key.on_update))
-                .map(|_| hazard!(KeyActionsStop(name)));
+                .map(|_| hazard!(KeyActionsStop { name }));
             let target = key.map(|key| key.target);
             let step = dropped(Algorithm::NoCopy, unchecked(rule, &found.name, &again))
                 .drops_object("constraint", name, Some(&found.name))
                 .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
             Ok(on(found, vec![step])
                 .touching(target)
-                .with_hazard(hazard!(RollbackUnchecked(name)))
+                .with_hazard(hazard!(RollbackUnchecked { name }))
                 .with_hazards(stops))
         }
         _ => {
             let step = dropped(rule.catalog_only(), vec![rule.alter(found, again, Algorithm::Copy)]);
-            Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked(found, name))))
+            Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked { table: found, check: name })))
         }
     }
 }

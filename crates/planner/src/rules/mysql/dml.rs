@@ -44,7 +44,7 @@ pub(crate) fn change_rows(rule: &RuleContext<'_>, change: RowChange) -> Planned 
         return Ok(whole(rule, verb, &tables, because, row_writes::revert(rule, false)));
     };
     if has_limit {
-        return Err(Refused::Limit);
+        return Err(Refused::RowLimit);
     }
     let found = rule.found(table)?;
     if found.is_new {
@@ -88,7 +88,7 @@ fn whole(rule: &RuleContext<'_>, verb: &str, tables: &Tables, because: &str, rev
     let rows = names.iter().filter_map(|table| rule.catalog.rows(table)).max();
     let why = format!("It runs at once, and its rows stay locked until it is through: {because}.");
     let step = step.holds_all(&names, ROWS).role(Role::RowWrite).scans(rows).why(why);
-    anywhere(vec![step]).with_hazard(hazard!(LocksAllRows(because)))
+    anywhere(vec![step]).with_hazard(hazard!(LocksAllRows { because }))
 }
 
 /// Only of a table that this change made and that counts no rows. TRUNCATE cannot be repeated after a crash, DELETE can.

@@ -14,7 +14,6 @@ mod dml;
 mod index;
 mod lock;
 mod object;
-mod prelude;
 mod refused;
 mod revert_clause;
 pub(crate) mod schema;

@@ -10,16 +10,18 @@ pub(crate) fn syntax_error(error: syntax::Error, sql: &str) -> Refused {
     match error {
         syntax::Error::Unexpected => not_understood(sql),
         syntax::Error::Clause(unsupported) => clause(&unsupported),
-        syntax::Error::NamesDatabase { database, name } => refusal!(NamesDatabase(database, name)),
+        syntax::Error::NamesDatabase { database, name } => refusal!(NamesDatabase { database, table: name }),
     }
 }
 
 /// The statement `sql` has no rule.
 pub(crate) fn statement(statement: &UnsupportedStatement, sql: &str) -> Refused {
     let listed = match statement {
-        UnsupportedStatement::Temporary => Some(refusal!(Temporary("table"))),
+        UnsupportedStatement::Temporary => Some(refusal!(Temporary { kind: "table" })),
         UnsupportedStatement::ReplaceTable => Some(Refused::ReplaceTable),
-        UnsupportedStatement::AlterObject(kind) => Some(refusal!(AlterRoutine(kind.name().to_uppercase()))),
+        UnsupportedStatement::AlterObject(kind) => {
+            Some(refusal!(AlterRoutine { kind: kind.name().to_uppercase() }))
+        }
         UnsupportedStatement::OtherObject { verb, kind } => {
             statements::of_server(verb, |word| word.eq_ignore_ascii_case(kind))
         }
@@ -39,17 +41,17 @@ pub(crate) fn truncate() -> Refused {
 pub(crate) fn clause(Unsupported { feature, text }: &Unsupported) -> Refused {
     match feature {
         Some(Feature::RowOrder) => Refused::OrderBy,
-        Some(Feature::SystemVersioning) => refusal!(SystemVersioning(text)),
-        Some(Feature::Tablespace) => refusal!(OfTheServer(format!("`{text}`"))),
+        Some(Feature::SystemVersioning) => refusal!(SystemVersioning { text }),
+        Some(Feature::Tablespace) => refusal!(OfTheServer { what: format!("`{text}`") }),
         None => unknown_clause(text),
     }
 }
 
 /// The same, when there is nothing to say but its text.
 pub(crate) fn unknown_clause(text: &str) -> Refused {
-    refusal!(NotUnderstood(format!("`{text}`")))
+    refusal!(NotUnderstood { detail: format!("`{text}`") })
 }
 
 fn not_understood(sql: &str) -> Refused {
-    refusal!(NotUnderstood(beginning(&Reader::new(&text::tokens(sql)).text())))
+    refusal!(NotUnderstood { detail: beginning(&Reader::new(&text::tokens(sql)).text()) })
 }

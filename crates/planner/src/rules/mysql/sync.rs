@@ -1,6 +1,10 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
-use crate::rules::mysql::prelude::*;
+use crate::name;
+use crate::rules::mysql::column::types;
+use crate::rules::mysql::dialect::TableInfo;
+use crate::rules::mysql::syntax::text::{self, quote};
+use lockstep_core::Engine;
 
 /// The statements that create and drop the triggers of a column.
 pub(crate) struct Triggers {
@@ -13,12 +17,18 @@ pub(crate) struct Triggers {
 pub(crate) const OUTLIVES_COLUMN: &str = "DECLARE EXIT HANDLER FOR 1054 BEGIN END; ";
 
 /// Row triggers before UPDATE and INSERT. Each body is one statement, perhaps a block. They fire after the table's existing triggers.
-pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &str, on_insert: &str) -> Triggers {
+pub(crate) fn triggers(
+    found: &TableInfo,
+    purpose: &str,
+    column: &str,
+    on_update: &str,
+    on_insert: &str,
+) -> Triggers {
     let (table, mut create, mut drop) = (found.sql(), Vec::new(), Vec::new());
     // UPDATE first: a row that one trigger has filled must not be updated before the other exists, because batches only fill rows
     // that have no value.
     for (event, body) in [("UPDATE", on_update), ("INSERT", on_insert)] {
-        let name = q(&name::own(&format!("{purpose}_{}", event.to_lowercase()), &[&found.name, column]));
+        let name = quote(&name::own(&format!("{purpose}_{}", event.to_lowercase()), &[&found.name, column]));
         create.push(format!("CREATE TRIGGER {name} BEFORE {event} ON {table} FOR EACH ROW {body}"));
         drop.insert(0, format!("DROP TRIGGER {name}"));
     }
@@ -26,8 +36,8 @@ pub(crate) fn triggers(found: &Found, purpose: &str, column: &str, on_update: &s
 }
 
 /// An expression over the columns of the row NEW. The table's own name may stand before a column.
-pub(crate) fn over_new(found: &Found, expression: &str) -> String {
-    let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", q(&known.name)));
+pub(crate) fn over_new(found: &TableInfo, expression: &str) -> String {
+    let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", quote(&known.name)));
     format!("({})", text::with_columns(expression, &found.name, of_new))
 }
 
@@ -59,5 +69,5 @@ pub(crate) fn assign(column: &str, value: &str, can_shift: bool) -> String {
 
 /// A column of a row, to compare it. One that [`can_shift`] is a number, which is the same in every time zone.
 pub(crate) fn of_row(row: &str, column: &str, can_shift: bool) -> String {
-    if can_shift { format!("UNIX_TIMESTAMP({row}.{})", q(column)) } else { format!("{row}.{}", q(column)) }
+    if can_shift { format!("UNIX_TIMESTAMP({row}.{})", quote(column)) } else { format!("{row}.{}", quote(column)) }
 }

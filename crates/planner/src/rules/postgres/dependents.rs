@@ -1,16 +1,27 @@
 //! What depends on a table or a column. What the catalog shows is refused; the rest is checked on every node before the first step.
 
-use crate::catalog::table::Identity;
-use crate::name::is_of_word;
+use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::table::{Identity, Options};
+use crate::draft::{Draft, Drafts, Role, catalog_assertion};
+use crate::name::{self, is_of_word, joined, quote};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
+use crate::rules::postgres::{references, sync};
+use crate::script::Directive;
+use crate::tokens::{Reader, Token};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_core::step::{Action, Assertion};
+use lockstep_sql::postgres::quote_if_needed;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
 pub(crate) fn refuse_identity(found: &Found, index: &str) -> Result<(), Refused> {
     let is_identity = Options::of(&found.table).replica_identity == Identity::Index(index);
-    if is_identity { Err(refusal!(ReplicaIdentity(index, found))) } else { Ok(()) }
+    if is_identity { Err(refusal!(ReplicaIdentity { index, table: found })) } else { Ok(()) }
 }
 
 /// Refuses a second column whose domain would give it a constraint or a default.
@@ -20,7 +31,7 @@ pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: 
             rule.catalog.domain(data_type).filter(|domain| domain.is_checked || domain.has_default)
         {
             let what = if domain.is_checked { "constraint" } else { "default" };
-            return Err(refusal!(ShadowOfDomain(found.shown(&there.name), data_type, what)));
+            return Err(refusal!(ShadowOfDomain { column: found.shown(&there.name), data_type, what }));
         }
     }
     Ok(())
@@ -29,7 +40,11 @@ pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: 
 /// NOT NULL of rows within a row cannot be proven online: a check treats a row with a NULL in it as NULL.
 pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
     if rule.catalog.is_composite(&column.data_type) && !found.is_empty_here() {
-        return Err(refusal!(CompositeNotNull(found.shown(&column.name), column.data_type, q(&column.name))));
+        return Err(refusal!(CompositeNotNull {
+            column: found.shown(&column.name),
+            data_type: column.data_type,
+            quoted: quote(&column.name)
+        }));
     }
     Ok(())
 }
@@ -131,9 +146,9 @@ pub(crate) fn default_converts(
     let Some(default) = new.default.as_ref().filter(|sql| can_be_on_both(Some(sql))) else { return Ok(None) };
     let is_other = |other: &&Column| other.name != there.name && references::mentions(using, &other.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
-        return Err(refusal!(DefaultOfSeveralColumns(found.shown(&new.name), other.name)));
+        return Err(refusal!(DefaultOfSeveralColumns { column: found.shown(&new.name), other: other.name }));
     }
-    let (old, to, column) = (there.default.as_deref().unwrap_or("NULL"), &new.data_type, q(&there.name));
+    let (old, to, column) = (there.default.as_deref().unwrap_or("NULL"), &new.data_type, quote(&there.name));
     let remedy = format!(
         "'add `, ALTER COLUMN %s SET DEFAULT %L` or `DROP DEFAULT` to the statement', {}, made",
         literal(&column)
@@ -143,7 +158,7 @@ pub(crate) fn default_converts(
          pg_catalog.format({remedy}) AS remedy FROM (SELECT ({using})::{to} AS made, ({default})::{to} AS given \
          FROM (SELECT ({old})::{} AS {column}) AS {}) AS defaults WHERE pg_catalog.to_jsonb(made) IS DISTINCT FROM pg_catalog.to_jsonb(given)",
         there.data_type,
-        q(&found.name.name)
+        quote(&found.name.name)
     );
     Ok(Some(catalog_assertion(format!("the default of {} is converted", found.shown(&there.name)), query)))
 }
@@ -158,7 +173,7 @@ fn body(function: &str) -> &str {
 pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
     let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body(text).to_lowercase().contains(row));
     let writer = trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text));
-    writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows(found, name))))
+    writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows { table: found, name })))
 }
 
 /// Triggers and views that have a column's name in quotes, and so may leave it out of a whole row, or compare all others.
@@ -166,7 +181,7 @@ pub(crate) fn taking_from_rows(rule: &Rule<'_>, found: &Found, column: &str) -> 
     let views = rule.catalog.objects("view").filter(|(_, text)| references::mentions_relation(text, &found.name));
     let users =
         trigger_functions(rule, &found.table).chain(views).filter(|(_, text)| text.contains(&literal(column)));
-    users.map(|(user, _)| hazard!(RowShowsBothColumns(user, found.shown(column)))).collect()
+    users.map(|(user, _)| hazard!(RowShowsBothColumns { user, column: found.shown(column) })).collect()
 }
 
 /// Functions that may use a name that goes. The server does not look into their bodies: they would fail when they are called.
@@ -226,8 +241,14 @@ pub(crate) fn functions_that_say(
     let helper = || row_helpers(rule, found).into_iter().find(|(_, text)| says(text, column));
     if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)).or_else(helper) {
         return Err(match to {
-            Some(to) => refusal!(TriggerNeedsName(found, name, column, literal(to), literal(column))),
-            None => refusal!(TriggerNeedsColumn(found, name, column)),
+            Some(to) => refusal!(TriggerNeedsName {
+                table: found,
+                function: name,
+                column,
+                new_text: literal(to),
+                old_text: literal(column)
+            }),
+            None => refusal!(TriggerNeedsColumn { table: found, name, column }),
         });
     }
     let may_use = |text: &str| says(text, column) && says(text, &found.name.name);
@@ -246,8 +267,10 @@ pub(crate) fn functions_that_say(
     };
     let (mut outdated, shown) = (Outdated::default(), found.shown(column));
     for (name, text) in rule.catalog.objects("function").filter(|(_, text)| may_use(text)) {
-        if !outdated.add(rule, name, may_use, hazard!(FunctionMayUseColumn(name, shown))) && is_certain(text) {
-            return Err(refusal!(FunctionNeedsName(name, shown)));
+        if !outdated.add(rule, name, may_use, hazard!(FunctionMayUseColumn { name, column: shown }))
+            && is_certain(text)
+        {
+            return Err(refusal!(FunctionNeedsName { function: name, name: shown }));
         }
     }
     Ok(outdated)
@@ -258,8 +281,8 @@ pub(crate) fn functions_of_renamed(rule: &Rule<'_>, from: &Name, to: &Name) -> R
     let fails = |text: &str| has_table(text, from) && !has_table(text, to);
     let mut outdated = Outdated::default();
     for (name, _) in rule.catalog.objects("function").filter(|(_, text)| fails(text)) {
-        if !outdated.add(rule, name, fails, hazard!(FunctionUsesOldName(name, from))) {
-            return Err(refusal!(FunctionNeedsName(name, from)));
+        if !outdated.add(rule, name, fails, hazard!(FunctionUsesOldName { function: name, table: from })) {
+            return Err(refusal!(FunctionNeedsName { function: name, name: from }));
         }
     }
     Ok(outdated)
@@ -275,8 +298,8 @@ pub(crate) fn functions_on(rule: &Rule<'_>, table: &Name, going: &[Name]) -> Res
         rule.catalog.schema.tables.iter().filter(|(key, _)| going.iter().all(|name| name.key() != **key));
     let checked =
         |(function, _): (&String, _)| match staying.clone().find(|(_, known)| triggers_call(known, function)) {
-            Some((caller, _)) => Err(refusal!(TriggerNeedsTable(caller, function, table))),
-            None => Ok(hazard!(FunctionLosesTable(function, table))),
+            Some((caller, _)) => Err(refusal!(TriggerNeedsTable { other: caller, function, name: table })),
+            None => Ok(hazard!(FunctionLosesTable { function, name: table })),
         };
     rule.catalog.objects("function").filter(|(_, text)| has_table(text, table)).map(checked).collect()
 }
@@ -324,7 +347,10 @@ pub(crate) fn key_is_unpublished(found: &Found) -> Assertion {
 
 /// Subscribers match columns by name, also those that a table has for a while only. The catalog does not tell of publications.
 pub(crate) fn subscribers(found: &Found, columns: &[&str]) -> Hazard {
-    hazard!(SubscribersNeedColumns(found, name::joined(columns, " and ", |column| as_printed(column))))
+    hazard!(SubscribersNeedColumns {
+        table: found,
+        columns: name::joined(columns, " and ", |column| quote_if_needed(column))
+    })
 }
 
 /// Fails on a node where a partition has an index, a constraint or a default of its own on a column that is replaced: it would go with the old column.

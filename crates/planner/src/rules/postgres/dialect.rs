@@ -61,7 +61,7 @@ impl Dialect for Postgres {
 
 impl Found {
     pub(crate) fn constraint(&self, name: &str) -> Result<&Constraint, Refused> {
-        self.table.constraints.get(name).ok_or_else(|| refusal!(NoConstraint(self, name)))
+        self.table.constraints.get(name).ok_or_else(|| refusal!(NoConstraint { table: self, name }))
     }
 
     /// The primary key with its name, if the column is part of it.
@@ -109,7 +109,7 @@ impl Rule<'_> {
     /// A table of which facts are needed.
     pub(crate) fn found(&self, name: Name) -> Result<Found, Refused> {
         match self.catalog.table(&name.key()) {
-            Known::Table(table) if Options::of(table).is_foreign => Err(refusal!(ForeignTable(name))),
+            Known::Table(table) if Options::of(table).is_foreign => Err(refusal!(ForeignTable { name })),
             Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
             _ => self.known(name),
         }

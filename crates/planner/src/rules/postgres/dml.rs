@@ -10,7 +10,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::rules::strategy::row_writes;
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, Notice, hazard, refusal};
 use lockstep_core::step::{Action, Phase, RowWrite};
 use lockstep_sql::postgres::{
     Assignment, Delete, Expression, ExpressionKind, Insert, Literal, QualifiedName, Query, TargetTable, Update,
@@ -21,7 +21,7 @@ use lockstep_sql::postgres::{
 fn written_table(rule: &Rule<'_>, written: &QualifiedName) -> Result<Name, Refused> {
     let table = Name::of(written);
     if table.may_be_system() && rule.lacks_table(&table) {
-        Err(refusal!(WritesCatalog(table.name)))
+        Err(refusal!(WritesCatalog { name: table.name }))
     } else {
         Ok(table)
     }
@@ -60,7 +60,7 @@ fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: Option<Actio
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
     let why = "The table is small: its rows are written in one short transaction.";
     let step = step.reverted_by(revert).goes_through(found.rows).why(why);
-    Some(on(found, vec![step]).with_hazard(hazard!(SmallTable(rows))))
+    Some(on(found, vec![step]).with_hazard(hazard!(SmallTable { rows })))
 }
 
 /// Which rows are meant, where each can also be named by its alias and is looked at beside other tables.
@@ -113,7 +113,7 @@ pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
 fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
     match (found.batch_key(), because) {
         (Err(refusal), _) => refusal,
-        (Ok(_), Some(because)) => refusal!(UpdateNotRowByRow(because)),
+        (Ok(_), Some(because)) => refusal!(UpdateNotRowByRow { because }),
         (Ok(_), None) => Refused::UpdateNotBatchable,
     }
 }
@@ -163,7 +163,7 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
         // In one transaction: only rows that go are locked.
         let step = found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.sql()));
         let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
-        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksAllRows(because))));
+        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksAllRows { because })));
     }
     let only_where = batch_condition(&delete.table, &delete.using, delete.condition.as_ref());
     row_writes::in_batches(&found, RowWrite::Delete, only_where, revert)
@@ -184,7 +184,7 @@ pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
     };
     match query {
         Query::Value(value) => match &value.kind {
-            ExpressionKind::Literal(_) => Ok(nothing_at_all(Hazard::ChangesNothing)),
+            ExpressionKind::Literal(_) => Ok(nothing_at_all(Notice::ChangesNothing)),
             ExpressionKind::Call { function, arguments }
                 if function.may_be_built_in() && function.name == "setval" =>
             {
@@ -213,5 +213,5 @@ fn counted(rule: &Rule<'_>, sequence: &Expression) -> Drafts {
     };
     let step = Draft::traceless(format!("set {shown}"), Phase::Backfill, together(rule.sql()))
         .why("The numbers that come are counted from here on.");
-    anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence(shown)))
+    anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence { sequence: shown }))
 }

@@ -17,7 +17,7 @@ use crate::rules::rule::{Planned, nothing_at_all};
 use crate::script::{Kind, Statement};
 use crate::tokens::{Reader, Token, verbatim};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::hazard;
+use crate::wording::notice;
 use lockstep_core::footprint::Object;
 use lockstep_sql::postgres::{self as sql, ObjectKind, TableAction};
 
@@ -77,7 +77,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, body: &str) -> Planned {
         let parts: Result<Vec<Drafts>, Refused> = group.iter().map(|sql| guard.plan(rule, sql)).collect();
         let skipped = match parts {
             Err(refusal) if before.is_complete && guard.passes_over(refusal.finding()) => {
-                nothing_at_all(hazard!(Skipped(refusal.sentences()[0])))
+                nothing_at_all(notice!(ConditionFalse { reason: refusal.sentences()[0] }))
             }
             // One that says IF [NOT] EXISTS itself shows that the condition is false.
             Ok(parts) if parts.iter().any(|part| part.steps.is_empty()) => {

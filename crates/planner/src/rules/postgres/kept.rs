@@ -12,7 +12,7 @@ use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{nothing_at_all, on};
 use crate::script::{Directive, Statement};
-use crate::wording::hazard;
+use crate::wording::notice;
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ColumnChange, CreateIndex, ObjectKind, TableAction};
@@ -110,7 +110,7 @@ fn keep(
         }
         if statement.parsed().is_some_and(|parsed| creates_it(&catalog, parsed)) {
             rule.catalog.kept.insert((found.name.key(), old.to_owned()));
-            return Some(nothing_at_all(hazard!(Kept(old, statement.line))));
+            return Some(nothing_at_all(notice!(CreatedAgain { name: old, line: statement.line })));
         }
     }
     None

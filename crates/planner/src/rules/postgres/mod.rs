@@ -9,7 +9,6 @@ mod do_block;
 mod index;
 mod kept;
 mod object;
-mod prelude;
 mod procedural;
 pub(crate) mod references;
 pub(crate) mod sync;
@@ -83,7 +82,7 @@ fn dispatch(rule: &mut Rule<'_>, statement: &sql::Statement) -> Planned {
         sql::Statement::CreateTable(create) => create_table::plan(rule, create),
         sql::Statement::CreateTableAs(create) => create_table::from_query(rule, create),
         sql::Statement::AlterTable(alter) => alter_table::plan(rule, alter),
-        sql::Statement::MoveTablespace => Err(refusal!(RewritesTable("SET TABLESPACE"))),
+        sql::Statement::MoveTablespace => Err(refusal!(RewritesTable { form: "SET TABLESPACE" })),
         sql::Statement::CreateIndex(create) => index::create(rule, create),
         sql::Statement::Reindex(target) => alter_index::reindex(rule, target),
 
@@ -116,7 +115,7 @@ fn dispatch(rule: &mut Rule<'_>, statement: &sql::Statement) -> Planned {
         sql::Statement::DropPublication { name, if_exists } => publication::drop(rule, name, *if_exists),
         sql::Statement::Privileges(privileges) => rights::plan(rule, privileges),
         sql::Statement::DefaultPrivileges { grantees, sql } => rights::defaults(rule, grantees, sql),
-        sql::Statement::RoleMembership => Err(refusal!(OfTheServer("a role as a member of another"))),
+        sql::Statement::RoleMembership => Err(refusal!(OfTheServer { what: "a role as a member of another" })),
         sql::Statement::Other => Err(Unreadable),
     }
 }
@@ -126,7 +125,7 @@ fn without_rule(statement: &Statement) -> Refused {
     let tokens = lex(&statement.sql);
     statements::refusal(statements::POSTGRES, |head| Reader::new(&tokens).is_word(head)).unwrap_or(
         match &statement.kind {
-            Kind::Opaque(reason) => refusal!(NotUnderstood(reason)),
+            Kind::Opaque(reason) => refusal!(NotUnderstood { detail: reason }),
             Kind::Parsed(_) => Refused::NoRule,
         },
     )

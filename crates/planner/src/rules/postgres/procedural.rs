@@ -64,7 +64,7 @@ fn check(rule: &Rule<'_>, statement: &[Token]) -> Result<(), Refused> {
     let written =
         ["UPDATE", "INSERT INTO", "DELETE FROM"].iter().find_map(|verb| words.after(verb)?.full_name().ok());
     if let Some(table) = written.filter(|table| table.may_be_system() && rule.lacks_table(table)) {
-        return Err(refusal!(WritesCatalog(table.name)));
+        return Err(refusal!(WritesCatalog { name: table.name }));
     }
     let is_unsafe = |head: &&str| match *head {
         "ALTER TABLE" => has("add attach detach drop logged method null rename schema tablespace type unlogged"),
@@ -75,5 +75,5 @@ fn check(rule: &Rule<'_>, statement: &[Token]) -> Result<(), Refused> {
     let head = ["ALTER TABLE", "ALTER", "GRANT"].into_iter().chain(ALWAYS_UNSAFE).find(|head| words.is_word(head));
     let of_server =
         statement.iter().find(|token| name::is_listed(OF_THE_SERVER, &token.value)).map(|token| &*token.text);
-    head.filter(is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode(what))))
+    head.filter(is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode { what })))
 }

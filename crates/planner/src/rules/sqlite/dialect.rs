@@ -33,14 +33,14 @@ impl Dialect for Sqlite {
     const BATCH_ROWS_MAX: u32 = 1_000;
 
     fn no_batch_key(table: &String) -> Refused {
-        refusal!(NoPrimaryKey(table))
+        refusal!(NoPrimaryKey { table })
     }
 }
 
 impl TableInfo {
     /// Refuses a table of which nothing is known.
     pub(crate) fn must_be_known(&self) -> Result<(), Refused> {
-        if self.is_known { Ok(()) } else { Err(refusal!(UnknownTable(self))) }
+        if self.is_known { Ok(()) } else { Err(refusal!(UnknownTable { table: self })) }
     }
 
     pub(crate) fn drop_column(&self, column: &str) -> String {
@@ -71,8 +71,8 @@ impl RuleContext<'_> {
         match self.catalog.table(&name) {
             Known::Table(_) => Ok(self.assumed(name)),
             Known::Unknown => Ok(TableInfo::unknown(name)),
-            Known::Absent if self.view(&name).is_some() => Err(refusal!(IsView(name))),
-            Known::Absent => Err(refusal!(NoTable(name))),
+            Known::Absent if self.view(&name).is_some() => Err(refusal!(IsView { name })),
+            Known::Absent => Err(refusal!(NoTable { table: name })),
         }
     }
 

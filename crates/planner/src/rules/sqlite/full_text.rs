@@ -83,7 +83,9 @@ pub(crate) fn with_hazards(
     };
     let missing = missing_content(rule.catalog);
     let lost = missing.difference(&missing_before).filter(|lost| !is_dropped_later(&lost.index));
-    Ok(drafts.with_hazards(lost.map(|lost| hazard!(FullTextIndexLosesContent(lost.index, lost.content)))))
+    Ok(drafts.with_hazards(
+        lost.map(|lost| hazard!(FullTextIndexLosesContent { index: lost.index, content: lost.content })),
+    ))
 }
 
 fn virtual_definition(table: &Table) -> Option<&String> {

@@ -1,7 +1,8 @@
 //! What is never planned.
 
+use crate::draft::Drafts;
 use crate::name;
-use crate::rules::rule::{Planned, nothing_at_all};
+use crate::rules::rule::Planned;
 use crate::rules::sqlite::syntax::Pragma;
 use crate::tokens::{Reader, Token, beginning};
 use crate::wording::{Refused, hazard, refusal, statements};
@@ -18,8 +19,8 @@ pub(crate) fn is_of_connection(pragma: &Pragma) -> bool {
 /// The pragma `sql` is left out or refused.
 pub(crate) fn pragma(pragma: &Pragma, sql: &str) -> Planned {
     match is_of_connection(pragma) {
-        true => Ok(nothing_at_all(hazard!(PragmaIgnored(sql)))),
-        false => Err(refusal!(Pragma(pragma.name))),
+        true => Ok(Drafts::default().with_hazard(hazard!(PragmaIgnored { sql }))),
+        false => Err(refusal!(Pragma { name: pragma.name })),
     }
 }
 
@@ -31,5 +32,5 @@ pub(crate) fn statement(first_words: &[Token], sql: &str) -> Refused {
 
 /// The statement `sql` cannot be read.
 pub(crate) fn not_understood(sql: &str) -> Refused {
-    refusal!(NotUnderstood(beginning(sql)))
+    refusal!(NotUnderstood { detail: beginning(sql) })
 }

@@ -24,7 +24,7 @@ pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, R
 /// [`Triggers`] accept a row for which the expression has no value. A literal always has one.
 pub(crate) fn gaps(shown: &str, expression: &str) -> Option<Hazard> {
     let is_text = expression.split('\'').step_by(2).all(str::is_empty);
-    (!is_text && expression.parse::<f64>().is_err()).then(|| hazard!(FillLeavesNull(shown, expression)))
+    (!is_text && expression.parse::<f64>().is_err()).then(|| hazard!(FillLeavesNull { column: shown, expression }))
 }
 
 /// Triggers that fill a column until every client writes it.

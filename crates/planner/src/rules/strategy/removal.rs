@@ -19,7 +19,7 @@ pub(crate) fn hiding<D: Dialect>(found: &Found<D>, what: impl Display, hide: imp
 
 /// The drafts for a statement that, as written, would take `name` away at once.
 pub(crate) fn of_name<D: Dialect>(found: &Found<D>, name: impl Display, steps: Vec<Draft>) -> Drafts {
-    on(found, steps).instead_of(D::DDL_LOCK.on(found)).with_hazard(hazard!(BreaksClients(name)))
+    on(found, steps).instead_of(D::DDL_LOCK.on(found)).with_hazard(hazard!(BreaksClients { name }))
 }
 
 /// Renames a table that this change made, or a column of it.
@@ -209,7 +209,7 @@ pub(crate) fn with_constraints_named<D: Dialect>(
     mut drafts: Drafts,
 ) -> Drafts {
     for name in in_force(found, column) {
-        drafts.warn(hazard!(ActsWhileHidden(name)));
+        drafts.warn(hazard!(ActsWhileHidden { name }));
         drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
     }
     drafts

@@ -40,7 +40,7 @@ pub(crate) fn insert<D: Dialect>(
     };
     let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
     on(found, [step.why("New rows stand in nobody's way.")].into_iter().chain(guard).collect())
-        .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows(rows))))
+        .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows { rows })))
 }
 
 /// Stops a rollback that would take the applications' rows along with the inserted ones.

@@ -9,7 +9,7 @@ use crate::rules::mysql::syntax::text::quote;
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(
@@ -19,7 +19,7 @@ pub(crate) fn plan(
     if_not_exists: bool,
 ) -> Planned {
     if if_not_exists && found.column(&new.name).is_ok() {
-        return Ok(nothing(found, hazard!(Exists("column", found.shown(&new.name)))));
+        return Ok(nothing(found, notice!(Exists { kind: "column", name: found.shown(&new.name) })));
     }
     found.refuse_taken(&new.name)?;
     refuse_copies(rule, found, new)?;
@@ -31,7 +31,7 @@ pub(crate) fn plan(
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
     }
     match &new.references {
-        Some(_) if rule.is_mysql() => drafts.warn(hazard!(ReferencesIgnored(new.name))),
+        Some(_) if rule.is_mysql() => drafts.warn(hazard!(ReferencesIgnored { name: new.name })),
         Some(key) => drafts.append(constraint::add_foreign_key(rule, &rule.found(&found.name)?, key)?),
         None => {}
     }
@@ -41,13 +41,15 @@ pub(crate) fn plan(
 fn refuse_copies(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<(), Refused> {
     let shown = found.shown(&new.name);
     match new.generated {
-        _ if new.auto_increment => return Err(refusal!(NewColumnCopies(shown, "a column that counts"))),
-        Some((_, true)) => return Err(refusal!(GeneratedColumnCopies(shown))),
-        _ if new.primary => return Err(refusal!(NewColumnCopies(shown, "the primary key"))),
+        _ if new.auto_increment => {
+            return Err(refusal!(NewColumnCopies { column: shown, what: "a column that counts" }));
+        }
+        Some((_, true)) => return Err(refusal!(GeneratedColumnCopies { column: shown })),
+        _ if new.primary => return Err(refusal!(NewColumnCopies { column: shown, what: "the primary key" })),
         Some(_) => {}
         None => rule.refuse_beside_virtual_index(found)?,
     }
-    if new.check.is_some() && rule.is_mysql() { Err(refusal!(CheckCopies(found))) } else { Ok(()) }
+    if new.check.is_some() && rule.is_mysql() { Err(refusal!(CheckCopies { table: found })) } else { Ok(()) }
 }
 
 /// The column, its values and its NOT NULL.
@@ -75,15 +77,17 @@ fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
 fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     let shown = found.shown(&new.name);
     let value = types::implicit(rule.target.engine, &new.data_type);
-    let value = value.ok_or_else(|| refusal!(NeedsBackfill(shown, quote(&new.name))))?;
+    let value = value.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(&new.name) }))?;
     let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
     let add = added(rule, found, &NewColumn { default: Some(value.clone()), ..new.clone() }).why(why);
     let clauses = [None, Some(&*value)].map(|default| column::defaulting(&new.name, default));
     let strict = rule.instant(found, format!("no default for {shown}"), Phase::Contract, clauses);
     let strict = strict.why("No client is left that leaves the column out.").restored_at_once();
     let drafts = on(found, vec![add, fill::written(&shown), strict]).instead_of(EXCLUSIVE.on(found));
-    Ok(drafts
-        .with_hazards([hazard!(BreaksOmittingClients(shown)), hazard!(ImplicitValue(value, quote(&new.name)))]))
+    Ok(drafts.with_hazards([
+        hazard!(BreaksOmittingClients { column: shown }),
+        hazard!(ImplicitValue { value, quoted: quote(&new.name) }),
+    ]))
 }
 
 /// First without values; then they come in batches.
@@ -107,7 +111,7 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
             steps.push(fill::not_null(rule, &with, new)?);
         }
     } else if new.not_null {
-        hazards.push(hazard!(FilledValueGoesStale(shown)));
+        hazards.push(hazard!(FilledValueGoesStale { column: shown }));
         hazards.extend(backfill::gaps(&shown, expression));
         hazards.extend(shadow::implicit_defaults(found));
         steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);

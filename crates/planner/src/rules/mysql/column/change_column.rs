@@ -26,7 +26,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, ne
     }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
     if new.primary {
-        return Err(refusal!(NotInPrimaryKey(found.shown(&there.name))));
+        return Err(refusal!(NotInPrimaryKey { column: found.shown(&there.name) }));
     }
     for key in new.keys().filter(Key::is_unique) {
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
@@ -39,10 +39,15 @@ pub(crate) fn refuse_forgotten(change: &Redefinition<'_>) -> Result<(), Refused>
     let Redefinition { found, there, made, shown, .. } = change;
     let (old, new) = (Attributes::of(there), Attributes::of(made));
     match &there.default {
-        _ if old.auto_increment && !new.auto_increment => Err(refusal!(LosesAutoIncrement(shown))),
-        _ if old.srid != new.srid => Err(refusal!(ChangesSrid(shown))),
+        _ if old.auto_increment && !new.auto_increment => Err(refusal!(LosesAutoIncrement { column: shown })),
+        _ if old.srid != new.srid => Err(refusal!(ChangesSrid { column: shown })),
         Some(default) if made.default.is_none() && !made.nullable && !new.auto_increment => {
-            Err(refusal!(LosesDefault(shown, default, found.sql(), quote(&there.name))))
+            Err(refusal!(LosesDefault {
+                column: shown,
+                default,
+                table_sql: found.sql(),
+                quoted: quote(&there.name)
+            }))
         }
         _ => Ok(()),
     }
@@ -77,13 +82,13 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
     let Redefinition { rule, found, there, new, made, shown } = change;
     if there.generated.is_some() || made.generated.is_some() {
         let is_kept = made.generated == there.generated && made.data_type == there.data_type;
-        return if is_kept { Ok(rule.catalog_only()) } else { Err(refusal!(ComputedColumn(shown))) };
+        return if is_kept { Ok(rule.catalog_only()) } else { Err(refusal!(ComputedColumn { column: shown })) };
     }
     if there.nullable && !made.nullable {
         rule.refuse_copied_not_null(shown, &made.data_type)?;
     }
     if rule.is_mysql() && Attributes::of(made).check != Attributes::of(there).check {
-        return Err(refusal!(CheckCopies(found)));
+        return Err(refusal!(CheckCopies { table: found }));
     }
     let bytes = bytes_max(charset_of(change.collations()[1]));
     let keeps_values = there.data_type == made.data_type || is_widening(&there.data_type, &made.data_type, bytes);
@@ -158,9 +163,11 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     let steps = forbids_null.then(|| backfill::forbid_null(shown)).into_iter().chain([step]).collect();
     Ok(on(found, steps)
         .instead_of(as_written.filter(|_| algorithm != Algorithm::Instant))
-        .with_hazards(narrower.map(|old_type| hazard!(RollbackCopiesNarrower(found, old_type))))
-        .with_hazards(is_copied_back.then(|| hazard!(RollbackCopies(found))))
-        .with_hazards(allows_null.then(|| hazard!(UnexpectedNull(shown))))
+        .with_hazards(
+            narrower.map(|old_type| hazard!(RollbackCopiesNarrower { table: found, data_type: old_type })),
+        )
+        .with_hazards(is_copied_back.then(|| hazard!(RollbackCopies { table: found })))
+        .with_hazards(allows_null.then(|| hazard!(UnexpectedNull { column: shown })))
         .of_columns(&[&there.name]))
 }
 
@@ -169,7 +176,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     let there = found.column(name)?;
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(refusal!(DefaultOnComputed(shown)));
+        return Err(refusal!(DefaultOnComputed { column: shown }));
     }
     apply_clause::set_default(rule.target.engine, rule.table_mut(found), name, value);
     let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];
@@ -183,7 +190,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     // Clients that leave the column out would fail, or write NULL.
     Ok(on(found, vec![fill::written(&shown), changed.in_contract()])
         .instead_of(EXCLUSIVE.on(found))
-        .with_hazards((!there.nullable).then(|| hazard!(BreaksOmittingClients(shown))))
+        .with_hazards((!there.nullable).then(|| hazard!(BreaksOmittingClients { column: shown })))
         .of_columns(&[&there.name]))
 }
 
@@ -192,7 +199,8 @@ pub(crate) fn visibility(rule: &mut RuleContext<'_>, found: &TableInfo, name: &s
     apply_clause::set_visibility(rule.table_mut(found), name, is_visible);
     let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
     let step = rule.instant(found, format!("visibility of {}", found.shown(name)), Phase::Expand, clauses);
-    Ok(on(found, vec![step.why("Changes the server's catalog only.")]).with_hazard(hazard!(OtherColumns(found))))
+    Ok(on(found, vec![step.why("Changes the server's catalog only.")])
+        .with_hazard(hazard!(OtherColumns { table: found })))
 }
 
 #[cfg(test)]

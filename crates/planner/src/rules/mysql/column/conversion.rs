@@ -3,37 +3,49 @@
 //! While a column or a table has two forms, every write of a running release is converted. So a conversion must keep every value that
 //! the old type can hold, and must give the same in every session.
 
-use crate::rules::mysql::column::{bytes_max, charset_of};
-use crate::rules::mysql::prelude::*;
+use crate::catalog::column::Attributes;
+use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
+use crate::rules::mysql::dialect::TableInfo;
+use crate::rules::mysql::schema;
 use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::syntax::text::{self, quote};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Table};
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
-pub(crate) fn check(found: &Found, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {
+pub(crate) fn check(found: &TableInfo, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {
     let shown = found.shown(&there.name);
     let (from, to) = (&there.data_type, &made.data_type);
     if column::is_json(made) && !column::is_json(there) {
-        return Err(refusal!(MayNotBeJson(shown, found.sql(), q(&there.name))));
+        return Err(refusal!(MayNotBeJson { column: shown, table_sql: found.sql(), quoted: quote(&there.name) }));
     }
     if types::is_timestamp(from) != types::is_timestamp(to) {
         let (from_utc, to_utc) = ("'+00:00', @@time_zone", "@@time_zone, '+00:00'");
         let (one, other) = if types::is_timestamp(to) { (from_utc, to_utc) } else { (to_utc, from_utc) };
-        return Err(refusal!(TimestampNeedsZone(shown, to, there.name, q(&there.name), one, other)));
+        return Err(refusal!(TimestampNeedsZone {
+            column: shown,
+            to,
+            name: there.name,
+            name_sql: quote(&there.name),
+            zones: one,
+            zones_back: other
+        }));
     }
     let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
     if let ([Some(one), Some(other)], true) = (charsets, types::is_text(from) && types::is_text(to)) {
         if !holds_characters(one, other) {
-            return Err(refusal!(NarrowerCharset(other, one, shown)));
+            return Err(refusal!(NarrowerCharset { to: other, from: one, column: shown }));
         }
         // These types have room for a number of bytes.
         let keeps_bytes = one == other || (matches!(one, "ascii" | "utf8mb3") && other.starts_with("utf8"));
         if !keeps_bytes && from == to && matches!(to.as_str(), "tinytext" | "text" | "mediumtext") {
-            return Err(refusal!(LongerInCharset(shown, to, other)));
+            return Err(refusal!(LongerInCharset { column: shown, data_type: to, charset: other }));
         }
     }
     if keeps_every_value(from, to, bytes_max(charsets[1].unwrap_or("utf8mb4"))) {
         return Ok(());
     }
-    Err(refusal!(NarrowerType(to, from, shown, there.name)))
+    Err(refusal!(NarrowerType { to, from, column: shown, name: there.name }))
 }
 
 /// True when the new release cannot work with the old definition, not even for a while.
@@ -52,10 +64,10 @@ pub(crate) fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
 }
 
 /// A unique key over the column may take other texts for the same in the collation `to`.
-pub(crate) fn keys_merge(found: &Found, there: &Column, to: Option<&str>) -> Option<Hazard> {
+pub(crate) fn keys_merge(found: &TableInfo, there: &Column, to: Option<&str>) -> Option<Hazard> {
     let is_other = types::is_text(&there.data_type) && !tells_apart_as(collation(&found.table, there), to);
     (is_other && schema::is_of_unique_key(&found.table, &there.name))
-        .then(|| hazard!(KeysMerge(found.shown(&there.name))))
+        .then(|| hazard!(KeysMerge { column: found.shown(&there.name) }))
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {
@@ -67,13 +79,13 @@ fn holds_characters(from: &str, to: &str) -> bool {
 
 /// [`check`] for each column of a copied table. There labels are converted as the server keeps them, and those outside ASCII are not
 /// found again.
-pub(crate) fn check_copy(found: &Found, becomes: &Table) -> Result<(), Refused> {
+pub(crate) fn check_copy(found: &TableInfo, becomes: &Table) -> Result<(), Refused> {
     for there in &found.table.columns {
         let Some(made) = schema::column(becomes, &there.name) else { continue };
         let has_labels = ["enum", "set"].contains(&types::parts(&there.data_type).0);
         let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
         if has_labels && !there.data_type.is_ascii() && charsets[0] != charsets[1] {
-            return Err(refusal!(LabelsInOtherCharset(found.shown(&there.name))));
+            return Err(refusal!(LabelsInOtherCharset { column: found.shown(&there.name) }));
         }
         check(found, there, becomes, made)?;
     }

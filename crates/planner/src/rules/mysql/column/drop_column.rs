@@ -1,12 +1,23 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
-use crate::rules::mysql::column::shadow;
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{index, revert_clause};
+use crate::catalog::column::Attributes;
+use crate::draft::Draft;
+use crate::name;
+use crate::rules::mysql::column::{self, shadow, types};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::Algorithm;
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::text::{includes, quote};
+use crate::rules::mysql::{index, revert_clause, schema};
+use crate::rules::rule::{Planned, nothing};
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, notice, refusal};
+use lockstep_core::schema::Column;
+use lockstep_core::step::Phase;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
     if if_exists && found.column(name).is_err() {
-        return Ok(nothing(found, hazard!(Absent("column", found.shown(name)))));
+        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.shown(name) })));
     }
     let known = found.column(name)?;
     let shown = found.shown(&known.name);
@@ -15,28 +26,33 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
     schema::drop_column(rule.table_mut(found), name);
     let is_visible = !found.is_new && !Attributes::of(known).invisible;
     let drafts = removal::of_name(found, &shown, steps).with_hazards(rule.versions_hazard(found));
-    let drafts = drafts.with_hazards(is_visible.then(|| hazard!(HiddenColumnBreaksInsert(shown))));
+    let drafts = drafts.with_hazards(is_visible.then(|| hazard!(HiddenColumnBreaksInsert { column: shown })));
     Ok(removal::of_column(rule, found, &known.name, drafts))
 }
 
-fn refuse_dependents(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
+fn refuse_dependents(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<(), Refused> {
     let shown = found.shown(&column.name);
     if schema::is_of_key(&found.table, &column.name) {
-        return Err(refusal!(InPrimaryKey(shown)));
+        return Err(refusal!(InPrimaryKey { column: shown }));
     }
     if let Some(key) = schema::foreign_keys_on(&found.table, &column.name).next() {
-        return Err(refusal!(InForeignKey(key.name, shown, found.sql(), q(&key.name))));
+        return Err(refusal!(InForeignKey {
+            key: key.name,
+            column: shown,
+            table_sql: found.sql(),
+            key_sql: quote(&key.name)
+        }));
     }
     if let Some((other, key)) = shadow::pointing_at(rule, found, &column.name) {
-        return Err(refusal!(DropReferenced(key.name, other, shown)));
+        return Err(refusal!(DropReferenced { key: key.name, child: other, column: shown }));
     }
     if let Some(what) = shadow::mentioned_elsewhere(rule, found, &column.name) {
-        return Err(refusal!(DropUsed(what, shown)));
+        return Err(refusal!(DropUsed { user: what, name: shown }));
     }
     if column.generated.is_none() { rule.refuse_beside_virtual_index(found) } else { Ok(()) }
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, Refused> {
+fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<Vec<Draft>, Refused> {
     let hidden = name::own("dropped", &[&found.name, &column.name]);
     let mut with_hidden = found.table.clone();
     schema::rename_column(&mut with_hidden, &column.name, &hidden);
@@ -44,7 +60,13 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
     // An index on the column alone goes with it; one that has other columns too would be rebuilt.
     for key in schema::keys(&found.table).filter(|key| includes(&key.columns(), &column.name)) {
         if key.parts.len() > 1 {
-            return Err(refusal!(InCompositeIndex(key.name, found, column.name, found.sql(), q(&key.name))));
+            return Err(refusal!(InCompositeIndex {
+                index: key.name,
+                table: found,
+                column: column.name,
+                table_sql: found.sql(),
+                index_sql: quote(&key.name)
+            }));
         } else if rule.statement.reverts().is_empty() {
             let step = index::dropped(rule, found, &key.name, &with_hidden.indexes[&key.name]);
             without_indexes.push(step.requires_understanding().housekeeping());
@@ -69,13 +91,13 @@ fn steps(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<Vec<Draft>, 
 }
 
 /// Clients that no longer write the column must be able to leave it out.
-fn optional(rule: &Rule<'_>, found: &Found, column: &Column) -> Draft {
+fn optional(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Draft {
     let shown = found.shown(&column.name);
     let why = "Clients that no longer write the column must be able to leave it out.";
     if let Some(value) = types::implicit(rule.target.engine, &column.data_type) {
         let clauses = [Some(&*value), None].map(|default| column::defaulting(&column.name, default));
         return rule.instant(found, format!("default {shown}"), Phase::Expand, clauses).why(why);
     }
-    let clauses = [false, true].map(|not_null| New { not_null, ..New::exactly(column) }.modifying());
+    let clauses = [false, true].map(|not_null| NewColumn { not_null, ..NewColumn::exactly(column) }.modifying());
     rule.rewrite(found, format!("null allowed in {shown}"), Phase::Expand, clauses).why(why)
 }

@@ -2,7 +2,7 @@
 
 use crate::draft::Draft;
 use crate::name::backquote;
-use crate::rules::mysql::dialect::{Found, Mysql};
+use crate::rules::mysql::dialect::{Mysql, TableInfo};
 use crate::rules::mysql::sync::{self, Triggers};
 use crate::rules::strategy::{guard, misfits};
 use lockstep_core::Engine;
@@ -22,7 +22,7 @@ pub(crate) struct Seal {
 
 impl Seal {
     /// `with_both` is the table while it has both columns. `using` and `back` give the new column and the old one.
-    pub(crate) fn new(with_both: &Found, [old, new]: [&Column; 2], [using, back]: [&str; 2]) -> Self {
+    pub(crate) fn new(with_both: &TableInfo, [old, new]: [&Column; 2], [using, back]: [&str; 2]) -> Self {
         let (old_name, new_name) = (backquote(&old.name), backquote(&new.name));
         // A client may have written that NULL: then the old column has what `back` makes of it.
         let is_misfit =

@@ -1,15 +1,27 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
+use crate::draft::{Draft, Drafts, Role, assertion, one_by_one};
 use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
-use crate::rules::mysql::dialect::{Mysql, bare};
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::sync;
-use crate::rules::strategy::guard;
+use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, bare};
+use crate::rules::mysql::lock::{Algorithm, COPY};
+use crate::rules::mysql::syntax::column::{NewColumn, Position};
+use crate::rules::mysql::syntax::key::ForeignKey;
+use crate::rules::mysql::syntax::text::{self, mentions, quote, same};
+use crate::rules::mysql::{schema, sync};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column::Retirement;
+use crate::rules::strategy::{guard, removal, shadow_column};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::{Assertion, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     let there = found.column(from)?;
     if same(from, to) {
         let [forward, revert] = rule.rename(found, "COLUMN", &there.name, to);
@@ -18,40 +30,65 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
         return Ok(on(found, vec![step.why("Names of columns have no case: no client can tell.")]));
     }
     found.refuse_taken(to)?;
-    let mut new = New { name: to.to_owned(), ..New::of(there) };
+    let mut new = NewColumn { name: to.to_owned(), ..NewColumn::of(there) };
     // The column's own check names it.
-    new.check = new.check.map(|check| text::with_column(&check, from, &q(to)));
-    beside(rule, found, there, &new, [q(&there.name), q(to)])
+    new.check = new.check.map(|check| text::with_column(&check, from, &quote(to)));
+    beside(rule, found, there, &new, [quote(&there.name), quote(to)])
 }
 
 /// A directive says what the new form is called, and how values go to and fro.
-pub(crate) fn converted(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, how: [&str; 3]) -> Planned {
+pub(crate) fn converted(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    there: &Column,
+    new: &NewColumn,
+    how: [&str; 3],
+) -> Planned {
     let [called, using, back] = how;
     let renames =
-        vec![format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.sql(), q(&new.name), q(bare(called)))];
-    let new = New { name: bare(called).to_owned(), ..new.clone() };
+        vec![format!("ALTER TABLE {} RENAME COLUMN {} TO {}", found.sql(), quote(&new.name), quote(bare(called)))];
+    let new = NewColumn { name: bare(called).to_owned(), ..new.clone() };
     if same(&new.name, &there.name) {
         return Err(Refused::SameNameForBothForms);
     }
     found.refuse_taken(&new.name)?;
     if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).next() {
-        return Err(refusal!(AboutOldValues(format!("foreign key {}", key.name), found.shown(&there.name))));
+        return Err(refusal!(AboutOldValues {
+            name: format!("foreign key {}", key.name),
+            column: found.shown(&there.name)
+        }));
     }
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
     let shown = found.shown(&new.name);
-    let mut hazards =
-        vec![hazard!(KeepsNewName(shown)), hazard!(MisfitBecomesNull(shown)), Hazard::ConversionFailsWrites];
-    hazards.extend(schema::is_of_unique_key(&found.table, &there.name).then(|| hazard!(KeysMerge(shown))));
+    let mut hazards = vec![
+        hazard!(KeepsNewName { column: shown }),
+        hazard!(MisfitBecomesNull { column: shown }),
+        Hazard::ConversionFailsWrites,
+    ];
+    hazards
+        .extend(schema::is_of_unique_key(&found.table, &there.name).then(|| hazard!(KeysMerge { column: shown })));
     Ok(Drafts { renames, ..drafts }.instead_of(COPY.rewriting(found, found.rows)).with_hazards(hazards))
 }
 
 /// The second column `new` (as it is to be in the end), the switches, and the end of the first. `how` gives the new form, and the
 /// old one, over the columns of the row.
-pub(crate) fn beside(rule: &mut Rule<'_>, found: &Found, there: &Column, new: &New, how: [String; 2]) -> Planned {
+pub(crate) fn beside(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    there: &Column,
+    new: &NewColumn,
+    how: [String; 2],
+) -> Planned {
     let position = new.position.clone().or_else(|| Some(Position::After(there.name.clone())));
-    let drafts = Both::of(Redefinition::of(rule, found, there, &New { position, ..new.clone() }), how).plan()?;
+    let drafts =
+        Both::of(Redefinition::of(rule, found, there, &NewColumn { position, ..new.clone() }), how).plan()?;
     let engine = rule.target.engine;
-    schema::change_column(rule.table_mut(found), engine, &there.name, &New { position: None, ..new.clone() });
+    schema::change_column(
+        rule.table_mut(found),
+        engine,
+        &there.name,
+        &NewColumn { position: None, ..new.clone() },
+    );
     Ok(drafts)
 }
 
@@ -63,16 +100,16 @@ pub(crate) fn refuse_other_default(change: &Redefinition<'_>) -> Result<(), Refu
         return Ok(());
     }
     let clause = column::defaulting(&there.name, new.default.as_deref());
-    Err(refusal!(RenameWithNewDefault(shown, found.sql(), clause)))
+    Err(refusal!(RenameWithNewDefault { column: shown, table_sql: found.sql(), clause }))
 }
 
 /// The two columns while both are there.
 struct Both<'a> {
     change: Redefinition<'a>,
     /// The new one: it may be NULL. It has its default where the triggers can tell that from a value that a client gave.
-    coming: New,
+    coming: NewColumn,
     /// The old one: it may be NULL too, so that it can be left out in the end.
-    going: New,
+    going: NewColumn,
     /// What gives the new one.
     using: String,
     /// What gives the old one.
@@ -84,18 +121,18 @@ struct Both<'a> {
 impl<'a> Both<'a> {
     fn of(change: Redefinition<'a>, [using, back]: [String; 2]) -> Self {
         let Redefinition { found, there, new, .. } = change;
-        let loose = |column: New, keeps_default: bool| {
+        let loose = |column: NewColumn, keeps_default: bool| {
             let default = column.default.filter(|default| keeps_default && types::is_stable(Some(default)));
-            New { not_null: false, default, on_update: None, ..column }
+            NewColumn { not_null: false, default, on_update: None, ..column }
         };
         let position = match new.position == Some(Position::After(there.name.clone())) {
             true => Position::After(new.name.clone()),
             false => schema::position(&found.table, &there.name),
         };
-        let is_copy = using == q(&there.name) && back == q(&new.name) && there.data_type == new.data_type;
+        let is_copy = using == quote(&there.name) && back == quote(&new.name) && there.data_type == new.data_type;
         let stays_not_null = is_copy && new.not_null && !there.nullable && !types::is_timestamp(&new.data_type);
         let coming = loose(new.clone(), stays_not_null || (!new.not_null && there.nullable));
-        let going = loose(New { position: Some(position), ..New::of(there) }, true);
+        let going = loose(NewColumn { position: Some(position), ..NewColumn::of(there) }, true);
         Self { change, coming, going, using, back, is_copy }
     }
 
@@ -103,14 +140,14 @@ impl<'a> Both<'a> {
         let Redefinition { rule, found, there, new, ref shown, .. } = self.change;
         self.refuse()?;
         let (keys, triggers) = (Keys::of(found, &there.name, &new.name)?, self.triggers());
-        let shadow = |new: &New, using, keys, moving| Shadow {
+        let shadow = |new: &NewColumn, using, keys, moving| Shadow {
             shown: found.shown(&new.name),
             new: new.clone(),
             using,
             // Not those without a value only: before the triggers are there, a client gives the column its default.
             only_where: match self.is_copy {
-                true => format!("NOT {}", equal(&q(&new.name), using, &new.data_type)),
-                false => format!("NOT ({} <=> {using})", q(&new.name)),
+                true => format!("NOT {}", equal(&quote(&new.name), using, &new.data_type)),
+                false => format!("NOT ({} <=> {using})", quote(&new.name)),
             },
             triggers: &triggers,
             keys,
@@ -121,7 +158,7 @@ impl<'a> Both<'a> {
         built.add.require([shadow::all_known(&self.change, &there.name)]);
         let shown_new = found.shown(&new.name);
         let name = format!("every row has the same in {} and {}", new.name, there.name);
-        let are_equal = found.no_row(name, format!("NOT ({} <=> {})", q(&new.name), self.using));
+        let are_equal = found.no_row(name, format!("NOT ({} <=> {})", quote(&new.name), self.using));
         let compare = shadow_column::compare(&shown_new, are_equal).goes_through(found.rows);
         let mut steps = built.introduce(compare, &shown_new);
         steps.extend(self.settled());
@@ -141,11 +178,11 @@ impl<'a> Both<'a> {
 
     /// True when a directive says how values go.
     fn is_converted(&self) -> bool {
-        self.using != q(&self.change.there.name)
+        self.using != quote(&self.change.there.name)
     }
 
     /// The table while it has both columns.
-    fn with_both(&self) -> Found {
+    fn with_both(&self) -> TableInfo {
         let mut found = self.change.found.clone();
         found.table.columns.push(Column { name: self.coming.name.clone(), ..self.change.there.clone() });
         found
@@ -158,15 +195,19 @@ impl<'a> Both<'a> {
         let is_used = |column: &&String| mentions(&self.using, column) || mentions(&self.back, column);
         for key in schema::foreign_keys(&found.table).filter(ForeignKey::updates_rows) {
             if let Some(column) = key.columns.iter().find(is_used) {
-                return Err(refusal!(ShadowOfCascade(key.name, found.shown(column))));
+                return Err(refusal!(ShadowOfCascade { key: key.name, column: found.shown(column) }));
             }
         }
         // What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
         let has_text = self.coming.default.as_ref().is_some_and(|default| !types::is_now(default));
         if has_text && types::is_timestamp(&new.data_type) {
-            return Err(refusal!(TimestampDefault(shown, found.sql(), q(&there.name))));
+            return Err(refusal!(TimestampDefault {
+                column: shown,
+                table_sql: found.sql(),
+                column_sql: quote(&there.name)
+            }));
         }
-        let old = New::of(there);
+        let old = NewColumn::of(there);
         let mut not_null = [&old, new].into_iter().filter(|column| column.not_null);
         not_null.try_for_each(|column| rule.refuse_copied_not_null(&found.shown(&column.name), &column.data_type))
     }
@@ -221,7 +262,7 @@ impl<'a> Both<'a> {
         let Some(new) = self.coming.default.as_ref().filter(|_| self.is_converted()) else { return Ok(None) };
         let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
         if let Some(other) = found.table.columns.iter().find(is_other) {
-            return Err(refusal!(DefaultOfSeveralColumns(found.shown(name), other.name)));
+            return Err(refusal!(DefaultOfSeveralColumns { column: found.shown(name), other: other.name }));
         }
         let using = text::with_column(using, &there.name, there.default.as_deref().unwrap_or("NULL"));
         let name = format!("the default of {name} is what the directive makes of that of {}", there.name);
@@ -242,15 +283,24 @@ impl<'a> Both<'a> {
     fn hazards(&self) -> Vec<Hazard> {
         let Redefinition { found, there, new, shown: old, .. } = &self.change;
         let shown = found.shown(&new.name);
-        let mut all = vec![hazard!(TwoFormsBreakInsert(shown)), hazard!(InsertOfBothNames(there.name, new.name))];
+        let mut all = vec![
+            hazard!(TwoFormsBreakInsert { column: shown }),
+            hazard!(InsertOfBothNames { old: there.name, new: new.name }),
+        ];
         all.extend(shadow::implicit_defaults(found));
-        all.extend((!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName(old))));
-        all.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored(old))));
+        all.extend(
+            (!there.nullable && there.default.is_none()).then(|| hazard!(InsertSelectNeedsName { column: old })),
+        );
+        all.extend((!types::is_stable(new.default.as_deref())).then(|| hazard!(OldNameIgnored { column: old })));
         let loses_null = there.nullable && there.default.is_some() && self.coming.default.is_none();
-        all.extend(loses_null.then(|| hazard!(ExplicitNullLost(old, shown))));
-        all.extend((new.default != self.coming.default).then(|| hazard!(DefaultComesLate(new.name))));
-        all.extend(new.comment.is_none().then(|| hazard!(CommentLost(old, q(&there.name), q(&new.name)))));
-        all.extend(Attributes::of(there).on_update.map(|_| hazard!(TimestampMoves(old, shown))));
+        all.extend(loses_null.then(|| hazard!(ExplicitNullLost { old, new: shown })));
+        all.extend((new.default != self.coming.default).then(|| hazard!(DefaultComesLate { name: new.name })));
+        all.extend(
+            new.comment
+                .is_none()
+                .then(|| hazard!(CommentLost { old, old_sql: quote(&there.name), new_sql: quote(&new.name) })),
+        );
+        all.extend(Attributes::of(there).on_update.map(|_| hazard!(TimestampMoves { old, new: shown })));
         all
     }
 
@@ -258,8 +308,8 @@ impl<'a> Both<'a> {
     /// every row, what the server writes by itself.
     fn settled(&self) -> Option<Draft> {
         let Redefinition { rule, found, there, new, .. } = self.change;
-        let clause = |new: &New, old: &New| format!("{}, {}", new.modifying(), old.modifying());
-        let clauses = [clause(new, &self.going), clause(&self.coming, &New::of(there))];
+        let clause = |new: &NewColumn, old: &NewColumn| format!("{}, {}", new.modifying(), old.modifying());
+        let clauses = [clause(new, &self.going), clause(&self.coming, &NewColumn::of(there))];
         if clauses[0] == clauses[1] {
             return None;
         }
@@ -279,7 +329,7 @@ impl<'a> Both<'a> {
     fn triggers(&self) -> sync::Triggers {
         let Self { change: Redefinition { rule, found, there, new: last, .. }, coming, going, .. } = self;
         let (with, outlives) = (self.with_both(), sync::OUTLIVES_COLUMN);
-        let [old, new] = [going, coming].map(|column| format!("NEW.{}", q(&column.name)));
+        let [old, new] = [going, coming].map(|column| format!("NEW.{}", quote(&column.name)));
         let [using, back] = [&self.using, &self.back].map(|expression| sync::over_new(&with, expression));
         let (mut declared, mut is_left_out) = initial(&found.table, coming, "lockstep_default");
         if last.not_null && coming.default.is_some() {
@@ -330,8 +380,8 @@ impl<'a> Both<'a> {
 
 /// How a trigger knows that a column was left out: a declaration, and a condition on the row NEW. `0.1` is no value of a `float`, and
 /// 'é' has other bytes in other characters: only a variable of the column's own type holds just what the column gets.
-fn initial(table: &Table, column: &New, variable: &str) -> (String, String) {
-    let (written, data_type) = (format!("NEW.{}", q(&column.name)), &column.data_type);
+fn initial(table: &Table, column: &NewColumn, variable: &str) -> (String, String) {
+    let (written, data_type) = (format!("NEW.{}", quote(&column.name)), &column.data_type);
     // A column that is NOT NULL and was left out reads as NULL here, too.
     let Some(default) = &column.default else { return (String::new(), format!("{written} IS NULL")) };
     let (name, digits, _) = types::parts(data_type);

@@ -1,17 +1,29 @@
 //! These engines' statements for a [`ShadowColumn`]: the column, and the keys that are carried over to it.
 
+use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
+use crate::draft::Draft;
+use crate::name::own;
 use crate::rules::mysql::column::fill;
 use crate::rules::mysql::column::redefinition::Redefinition;
-use crate::rules::mysql::prelude::*;
-use crate::rules::mysql::{constraint, sync};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::rules::mysql::lock::Algorithm;
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::{ForeignKey, Key};
+use crate::rules::mysql::syntax::text::{includes, mentions, same};
+use crate::rules::mysql::{column, constraint, schema, sync};
+use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, ConstraintKind};
+use lockstep_core::step::{Assertion, Phase, RowWrite};
 
 /// A column beside another one.
 #[derive(Clone)]
 pub(crate) struct Shadow<'a> {
     /// The column that comes, as long as both are there: it may be NULL, and its default tells a value that was left out from NULL.
-    pub(crate) new: New,
+    pub(crate) new: NewColumn,
     /// The same, for messages.
     pub(crate) shown: String,
     /// What fills it, over the columns of the row.
@@ -28,9 +40,9 @@ pub(crate) struct Shadow<'a> {
 
 impl Shadow<'_> {
     /// The steps that make the column, all of its rows filled and everything on it.
-    pub(crate) fn build(self, rule: &Rule<'_>, found: &Found) -> Result<ShadowColumn, Refused> {
+    pub(crate) fn build(self, rule: &RuleContext<'_>, found: &TableInfo) -> Result<ShadowColumn, Refused> {
         let Self { new, shown, using, only_where, triggers, keys, moving } = self;
-        let mut make = vec![rule.add_column(found, &New { default: None, ..new.clone() })];
+        let mut make = vec![rule.add_column(found, &NewColumn { default: None, ..new.clone() })];
         let default = new.default.as_ref().map(|default| column::set_default(rule.target.engine, &new, default));
         make.extend(default.map(|clause| rule.alter(found, clause, Algorithm::Instant)));
         make.extend(triggers.create.clone());
@@ -60,13 +72,13 @@ pub(crate) struct Keys {
 
 impl Keys {
     /// What is on `column`, for a column `other`.
-    pub(crate) fn of(found: &Found, column: &str, other: &str) -> Result<Self, Refused> {
+    pub(crate) fn of(found: &TableInfo, column: &str, other: &str) -> Result<Self, Refused> {
         let mut indexes = Vec::new();
         for (name, index) in &found.table.indexes {
-            let unreadable = || refusal!(UnreadableDefinition(format!("index {}", name)));
+            let unreadable = || refusal!(UnreadableDefinition { what: format!("index {}", name) });
             let key = Key::of(index).ok_or_else(unreadable)?;
             match includes(&key.columns(), column) {
-                true if key.blocks() => return Err(refusal!(IndexRebuildBlocks(name, found))),
+                true if key.blocks() => return Err(refusal!(IndexRebuildBlocks { name, table: found })),
                 true => indexes.push(key.with_column(column, other)),
                 false if key.has_expression() && mentions(&index.definition, column) => return Err(unreadable()),
                 false => {}
@@ -77,14 +89,14 @@ impl Keys {
     }
 
     /// The same under names of our own, for as long as theirs are taken.
-    pub(crate) fn twins(&self, found: &Found) -> Self {
+    pub(crate) fn twins(&self, found: &TableInfo) -> Self {
         let twin = |name: &str| own("twin", &[&found.name, name]);
         let indexes = self.indexes.iter().map(|key| key.named(&twin(&key.name))).collect();
         Self { indexes, foreign: self.foreign.iter().map(|key| key.named(&twin(&key.name))).collect() }
     }
 
     /// Gives the [twins](Self::twins) these names, now that they are free.
-    pub(crate) fn named(&self, rule: &Rule<'_>, found: &Found) -> Option<Draft> {
+    pub(crate) fn named(&self, rule: &RuleContext<'_>, found: &TableInfo) -> Option<Draft> {
         let (twins, mut forward, mut revert) = (self.twins(found), Vec::new(), Vec::new());
         for (twin, key) in twins.indexes.iter().zip(&self.indexes) {
             let [rename, back] = rule.rename(found, "INDEX", &twin.name, &key.name);
@@ -112,44 +124,49 @@ pub(crate) fn all_known(Redefinition { rule, found, shown, .. }: &Redefinition<'
 }
 
 /// With triggers on its table, a NOT NULL enum no longer gets its first label by itself.
-pub(crate) fn implicit_defaults(found: &Found) -> impl Iterator<Item = Hazard> {
+pub(crate) fn implicit_defaults(found: &TableInfo) -> impl Iterator<Item = Hazard> {
     let has_one =
         |column: &&Column| column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
     let columns = found.table.columns.iter().filter(has_one);
-    columns.map(|column| hazard!(ImplicitDefaultLost(found.shown(&column.name))))
+    columns.map(|column| hazard!(ImplicitDefaultLost { column: found.shown(&column.name) }))
 }
 
 /// Refuses what cannot have a shadow.
 pub(crate) fn check(Redefinition { rule, found, there, shown, .. }: &Redefinition<'_>) -> Result<(), Refused> {
     if Attributes::of(there).auto_increment {
-        return Err(refusal!(ShadowOfAutoIncrement(shown)));
+        return Err(refusal!(ShadowOfAutoIncrement { column: shown }));
     }
     if there.data_type.contains('?') {
-        return Err(refusal!(UnreadableLabels(shown)));
+        return Err(refusal!(UnreadableLabels { column: shown }));
     }
     rule.refuse_beside_virtual_index(found)?;
     if there.generated.is_some() {
-        return Err(refusal!(ComputedColumn(shown)));
+        return Err(refusal!(ComputedColumn { column: shown }));
     }
     if schema::is_of_key(&found.table, &there.name) {
-        return Err(refusal!(ShadowOfPrimaryKey(shown)));
+        return Err(refusal!(ShadowOfPrimaryKey { column: shown }));
     }
     if let Some((other, key)) = pointing_at(rule, found, &there.name) {
-        return Err(refusal!(ShadowOfReferenced(key.name, other, shown)));
+        return Err(refusal!(ShadowOfReferenced { key: key.name, child: other, column: shown }));
     }
     if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).find(ForeignKey::updates_rows) {
-        return Err(refusal!(ShadowOfCascade(key.name, shown)));
+        return Err(refusal!(ShadowOfCascade { key: key.name, column: shown }));
     }
-    mentioned_elsewhere(rule, found, &there.name).map_or(Ok(()), |what| Err(refusal!(ChangeUsed(what, shown))))
+    mentioned_elsewhere(rule, found, &there.name)
+        .map_or(Ok(()), |what| Err(refusal!(ChangeUsed { user: what, name: shown })))
 }
 
 /// A foreign key that points at the column, and its table.
-pub(crate) fn pointing_at(rule: &Rule<'_>, found: &Found, column: &str) -> Option<(String, ForeignKey)> {
+pub(crate) fn pointing_at(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+) -> Option<(String, ForeignKey)> {
     schema::foreign_keys_to(rule.catalog, &found.name).find(|(_, key)| includes(&key.target_columns, column))
 }
 
 /// A view, trigger, check, default or computed column that uses the column.
-pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
+pub(crate) fn mentioned_elsewhere(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Option<String> {
     let table = &found.table;
     let uses = |text: Option<&str>| text.is_some_and(|text| mentions(text, column));
     let others = || table.columns.iter().filter(|known| !same(&known.name, column));
@@ -169,7 +186,7 @@ pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) 
 }
 
 /// A view, routine, event or another table's trigger that uses the table, and the column of it.
-pub(crate) fn used_by(rule: &Rule<'_>, table: &str, column: Option<&str>) -> Option<String> {
+pub(crate) fn used_by(rule: &RuleContext<'_>, table: &str, column: Option<&str>) -> Option<String> {
     let uses = |text: &str| mentions(text, table) && column.is_none_or(|column| mentions(text, column));
     let objects = rule.catalog.schema.objects.iter().find_map(|(kind, objects)| {
         objects.iter().find(|(_, text)| uses(text)).map(|(name, _)| format!("{kind} {name}"))

@@ -8,7 +8,7 @@ use crate::rules::mysql::syntax::key::{ForeignKey, Key, KeyKind, PRIMARY};
 use crate::rules::mysql::syntax::text::{self, quote, same};
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::{Index, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 
@@ -17,8 +17,8 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> P
     let (name, columns) = (&key.name, key.columns());
     let shown = format!("index {name} of {found}");
     match schema::index(&found.table, name) {
-        Some(_) if key.if_not_exists => return Ok(nothing(found, hazard!(Exists("index", name)))),
-        Some(_) => return Err(refusal!(NewNameExists(shown, name))),
+        Some(_) if key.if_not_exists => return Ok(nothing(found, notice!(Exists { kind: "index", name }))),
+        Some(_) => return Err(refusal!(NewNameExists { shown, name })),
         None => columns.iter().try_for_each(|column| found.column(column).map(drop))?,
     }
     refuse_blocking(rule, found, key)?;
@@ -41,15 +41,19 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> P
     let step = step(shown, phase, forward, Vec::from_iter(revert)).goes_through(found.rows).why(why);
     let step = step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE);
     let drafts = built(found, key, step).of_index(found.building(name, key.is_unique()));
-    Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless(found)))).of_columns(&[]))
+    Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless { table: found }))).of_columns(&[]))
 }
 
 /// Refuses an index during whose build others cannot write. For an expression, MySQL adds a hidden column.
 fn refuse_blocking(rule: &RuleContext<'_>, found: &TableInfo, key: &Key) -> Result<(), Refused> {
     if key.blocks() {
-        return Err(refusal!(FulltextIndexBlocks(found)));
+        return Err(refusal!(FulltextIndexBlocks { table: found }));
     }
-    if rule.is_mysql() && key.has_expression() { Err(refusal!(ExpressionIndexBlocks(found))) } else { Ok(()) }
+    if rule.is_mysql() && key.has_expression() {
+        Err(refusal!(ExpressionIndexBlocks { table: found }))
+    } else {
+        Ok(())
+    }
 }
 
 /// Completes the step that builds an index.
@@ -107,9 +111,11 @@ pub(crate) fn undone(table: &str, given_up: &[(ForeignKey, &str)], key: &Key, tw
 pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
     let (name, index) = match schema::index(&found.table, name) {
         Some(known) => known,
-        None if if_exists => return Ok(nothing(found, hazard!(Absent("index", format!("{name} of {found}"))))),
-        None if same(name, PRIMARY) => return Err(refusal!(DropPrimaryKeyAlone(found))),
-        None => return Err(refusal!(NoIndexOfTable(found, name))),
+        None if if_exists => {
+            return Ok(nothing(found, notice!(Absent { kind: "index", name: format!("{name} of {found}") })));
+        }
+        None if same(name, PRIMARY) => return Err(refusal!(DropPrimaryKeyAlone { table: found })),
+        None => return Err(refusal!(NoIndexOfTable { table: found, name })),
     };
     let table = &found.table;
     // A foreign key needs an index on either side of it.
@@ -118,14 +124,14 @@ pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
         schema::foreign_keys_to(rule.catalog, &found.name).map(|(_, key)| (key.name, key.target_columns));
     let has_index = |columns: &[String], without| schema::has_index_for(table, columns, without);
     if let Some((key, _)) = own.chain(pointing).find(|(_, on)| has_index(on, None) && !has_index(on, Some(name))) {
-        return Err(refusal!(IndexNeeded(key, name, found)));
+        return Err(refusal!(IndexNeeded { key, name, table: found }));
     }
     if index.unique && Key::of(index).is_some_and(|key| schema::may_order_rows(table, &key.columns())) {
-        return Err(refusal!(DropClusteredIndex(found, name)));
+        return Err(refusal!(DropClusteredIndex { table: found, name }));
     }
     rule.table_mut(found).indexes.remove(name);
     let drafts = on(found, vec![dropped(rule, found, name, index)]).of_index(found.dropping(name, index.unique));
-    Ok(drafts.with_hazards(index.unique.then(|| hazard!(UpsertDuplicates(name)))))
+    Ok(drafts.with_hazards(index.unique.then(|| hazard!(UpsertDuplicates { name }))))
 }
 
 /// A step that drops an index, and builds it again when it is undone.
@@ -156,7 +162,7 @@ pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key)
 }
 
 pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
-    schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable(found, from)))?;
+    schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable { table: found, name: from }))?;
     apply_clause::rename_index(rule.table_mut(found), from, to);
     let [forward, revert] = rule.rename(found, "INDEX", from, to);
     let step = found.ddl(format!("rename index {from} of {found}"), Phase::Expand, forward, revert);
@@ -168,12 +174,12 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, 
 pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key, is_replaced: bool) -> Planned {
     let old = schema::primary_key(&found.table);
     if old.is_some() && !is_replaced {
-        return Err(refusal!(HasPrimaryKey(found)));
+        return Err(refusal!(HasPrimaryKey { table: found }));
     }
     let columns = key.columns();
     for column in &columns {
         if found.column(column)?.nullable {
-            return Err(refusal!(NullableKey(found.shown(column))));
+            return Err(refusal!(NullableKey { column: found.shown(column) }));
         }
     }
     schema::put_key(rule.table_mut(found), key);
@@ -188,7 +194,10 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
         .with_precondition(constraint::duplicates(&found.name, &columns))
         .goes_through(found.rows)
         .why("The table is rewritten online; the server stops where it meets two rows that are the same.");
-    let hazard =
-        if old.is_some() { hazard!(UpsertDuplicates("the old key")) } else { hazard!(RollbackCopies(found)) };
+    let hazard = if old.is_some() {
+        hazard!(UpsertDuplicates { name: "the old key" })
+    } else {
+        hazard!(RollbackCopies { table: found })
+    };
     Ok(on(found, vec![step]).with_hazard(hazard))
 }

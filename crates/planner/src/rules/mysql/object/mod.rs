@@ -9,7 +9,7 @@ use crate::rules::mysql::syntax::object::{CreateObject, CreateTrigger, DropObjec
 use crate::rules::mysql::syntax::text::{self, quote};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, hazard, notice, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 
@@ -25,8 +25,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Plann
     let old = rule.object(kind, name);
     let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let revert = match &old {
-        Some(_) if object.if_not_exists => return Ok(nothing_at_all(hazard!(Exists(kind, name)))),
-        Some(_) if !object.or_replace => return Err(refusal!(NeedsReplace(kind, name))),
+        Some(_) if object.if_not_exists => return Ok(nothing_at_all(notice!(Exists { kind, name }))),
+        Some(_) if !object.or_replace => return Err(refusal!(NeedsReplace { kind, name })),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
         None if object.or_replace && !rule.catalog.is_complete => rule.revert_of(kind, name)?,
         None => Some(vec![dropping(kind, name)]),
@@ -38,8 +38,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Plann
         .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
     let had_definer = object.names_definer || old.is_some();
     let hazards = [
-        had_definer.then(|| hazard!(AgentIsDefiner(kind, name))),
-        (object.kind == ObjectKind::Event).then(|| hazard!(EventRuns(name))),
+        had_definer.then(|| hazard!(AgentIsDefiner { kind, name })),
+        (object.kind == ObjectKind::Event).then(|| hazard!(EventRuns { name })),
     ];
     Ok(anywhere(vec![draft]).with_hazards(hazards.into_iter().flatten()))
 }
@@ -78,9 +78,9 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger)
     let CreateTrigger { object, table, text, .. } = create;
     let name = &object.name;
     match table_of_trigger(rule, name) {
-        Some(_) if object.if_not_exists => return Ok(nothing_at_all(hazard!(Exists("trigger", name)))),
-        Some(_) => return Err(refusal!(TriggerTaken(name))),
-        None if rule.lacks_table(table) => return Err(refusal!(NoTable(table))),
+        Some(_) if object.if_not_exists => return Ok(nothing_at_all(notice!(Exists { kind: "trigger", name }))),
+        Some(_) => return Err(refusal!(TriggerTaken { name })),
+        None if rule.lacks_table(table) => return Err(refusal!(NoTable { table })),
         None if rule.has_table(table) => trigger::add(rule.table_mut(table), create),
         None => {}
     }
@@ -90,7 +90,8 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger)
         .holds(table, EXCLUSIVE)
         .makes("trigger", name, Some(table))
         .why("The server notes it; rows that are there are not looked at.");
-    Ok(anywhere(vec![draft]).with_hazards(object.names_definer.then(|| hazard!(AgentIsDefiner("trigger", name)))))
+    Ok(anywhere(vec![draft])
+        .with_hazards(object.names_definer.then(|| hazard!(AgentIsDefiner { kind: "trigger", name }))))
 }
 
 /// The table that has this trigger.
@@ -111,7 +112,7 @@ pub(crate) fn drop_all(
             _ => rule.object(kind.name(), name),
         };
         match kind {
-            _ if may_skip && known.is_none() => Ok(nothing_at_all(hazard!(Absent(kind.name(), name)))),
+            _ if may_skip && known.is_none() => Ok(nothing_at_all(notice!(Absent { kind: kind.name(), name }))),
             ObjectKind::Trigger => drop_trigger(rule, name, known),
             _ => Ok(drop_one(rule, kind.name(), name, known)),
         }
@@ -129,7 +130,7 @@ fn drop_one(rule: &mut RuleContext<'_>, kind: &'static str, name: &str, old: Opt
     let dropped = step(format!("drop {kind} {name}"), Phase::Contract, dropping(kind, name), back);
     anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped.why("No client is left that needs it.")])
         .drop_object(kind, name, None)
-        .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner(kind, name))))
+        .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner { kind, name })))
         .with_hazards(is_lost.then_some(Hazard::ObjectLost))
 }
 
@@ -146,13 +147,13 @@ fn drop_trigger(rule: &mut RuleContext<'_>, name: &str, table: Option<String>) -
         .holds(&table, EXCLUSIVE)
         .drops_object("trigger", name, Some(&table))
         .why("It does no more from here on; rows that are there are not looked at.");
-    Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner(name))))
+    Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner { name })))
 }
 
 /// ALTER VIEW is CREATE OR REPLACE VIEW of a view that exists.
 pub(crate) fn alter_view(rule: &mut RuleContext<'_>, view: &CreateObject) -> Planned {
     if rule.catalog.is_complete && rule.object("view", &view.name).is_none() {
-        return Err(refusal!(NoObject("view", view.name)));
+        return Err(refusal!(NoObject { kind: "view", name: view.name }));
     }
     create(rule, view)
 }

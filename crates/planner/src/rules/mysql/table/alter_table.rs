@@ -14,39 +14,41 @@ use crate::rules::mysql::syntax::text::same;
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Notice, hazard, notice, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     let AlterTable { ref name, if_exists, ignores_errors, mut clauses } = alter;
     if if_exists && rule.lacks_table(name) {
-        return Ok(nothing(name, hazard!(Absent("table", name))));
+        return Ok(nothing(name, notice!(Absent { kind: "table", name })));
     }
     let found = rule.assumed(name.clone());
 
-    let mut hazards = Vec::new();
+    let mut notices = Vec::new();
     clauses.retain(|clause| match clause {
         Clause::Change { from, if_exists: true, .. } if found.is_known && found.column(from).is_err() => {
-            hazards.push(hazard!(Absent("column", found.shown(from))));
+            notices.push(notice!(Absent { kind: "column", name: found.shown(from) }));
             false
         }
         _ => true,
     });
-    if clauses.is_empty() && !hazards.is_empty() {
-        return Ok(on(name, Vec::new()).with_hazards(hazards));
+    if clauses.is_empty() && !notices.is_empty() {
+        return Ok(Drafts { notices, ..on(name, Vec::new()) });
     }
     let is_seen = |new: &NewColumn| !found.is_new && !new.invisible && found.column(&new.name).is_err();
     let widens = clauses.iter().any(|clause| matches!(clause, Clause::AddColumn { new, .. } if is_seen(new)));
-    hazards.extend(widens.then(|| hazard!(MoreColumns(name))));
-    hazards.extend((ignores_errors && !found.is_new).then(|| hazard!(IgnoreLeftOut(name))));
-    Ok(by_state(rule, name, clauses)?.with_hazards(hazards))
+    let mut hazards = Vec::from_iter(widens.then(|| hazard!(MoreColumns { table: name })));
+    hazards.extend((ignores_errors && !found.is_new).then(|| hazard!(IgnoreLeftOut { table: name })));
+    let mut drafts = by_state(rule, name, clauses)?.with_hazards(hazards);
+    drafts.notices.extend(notices);
+    Ok(drafts)
 }
 
 /// The way depends on whether the table is unknown, new, empty or in use.
 fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Planned {
     if clauses.is_empty() {
-        return Ok(nothing(name, Hazard::ChangesNothing));
+        return Ok(nothing(name, Notice::ChangesNothing));
     }
     if rule.catalog.table(name) == Known::Unknown && clauses.iter().all(needs_no_facts) {
         return on_unknown(rule, name, clauses);
@@ -60,7 +62,7 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
     for clause in &clauses {
         if let Clause::Change { from, new, .. } = clause {
             if new.primary && keeps_primary_key {
-                return Err(refusal!(HasPrimaryKey(found)));
+                return Err(refusal!(HasPrimaryKey { table: found }));
             }
             change_column::refuse_forgotten(&Redefinition::of(rule, &found, found.column(from)?, new))?;
         }
@@ -244,11 +246,11 @@ fn one(rule: &mut RuleContext<'_>, found: &TableInfo, clause: &Clause, is_key_re
         }
         Clause::AddKey(key) => index::add(rule, found, key),
         Clause::AddForeignKey(key) => constraint::add_foreign_key(rule, found, key),
-        Clause::AddCheck { .. } if rule.is_mysql() => Err(refusal!(CheckCopies(found))),
-        Clause::AddCheck { .. } => Err(refusal!(TableCheckCopies(found))),
+        Clause::AddCheck { .. } if rule.is_mysql() => Err(refusal!(CheckCopies { table: found })),
+        Clause::AddCheck { .. } => Err(refusal!(TableCheckCopies { table: found })),
         Clause::DropColumn { name, if_exists } => drop_column::plan(rule, found, name, *if_exists),
         Clause::DropIndex { name, if_exists } => index::drop_of(rule, found, name, *if_exists),
-        Clause::DropPrimaryKey => Err(refusal!(DropPrimaryKeyAlone(found))),
+        Clause::DropPrimaryKey => Err(refusal!(DropPrimaryKeyAlone { table: found })),
         Clause::DropForeignKey { name, if_exists } | Clause::DropConstraint { name, if_exists } => {
             let is_any = matches!(clause, Clause::DropConstraint { .. });
             match schema::constraint(&found.table, name) {
@@ -258,8 +260,10 @@ fn one(rule: &mut RuleContext<'_>, found: &TableInfo, clause: &Clause, is_key_re
                 None if is_any && schema::index(&found.table, name).is_some() => {
                     index::drop_of(rule, found, name, false)
                 }
-                _ if *if_exists => Ok(nothing(found, hazard!(Absent("constraint", format!("{name} of {found}"))))),
-                _ => Err(refusal!(NoConstraint(found, name))),
+                _ if *if_exists => {
+                    Ok(nothing(found, notice!(Absent { kind: "constraint", name: format!("{name} of {found}") })))
+                }
+                _ => Err(refusal!(NoConstraint { table: found, name })),
             }
         }
         Clause::Change { from, new, .. } => change_column::plan(rule, found, from, new),

@@ -11,7 +11,7 @@ use crate::rules::mysql::syntax::table_option::OptionKind;
 use crate::rules::mysql::syntax::text::{includes, mentions};
 use crate::rules::mysql::{apply_clause, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::{Column, Index, Table};
 use lockstep_core::step::Phase;
 
@@ -20,7 +20,7 @@ pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &st
     let texts = || table.columns.iter().filter(|column| types::is_text(&column.data_type));
     let others = || texts().filter(|column| schema::collation(table, column) != Some(wanted));
     if Options::of(table).collation == Some(wanted) && others().next().is_none() {
-        return Ok(nothing(found, hazard!(Already(found, format!("in {wanted}")))));
+        return Ok(nothing(found, notice!(AlreadySet { name: found, state: format!("in {wanted}") })));
     }
     let mut after = table.clone();
     apply_clause::convert(&mut after, wanted);
@@ -30,7 +30,7 @@ pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &st
         keeps_bytes(data_type, from, wanted) && keeps_type && in_place(table, column).is_some()
     };
     if rule.is_mysql() || !others().all(stays) {
-        return Err(refusal!(ConvertCopies(found, found.sql())));
+        return Err(refusal!(ConvertCopies { table: found, table_sql: found.sql() }));
     }
     let restore = |column: &Column| {
         let mut explicit = column.clone();
@@ -48,7 +48,7 @@ pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &st
     if !hazards.is_empty() {
         step = step.requires_understanding().can_follow_release();
     }
-    hazards.push(hazard!(RollbackCopiesCharset(found)));
+    hazards.push(hazard!(RollbackCopiesCharset { table: found }));
     *rule.table_mut(found) = after;
     Ok(on(found, vec![step]).instead_of(ONLINE.on(found)).with_hazards(hazards))
 }

@@ -10,7 +10,7 @@ use crate::rules::mysql::syntax::table_option::OptionKind;
 use crate::rules::mysql::syntax::text::{quote, same};
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Phase;
@@ -19,8 +19,8 @@ use std::collections::BTreeSet;
 pub(crate) fn plan(rule: &mut RuleContext<'_>, create: CreateTable) -> Planned {
     let CreateTable { ref name, if_not_exists, body, text } = create;
     let may_be_there = match rule.catalog.table(name) {
-        Known::Table(_) if if_not_exists => return Ok(nothing(name, hazard!(Exists("table", name)))),
-        Known::Table(_) => return Err(refusal!(TableExists(name))),
+        Known::Table(_) if if_not_exists => return Ok(nothing(name, notice!(Exists { kind: "table", name }))),
+        Known::Table(_) => return Err(refusal!(TableExists { name })),
         known => known == Known::Unknown && if_not_exists,
     };
     let table = match body {
@@ -39,7 +39,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: CreateTable) -> Planned {
     let is_created_later =
         |target: &String| rule.later.iter().any(|later| CreateTable::name_in(&later.sql).as_ref() == Some(target));
     if let Some(target) = to_come.iter().find(|target| !is_created_later(target)) {
-        return Err(refusal!(NoParentTable(target)));
+        return Err(refusal!(NoParentTable { target }));
     }
     let checked = |statement: String, is_checked: bool| match is_checked {
         true => vec![statement],
@@ -57,8 +57,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: CreateTable) -> Planned {
     rule.catalog.create_table(name, table);
     Ok(on(name, vec![create])
         .touching(targets)
-        .with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater(name, target))))
-        .with_hazards(may_be_there.then(|| hazard!(IfNotExistsIgnored(name)))))
+        .with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater { name, target })))
+        .with_hazards(may_be_there.then(|| hazard!(IfNotExistsIgnored { name }))))
 }
 
 /// All of another table but its foreign keys.

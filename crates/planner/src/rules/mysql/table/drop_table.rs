@@ -8,7 +8,7 @@ use crate::rules::mysql::syntax::text::quote;
 use crate::rules::mysql::{constraint, schema};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
+use crate::wording::{notice, refusal};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, DropTables { names, if_exists }: &DropTables) -> Planned {
     names.iter().map(|name| one(rule, name, names, *if_exists)).collect()
@@ -16,20 +16,20 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, DropTables { names, if_exists }: 
 
 fn one(rule: &mut RuleContext<'_>, name: &str, together: &[String], if_exists: bool) -> Planned {
     if if_exists && rule.lacks_table(name) {
-        return Ok(nothing(name, hazard!(Absent("table", name))));
+        return Ok(nothing(name, notice!(Absent { kind: "table", name })));
     }
     let mut found = if rule.lacks_table(name) { rule.found(name)? } else { rule.assumed(name.to_owned()) };
     if let Some((other, key)) = schema::foreign_keys_to(rule.catalog, name).find(|(of, _)| !together.contains(of))
     {
-        return Err(refusal!(DropParent(
-            key.name,
-            other,
-            name,
-            format!("ALTER TABLE {} {}", quote(&other), key.dropping())
-        )));
+        return Err(refusal!(DropParent {
+            key: key.name,
+            child: other,
+            table: name,
+            statement: format!("ALTER TABLE {} {}", quote(&other), key.dropping())
+        }));
     }
     if let Some(what) = shadow::used_by(rule, name, None) {
-        return Err(refusal!(DropUsed(what, name)));
+        return Err(refusal!(DropUsed { user: what, name }));
     }
     let targets = schema::foreign_keys(&found.table).map(|key| key.target);
     let (hidden, parents) = (name::own("dropped", &[name]), targets.filter(|target| target != name).collect());

@@ -14,9 +14,9 @@ use crate::draft::{Draft, catalog_assertion};
 use crate::name::own;
 use crate::rules::mysql::column::shadow::Keys;
 use crate::rules::mysql::column::{self, conversion, types};
+use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
-use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::schema::collation;
 use crate::rules::mysql::syntax::clause::{self, Clause};
@@ -26,13 +26,13 @@ use crate::rules::mysql::syntax::text::{self, literal, mentions, quote, same};
 use crate::rules::mysql::table::copy::Copy;
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
-use crate::rules::strategy::guard;
-use crate::rules::strategy::unknown_objects::KnownObjects;
 use std::collections::BTreeMap;
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.
@@ -99,11 +99,11 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         last.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
     }
     steps.extend(last);
-    let mut hazards = vec![hazard!(CopyTakesRoom(name)), hazard!(CopyMissesTruncate(name))];
-    hazards.extend([hazard!(CopyIsIrreversible(name)), hazard!(CopyFailsOldTransactions(name))]);
-    hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers(name))));
-    hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType(what))));
-    hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore(key.name, table))));
+    let mut hazards = vec![hazard!(CopyTakesRoom { name }), hazard!(CopyMissesTruncate { name })];
+    hazards.extend([hazard!(CopyIsIrreversible { name }), hazard!(CopyFailsOldTransactions { name })]);
+    hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers { name })));
+    hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType { what })));
+    hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore { key: key.name, table })));
     *rule.table_mut(name) = becomes;
     Ok(on(name, steps)
         .can_follow_release_if(!is_needed)
@@ -139,7 +139,9 @@ fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
         is_kept && moments().any(|moment| mentions(expression, &moment.name))
     };
     let column = columns.iter().find(is_local).filter(|_| come.needs_utc());
-    column.map_or(Ok(()), |column| Err(refusal!(CopyComputesInUtc(come.from, come.from.shown(&column.name)))))
+    column.map_or(Ok(()), |column| {
+        Err(refusal!(CopyComputesInUtc { name: come.from, column: come.from.shown(&column.name) }))
+    })
 }
 
 /// Refuses tables whose writes triggers do not see, or whose belongings would stay with the old form.
@@ -147,16 +149,16 @@ fn refuse(rule: &RuleContext<'_>, found: &TableInfo) -> Result<(), Refused> {
     let name = &found.name;
     let options = Options::of(&found.table);
     if options.engine.is_some_and(|engine| !same(engine, "InnoDB")) {
-        return Err(refusal!(CopyOfOtherEngine(name)));
+        return Err(refusal!(CopyOfOtherEngine { name }));
     }
     if options.is_versioned {
-        return Err(refusal!(CopyOfVersioned(name)));
+        return Err(refusal!(CopyOfVersioned { name }));
     }
     if let Some(key) = schema::foreign_keys(&found.table).find(|key| key.on_delete.or(key.on_update).is_some()) {
-        return Err(refusal!(CopyWithCascade(name, key.name)));
+        return Err(refusal!(CopyWithCascade { name, key: key.name }));
     }
     let has_checks = found.table.constraints.values().any(|known| known.kind == ConstraintKind::Check);
-    if has_checks && rule.is_mysql() { Err(refusal!(CopyWithChecks(name))) } else { Ok(()) }
+    if has_checks && rule.is_mysql() { Err(refusal!(CopyWithChecks { name })) } else { Ok(()) }
 }
 
 /// Foreign keys of other tables that point at this one, with their tables. Refused where the copy's columns would not fit them.
@@ -175,7 +177,12 @@ fn children(
     let keys = Vec::from_iter(schema::foreign_keys_to(rule.catalog, &found.name));
     for (table, key) in &keys {
         if let Some(column) = key.target_columns.iter().find(changes) {
-            return Err(refusal!(CopyChangesReferenced(found, key.name, table, found.shown(column))));
+            return Err(refusal!(CopyChangesReferenced {
+                table: found,
+                key: key.name,
+                child: table,
+                column: found.shown(column)
+            }));
         }
     }
     Ok(keys.into_iter().filter(|(table, _)| *table != found.name).collect())
@@ -185,11 +192,11 @@ fn children(
 fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(), Refused> {
     let is_computed = |name: &&String| schema::column(becomes, name).is_some_and(|made| made.generated.is_some());
     if let Some(column) = key.iter().find(is_computed) {
-        return Err(refusal!(CopyByComputedKey(found, column)));
+        return Err(refusal!(CopyByComputedKey { table: found, column }));
     }
     let (old, new) = (schema::unique_columns(&found.table), schema::unique_columns(becomes));
     if !new.iter().any(|columns| text::same_list(columns, key)) {
-        return Err(refusal!(CopyLosesKey(found, key.join(", "))));
+        return Err(refusal!(CopyLosesKey { table: found, columns: key.join(", ") }));
     }
     let merges = |column: &&String| {
         let (Ok(old), Some(new)) = (found.column(column), schema::column(becomes, column)) else { return false };
@@ -199,9 +206,9 @@ fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(),
     for columns in &new {
         let is_of_old = columns.iter().all(|column| found.column(column).is_ok());
         if is_of_old && !old.iter().any(|old| text::same_list(old, columns)) {
-            return Err(refusal!(CopyAddsUniqueKey(columns.join(", "))));
+            return Err(refusal!(CopyAddsUniqueKey { columns: columns.join(", ") }));
         } else if let Some(column) = columns.iter().find(merges) {
-            return Err(refusal!(CopyMergesKeys(column)));
+            return Err(refusal!(CopyMergesKeys { column }));
         }
     }
     Ok(())
@@ -229,9 +236,13 @@ fn form(
                 let (there, shown) = (now.column(from)?, found.shown(from));
                 let key = schema::foreign_keys_on(&now.table, from).find(|_| there.data_type != new.data_type);
                 if there.nullable && new.not_null {
-                    return Err(refusal!(CopyAddsNotNull(shown)));
+                    return Err(refusal!(CopyAddsNotNull { column: shown }));
                 } else if let Some(key) = key {
-                    return Err(refusal!(ForeignKeyNeedsType(key.name, shown, key.target)));
+                    return Err(refusal!(ForeignKeyNeedsType {
+                        key: key.name,
+                        column: shown,
+                        parent: key.target
+                    }));
                 }
                 written.push(new.changing(from));
                 written.extend(adding_keys(new));

@@ -16,13 +16,13 @@ use crate::rules::mysql::syntax::table::{Rename, RenameTables};
 use crate::rules::mysql::syntax::text::quote;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use std::mem::take;
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, RenameTables { renames, if_exists }: &RenameTables) -> Planned {
     let rename = |Rename { from, to }: &Rename| match *if_exists && rule.lacks_table(from) {
-        true => Ok(nothing(from, hazard!(Absent("table", from)))),
+        true => Ok(nothing(from, notice!(Absent { kind: "table", name: from }))),
         false => one(rule, from, to),
     };
     renames.iter().map(rename).collect()
@@ -31,10 +31,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, RenameTables { renames, if_exists
 pub(crate) fn one(rule: &mut RuleContext<'_>, from: &str, to: &str) -> Planned {
     let found = rule.found(from)?;
     if rule.has_table(to) || rule.object("view", to).is_some() {
-        return Err(refusal!(NewNameExists(to, to)));
+        return Err(refusal!(NewNameExists { shown: to, name: to }));
     }
     if let Some(what) = shadow::used_by(rule, from, None) {
-        return Err(refusal!(ChangeUsed(what, from)));
+        return Err(refusal!(ChangeUsed { user: what, name: from }));
     }
     let drafts = match found.is_new {
         true => removal::rename_new(&found, from, renaming(from, to), renaming(to, from)),
@@ -51,7 +51,7 @@ fn view(name: &str, of: &str, columns: &str) -> String {
 fn both_names(found: &TableInfo, to: &str) -> Planned {
     let from = &found.name;
     if found.table.columns.iter().any(|column| Attributes::of(column).invisible) {
-        return Err(refusal!(RenameWithInvisible(from)));
+        return Err(refusal!(RenameWithInvisible { table: from }));
     }
     let columns = joined(&found.table.columns, ", ", |column| quote(&column.name));
     let aside = name::own("renamed", &[from, to]);

@@ -9,7 +9,7 @@ use crate::rules::mysql::syntax::table_option::{OptionKind, TableOption};
 use crate::rules::mysql::syntax::text::{quoted_list, same};
 use crate::rules::mysql::{apply_clause, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &TableOption) -> Planned {
@@ -22,16 +22,16 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
     };
     let drafts = match option.kind {
         OptionKind::Engine if same(Options::of(&found.table).engine.unwrap_or("InnoDB"), plain) => {
-            nothing(found, hazard!(Already(format!("{name} of {found}"), value)))
+            nothing(found, notice!(AlreadySet { name: format!("{name} of {found}"), state: value }))
         }
-        OptionKind::Engine => return Err(refusal!(EngineCopies(found))),
+        OptionKind::Engine => return Err(refusal!(EngineCopies { table: found })),
         // Neither is part of the schema, so there is nothing to revert.
         OptionKind::Comment | OptionKind::AutoIncrement => {
             let step = noted(format!("{} = {value}", name.to_uppercase()), None).reverted_by(Action::Nothing);
-            on(found, vec![step.unmerged()]).with_hazard(hazard!(RollbackKeepsOption(name, found)))
+            on(found, vec![step.unmerged()]).with_hazard(hazard!(RollbackKeepsOption { name, table: found }))
         }
         OptionKind::Charset | OptionKind::Collation if undone.is_empty() => {
-            return Err(refusal!(UnknownCharset(found)));
+            return Err(refusal!(UnknownCharset { table: found }));
         }
         OptionKind::Charset | OptionKind::Collation => {
             let keywords = if option.kind == OptionKind::Charset { "CHARACTER SET" } else { "COLLATE" };
@@ -52,7 +52,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
 /// FORCE: the table is rewritten as it is. MySQL forgets the row versions of columns that came and went.
 pub(crate) fn rebuilt(rule: &RuleContext<'_>, found: &TableInfo) -> Planned {
     if let Some(key) = schema::keys(&found.table).find(|key| key.kind == KeyKind::Fulltext) {
-        return Err(refusal!(RewriteWithFulltext(found, key.written())));
+        return Err(refusal!(RewriteWithFulltext { table: found, definition: key.written() }));
     }
     let step =
         step(format!("rewrite {found}"), Phase::Expand, rule.alter(found, "FORCE", Algorithm::Inplace), None);
@@ -68,9 +68,11 @@ pub(crate) fn partition(
     let has_ranges = Options::of(&found.table).partitioning.is_some_and(|by| by.method != Method::Hash);
     let names = match action {
         PartitionAction::Add(names) if has_ranges => names,
-        PartitionAction::Add(_) | PartitionAction::MoveRows => return Err(refusal!(PartitionMovesRows(keywords))),
-        PartitionAction::DeleteRows => return Err(refusal!(PartitionLosesRows(keywords))),
-        PartitionAction::Maintain => return Err(refusal!(PartitionMaintenance(keywords))),
+        PartitionAction::Add(_) | PartitionAction::MoveRows => {
+            return Err(refusal!(PartitionMovesRows { clause: keywords }));
+        }
+        PartitionAction::DeleteRows => return Err(refusal!(PartitionLosesRows { clause: keywords })),
+        PartitionAction::Maintain => return Err(refusal!(PartitionMaintenance { clause: keywords })),
     };
     if names.is_empty() {
         return Err(refused::unknown_clause(text));

@@ -11,7 +11,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, lit
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{ColumnDefinition, Expression, ExpressionKind, Literal, quote_if_needed};
 
@@ -25,8 +25,8 @@ pub(crate) fn plan(
     let new = column::read(rule.target, rule.catalog, written)?;
     let shown = found.shown(&new.name);
     if found.column(&new.name).is_ok() {
-        let skipped = if_not_exists.then(|| nothing(found, hazard!(Exists("column", shown))));
-        return skipped.ok_or_else(|| refusal!(ColumnExists(shown, new.name)));
+        let skipped = if_not_exists.then(|| nothing(found, notice!(Exists { kind: "column", name: shown })));
+        return skipped.ok_or_else(|| refusal!(ColumnExists { column: shown, name: new.name }));
     }
     if found.is_new {
         return at_once(rule, found, &new, definition_sql);
@@ -47,7 +47,7 @@ pub(crate) fn plan(
     }
     Ok(on(found, steps)
         .instead_of(as_written)
-        .with_hazard(hazard!(PreparedSelectAll(found)))
+        .with_hazard(hazard!(PreparedSelectAll { table: found }))
         .with_hazards(follows)
         .with_hazards(by_trigger.and_then(|expression| backfill::gaps(&shown, expression)))
         .of_columns(&[&new.name]))
@@ -64,8 +64,8 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>,
         return Ok(vec![found.while_empty(rewriting(found, new))]);
     }
     match &new.identity {
-        _ if is_stored => Err(refusal!(StoredColumnRewrites(found.shown(&new.name)))),
-        _ if is_proven => Err(refusal!(DomainColumnRewrites(found.shown(&new.name)))),
+        _ if is_stored => Err(refusal!(StoredColumnRewrites { column: found.shown(&new.name) })),
+        _ if is_proven => Err(refusal!(DomainColumnRewrites { column: found.shown(&new.name) })),
         Some(identity) => with_identity(rule, found, new, identity),
         None if new.is_serial => numbered(rule, found, new, &serial(found, new)),
         None => base(rule, found, new),
@@ -110,7 +110,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, R
             vec![add_bare(why), write, not_null::step(found, &new.name)]
         }
         (None, None) if new.not_null => {
-            return Err(refusal!(NeedsBackfill(found.shown(&new.name), quote_if_needed(&new.name))));
+            return Err(refusal!(NeedsBackfill { column: found.shown(&new.name), quoted: quote_if_needed(&new.name) }));
         }
         (Some(default), _) if directive.is_some() || !volatility::is_stable(default) => {
             let default = default.to_string();

@@ -10,7 +10,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused::Unreadable;
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{ColumnChange, Expression, TableAction, quote_if_needed};
 
@@ -51,9 +51,9 @@ pub(crate) fn plan(
         ColumnChange::AddIdentity(written) => identity::add(rule, found, column, &Identity::of(written)),
         ColumnChange::SetIdentity { is_always } => identity::set(rule, found, column, Generation::of(*is_always)),
         ColumnChange::DropIdentity { if_exists } => identity::drop(rule, found, column, *if_exists),
-        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression(found.shown(column)))),
+        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression { column: found.shown(column) })),
         ColumnChange::DropExpression { if_exists: true } if existing.generated.is_none() => {
-            Ok(nothing(found, hazard!(Already(found.shown(column), "not computed"))))
+            Ok(nothing(found, notice!(AlreadySet { name: found.shown(column), state: "not computed" })))
         }
         ColumnChange::DropExpression { .. } => column_option::no_longer_computed(rule, found, column),
         ColumnChange::Statistics(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Statistics)),
@@ -65,7 +65,7 @@ pub(crate) fn plan(
 fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&Expression>) -> Planned {
     let known = found.column(column)?.clone();
     if known.generated.is_some() {
-        return Err(refusal!(DefaultOnComputed(found.shown(column))));
+        return Err(refusal!(DefaultOnComputed { column: found.shown(column) }));
     }
     let after = value.and_then(|value| types::kept_default(value, &known.data_type));
     rule.edit_column(found, column, |mine| mine.default = after);
@@ -93,7 +93,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
 pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let (known, shown) = (found.column(column)?, found.shown(column));
     if !known.nullable {
-        return Ok(nothing(found, hazard!(Already(shown, "NOT NULL"))));
+        return Ok(nothing(found, notice!(AlreadySet { name: shown, state: "NOT NULL" })));
     }
     rule.edit_column(found, column, |mine| mine.nullable = false);
     if found.is_new {
@@ -111,7 +111,7 @@ pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> 
         (fill::steps(rule, found, column, expression, revert)?, backfill::gaps(&shown, expression))
     } else {
         let steps = vec![backfill::forbid_null(&shown), not_null::step(found, column)];
-        (steps, Some(hazard!(NullStopsChange(shown, quote_if_needed(column)))))
+        (steps, Some(hazard!(NullStopsChange { column: shown, name: quote_if_needed(column) })))
     };
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }
@@ -119,9 +119,10 @@ pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> 
 fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
     let known = found.column(column)?;
     if known.nullable {
-        return Ok(nothing(found, hazard!(Already(found.shown(column), "nullable"))));
+        return Ok(nothing(found, notice!(AlreadySet { name: found.shown(column), state: "nullable" })));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
     rule.catalog.not_null_names.retain(|(table, _), named| *table != found.name.key() || named != column);
-    Ok(on(found, vec![not_null::drop(found, column)]).with_hazard(hazard!(UnexpectedNull(found.shown(column)))))
+    Ok(on(found, vec![not_null::drop(found, column)])
+        .with_hazard(hazard!(UnexpectedNull { column: found.shown(column) })))
 }

@@ -12,7 +12,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, syntax};
 use crate::rules::rule::{nothing, on};
 use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::ColumnChange::{DropDefault, SetDefault, SetType};
@@ -122,7 +122,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts,
         return Ok((at_once(rule, change), false));
     }
     if using.is_none() && existing.data_type == to {
-        return Ok((nothing(found, hazard!(Already(shown, to))), false));
+        return Ok((nothing(found, notice!(AlreadySet { name: shown, state: to })), false));
     }
     shadow::refuse_used(rule, found, column)?;
     if using.is_none() && is_widening(&existing.data_type, to) {
@@ -169,7 +169,8 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let revert = [drop_default, Some(back), change.old_default()];
     let step = change.step(rule, &forward, &revert).holds_all(related, ACCESS_EXCLUSIVE);
     // A release that knows the old type only may begin to write at any moment.
-    on(found, vec![found.while_empty(step.requires_understanding())]).with_hazard(hazard!(RollbackRewrites(found)))
+    on(found, vec![found.while_empty(step.requires_understanding())])
+        .with_hazard(hazard!(RollbackRewrites { table: found }))
 }
 
 fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
@@ -200,8 +201,8 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     (fits.step.phase, fits.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
     on(found, vec![step, fits])
         .can_follow_release_if(true)
-        .with_hazard(hazard!(RollbackRewritesNarrower(found, existing.data_type)))
-        .with_hazard(hazard!(PreparedResultType(shown)))
+        .with_hazard(hazard!(RollbackRewritesNarrower { table: found, data_type: existing.data_type }))
+        .with_hazard(hazard!(PreparedResultType { column: shown }))
 }
 
 /// The name that the new column keeps, and how values are converted.
@@ -211,7 +212,7 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
         if syntax::expression(using).is_some_and(|using| is_cast(existing, &using)) {
             conversion::check(rule.catalog, found, existing, to)?;
         } else if let Some(user) = dependents::relying_on_values(rule, found, &existing.name) {
-            return Err(refusal!(AboutOldValues(user, found.shown(&existing.name))));
+            return Err(refusal!(AboutOldValues { name: user, column: found.shown(&existing.name) }));
         }
         let called = sql::fold(column);
         let new = Column { name: called.clone(), data_type: to.to_owned(), ..existing.clone() };
@@ -226,11 +227,10 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
         conversion::check(rule.catalog, found, existing, to)?;
     }
     let (using, back) = match using {
-        Some(using) => {
-            evident(rule, existing, to, using).ok_or_else(|| refusal!(NoConversionBack(shown, to, name, using)))?
-        }
+        Some(using) => evident(rule, existing, to, using)
+            .ok_or_else(|| refusal!(NoConversionBack { column: shown, to, name, using }))?,
         None if !is_assignable(&existing.data_type, to) => {
-            return Err(refusal!(NoImplicitCast(shown, to, name, plain)));
+            return Err(refusal!(NoImplicitCast { column: shown, to, name, quoted: plain }));
         }
         None if is_assignable(to, &existing.data_type) => (plain.clone(), plain.clone()),
         None => (plain.clone(), format!("{plain}::{}", existing.data_type)),

@@ -56,7 +56,7 @@ pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change
         let is_used = definitions.any(|text| references::mentions(text, column));
         let has_heirs = !children(rule.catalog, &found.name.key()).is_empty();
         if is_used || has_heirs || has_using || printed != known.data_type {
-            return Err(refusal!(CollationBlocks(found.shown(column))));
+            return Err(refusal!(CollationBlocks { column: found.shown(column) }));
         }
     }
     let before = Attributes::of(known).collation.unwrap_or("pg_catalog.\"default\"");
@@ -85,5 +85,5 @@ pub(crate) fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &st
         .why("From here on clients compute the value; until then they must not write it.");
     let step = found.ddl(format!("compute {shown} no longer"), Phase::Contract, forward, revert);
     Ok(on(found, vec![step.why("The values stay as they are."), told])
-        .with_hazard(hazard!(NoLongerComputed(shown))))
+        .with_hazard(hazard!(NoLongerComputed { column: shown })))
 }

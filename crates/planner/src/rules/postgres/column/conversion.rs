@@ -3,7 +3,12 @@
 //! While a column has two forms, every write of a running release is converted. So a conversion must keep every value that the old
 //! type can hold, and must give the same in every session.
 
-use crate::rules::postgres::prelude::*;
+use crate::catalog::Catalog;
+use crate::name::quote;
+use crate::rules::postgres::dialect::Found;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::Column;
+use lockstep_sql::postgres::quote_if_needed;
 
 /// Digits before the point that each integer type can have.
 const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 19)];
@@ -11,15 +16,17 @@ const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 1
 /// Refuses a plain cast of a column that could change a value, or fail.
 pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
     let from = &there.data_type;
-    let (shown, name, plain) = (found.shown(&there.name), as_printed(&there.name), q(&there.name));
+    let (shown, name, plain) = (found.shown(&there.name), quote_if_needed(&there.name), quote(&there.name));
     if depends_on_session(from, to) {
         return Err(match (parts(from).0.as_str(), parts(to).0.as_str()) {
             ("timestamp without time zone", "timestamp with time zone")
             | ("timestamp with time zone", "timestamp without time zone") => {
-                refusal!(CastNeedsZone(shown, to, plain))
+                refusal!(CastNeedsZone { column: shown, to, quoted: plain })
             }
-            ("date", "timestamp with time zone") => refusal!(DateNeedsZone(shown, to, name, plain)),
-            _ => refusal!(CastNeedsFormat(shown, to, name, plain)),
+            ("date", "timestamp with time zone") => {
+                refusal!(DateNeedsZone { column: shown, to, name, quoted: plain })
+            }
+            _ => refusal!(CastNeedsFormat { column: shown, to, name, quoted: plain }),
         });
     }
     if keeps_every_value(catalog, from, to) {
@@ -29,13 +36,13 @@ pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) 
         && is_text(from)
         && is_text(to)
     {
-        return Err(refusal!(ShorterText(to, from, shown, found, name, length)));
+        return Err(refusal!(ShorterText { to, from, column: shown, table: found, name, length }));
     }
     let (fits, by) = match catalog.labels(to) {
         Some(labels) => (format!("{name} IS NULL OR {name}::text IN ({})", labels.join(", ")), "::text"),
         None => ("...".to_owned(), ""),
     };
-    Err(refusal!(LossyCast(to, from, shown, name, fits, by)))
+    Err(refusal!(LossyCast { to, from, column: shown, name, fits, by }))
 }
 
 pub(crate) fn is_text(data_type: &str) -> bool {

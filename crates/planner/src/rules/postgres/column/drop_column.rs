@@ -1,16 +1,25 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
-use crate::catalog::column::generated_clause;
+use crate::catalog::column::{Attributes, generated_clause};
+use crate::catalog::postgres::IndexDefinition;
+use crate::draft::Draft;
+use crate::name::quote;
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dependents;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{Found, Rule, children};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
+use crate::rules::postgres::{dependents, references};
+use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, notice, refusal};
+use lockstep_core::schema::{Column, Constraint, Index};
+use lockstep_core::step::{Action, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool, cascade: bool) -> Planned {
     let name = column.to_owned();
     if if_exists && found.column(&name).is_err() {
-        return Ok(nothing(found, hazard!(Absent("column", found.shown(&name)))));
+        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.shown(&name) })));
     }
     let known = found.column(&name)?.clone();
     if found.is_new {
@@ -31,15 +40,15 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
     let mut drafts = functions
         .note_in(removal::of_name(found, &shown, steps(rule, found, &known, detach)?))
         .touching(locked)
-        .with_hazards((!order::is_last(found, &name)).then(|| hazard!(HiddenKeepsPosition(shown))))
-        .with_hazard(hazard!(PreparedSelectAll(found)))
+        .with_hazards((!order::is_last(found, &name)).then(|| hazard!(HiddenKeepsPosition { column: shown })))
+        .with_hazard(hazard!(PreparedSelectAll { table: found }))
         .with_hazard(dependents::subscribers(found, &[&hidden_name(found, &name)]))
         .with_hazards(by_position);
     forget(rule, found, &name);
     let staying = attached.table.indexes.keys().chain(attached.table.constraints.keys());
     rule.catalog.outgoing.extend(staying.chain([&name]).map(|part| (found.to_string(), part.clone())));
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
-        drafts.warn(hazard!(RollbackNeedsValues(shown, known.name)));
+        drafts.warn(hazard!(RollbackNeedsValues { column: shown, name: known.name }));
     }
     Ok(removal::of_column(rule, &attached, &name, drafts))
 }
@@ -56,7 +65,7 @@ fn stands_alone(found: &Found, known: &Column) -> bool {
 /// The statement that adds a column of the catalog.
 fn add(found: &Found, column: &Column) -> String {
     let Attributes { identity, collation, generated, .. } = Attributes::of(column);
-    let mut parts = vec![q(&column.name), column.data_type.clone()];
+    let mut parts = vec![quote(&column.name), column.data_type.clone()];
     parts.extend(identity.map(|generation| format!("GENERATED {generation} AS IDENTITY")));
     parts.extend(collation.map(|collation| format!("COLLATE {collation}")));
     parts.extend(column.default.as_ref().map(|default| format!("DEFAULT {default}")));
@@ -68,19 +77,24 @@ fn add(found: &Found, column: &Column) -> String {
 fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refused> {
     let shown = found.shown(&known.name);
     if found.primary_key_over(&known.name).is_some() && known.default.is_none() && known.options.is_empty() {
-        return Err(refusal!(InPrimaryKey(shown)));
+        return Err(refusal!(InPrimaryKey { column: shown }));
     }
     if let Some(key) = foreign_key::pointing_at_column(rule.catalog, &found.name, &known.name).first() {
-        return Err(refusal!(DropReferenced(key.name, key.of, shown)));
+        return Err(refusal!(DropReferenced { key: key.name, child: key.of, column: shown }));
     }
     if let Some(what) = shadow::mentioned_elsewhere(rule, found, &known.name) {
-        return Err(refusal!(DropUsed(what, shown)));
+        return Err(refusal!(DropUsed { user: what, name: shown }));
     }
     if cascade && !rule.catalog.is_complete {
-        return Err(refusal!(Cascade(shown)));
+        return Err(refusal!(Cascade { name: shown }));
     }
     if known.default.is_none() && known.generated.is_none() && domain_needs_value(rule, &known.data_type) {
-        return Err(refusal!(HiddenRejectsNull(shown, known.data_type, found, q(&known.name))));
+        return Err(refusal!(HiddenRejectsNull {
+            column: shown,
+            domain: known.data_type,
+            table: found,
+            quoted: quote(&known.name)
+        }));
     }
     Ok(())
 }

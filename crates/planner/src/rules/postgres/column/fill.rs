@@ -28,7 +28,12 @@ pub(crate) fn steps(
     let check = Draft::proof(format!("check {shown}"), vec![found.no_null(column)])
         .why("Clients are told to switch only if every row has a value.");
     let not_null = not_null::step(found, column).in_contract().restored_at_once();
-    steps.extend([check, write, not_null.awaits_approval(hazard!(OmittingFails(shown))), triggers.stop()]);
+    steps.extend([
+        check,
+        write,
+        not_null.awaits_approval(hazard!(OmittingFails { column: shown })),
+        triggers.stop(),
+    ]);
     Ok(steps)
 }
 
@@ -42,7 +47,8 @@ fn follows_source(found: &Found, column: &str, expression: &str) -> bool {
 
 /// The trigger of [`steps`] cannot tell a value that it filled in from an equal one that a client wrote.
 pub(crate) fn hazard(found: &Found, column: &str, expression: &str) -> Option<Hazard> {
-    follows_source(found, column, expression).then(|| hazard!(FollowsSource(found.shown(column), expression)))
+    follows_source(found, column, expression)
+        .then(|| hazard!(FollowsSource { column: found.shown(column), expression }))
 }
 
 fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {

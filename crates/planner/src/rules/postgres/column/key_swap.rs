@@ -5,15 +5,18 @@
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
 
-use crate::draft::statements_of;
+use crate::catalog::postgres::Checking;
+use crate::draft::{Draft, one_by_one, statements_of, together};
+use crate::name::quote;
 use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::regclass;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, regclass};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::{dependents, references, sync};
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::Column;
 
 /// A primary key over the column, and the foreign keys that point at it.
 pub(crate) struct Key {
@@ -104,7 +107,7 @@ fn attributes(found: &Found, key: &Key) -> [String; 2] {
 }
 
 fn taken_over(found: &Found, key: &Key, index: &str) -> String {
-    let (key, index) = (q(&key.name), q(index));
+    let (key, index) = (quote(&key.name), quote(index));
     found.name.alter(format!("DROP CONSTRAINT {key}, ADD CONSTRAINT {key} PRIMARY KEY USING INDEX {index}"))
 }
 
@@ -112,20 +115,20 @@ fn taken_over(found: &Found, key: &Key, index: &str) -> String {
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
     if let Some((name, key)) = found.primary_key_over(&column.name) {
         if Checking::of(&key.definition).deferral.is_some() {
-            return Err(refusal!(DeferrablePrimaryKey(found.shown(&column.name))));
+            return Err(refusal!(DeferrablePrimaryKey { column: found.shown(&column.name) }));
         }
         dependents::refuse_identity(found, name)?;
     }
     for key in foreign_key::pointing_at_column(rule.catalog, &found.name, &column.name) {
         let shown = format!("foreign key {} of {}", key.name, key.of);
         if rule.assumed(key.of.clone()).table.is_partitioned() {
-            return Err(refusal!(PartitionedChild(shown)));
+            return Err(refusal!(PartitionedChild { key: shown }));
         }
         if key.of == found.name && key.constraint.columns.contains(&column.name) {
-            return Err(refusal!(SelfReference(shown, found.shown(&column.name))));
+            return Err(refusal!(SelfReference { key: shown, column: found.shown(&column.name) }));
         }
         if family(&column.data_type) != family(to) {
-            return Err(refusal!(ForeignKeyCannotCompare(shown, column.data_type, to)));
+            return Err(refusal!(ForeignKeyCannotCompare { key: shown, from: column.data_type, to }));
         }
     }
     Ok(())

@@ -120,7 +120,7 @@ const VIRTUAL_SINCE: u32 = 18;
 pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDefinition) -> Result<NewColumn, Refused> {
     let data_type = written.data_type.as_ref().ok_or(Unreadable)?;
     if written.generated.as_ref().is_some_and(|generated| !generated.is_stored) && target.version < VIRTUAL_SINCE {
-        return Err(refusal!(VirtualColumn(written.name, VIRTUAL_SINCE)));
+        return Err(refusal!(VirtualColumn { column: written.name, version: VIRTUAL_SINCE }));
     }
 
     Ok(NewColumn {

@@ -38,7 +38,7 @@ pub(crate) fn retype(rule: &mut Rule<'_>, found: &Found, column: &Column, to: &s
 pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<Hazard> {
     let shown = found.shown(&column.name);
     let sequence = column.default.as_deref()?.strip_prefix("nextval('")?.split("'::").next()?;
-    Some(hazard!(SequenceKeepsType(shown, sequence, to)))
+    Some(hazard!(SequenceKeepsType { column: shown, sequence, to }))
 }
 
 /// SQL for the name of the sequence that belongs to a column.

@@ -16,14 +16,14 @@ pub(crate) fn is_last(found: &Found, column: &str) -> bool {
 /// Refuses to move a column under such a function. The last column moves nowhere.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &str) -> Result<Vec<Hazard>, Refused> {
     match functions(rule, found).next().filter(|_| !is_last(found, column)) {
-        Some(function) => Err(refusal!(OrderMatters(function, found, found.shown(column)))),
+        Some(function) => Err(refusal!(OrderMatters { function, table: found, column: found.shown(column) })),
         None => Ok(hazards(rule, found)),
     }
 }
 
 /// For a table that has an extra column at its end for a while.
 pub(crate) fn hazards(rule: &Rule<'_>, found: &Found) -> Vec<Hazard> {
-    functions(rule, found).map(|function| hazard!(FunctionNeedsColumns(function, found))).collect()
+    functions(rule, found).map(|function| hazard!(FunctionNeedsColumns { function, table: found })).collect()
 }
 
 fn functions<'a>(rule: &'a Rule<'_>, found: &'a Found) -> impl Iterator<Item = &'a String> {

@@ -1,12 +1,23 @@
 //! RENAME COLUMN: both names work until every client uses the new one.
 
+use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
+use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
+use crate::draft::{Draft, Role};
+use crate::name::quote;
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order, second_key};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dependents;
-use crate::rules::postgres::prelude::*;
+use crate::rules::postgres::dialect::{Found, Rule, is_key};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
+use crate::rules::postgres::{dependents, references, sync};
+use crate::rules::rule::Planned;
+use crate::rules::strategy::removal;
+use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
     let (from, to) = (from.to_owned(), to.to_owned());
@@ -39,17 +50,24 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let (coming, going, hidden) = (second(to), second(from), second(&spare));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger = shadow::trigger(found, [&before, &coming], [&q(from), &q(to)], from, Flow::Both(Misfit::Fails));
-    let exchanged = shadow::trigger(found, [&after, &going], [&q(to), &q(from)], from, Flow::Both(Misfit::Fails));
-    let following =
-        shadow::trigger(found, [&after, &hidden], [&q(to), &q(&spare)], from, Flow::Forward(Misfit::Fails));
+    let trigger =
+        shadow::trigger(found, [&before, &coming], [&quote(from), &quote(to)], from, Flow::Both(Misfit::Fails));
+    let exchanged =
+        shadow::trigger(found, [&after, &going], [&quote(to), &quote(from)], from, Flow::Both(Misfit::Fails));
+    let following = shadow::trigger(
+        found,
+        [&after, &hidden],
+        [&quote(to), &quote(&spare)],
+        from,
+        Flow::Forward(Misfit::Fails),
+    );
     let (shown, carried) = (found.shown(to), &lookups(rule, found, from, to)?);
     let second =
-        Shadow { original: from, there: &before, new: &coming, using: &q(from), trigger: &trigger, carried };
+        Shadow { original: from, there: &before, new: &coming, using: &quote(from), trigger: &trigger, carried };
     let mut built = shadow::build(rule, found, &shown, second)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
     second_key::await_decision(&mut built, second_key::racing_upserts(found, from));
-    let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&q(to), &q(from)));
+    let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&quote(to), &quote(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     let mut hide = shadow::hide(found, [from, &spare], [&exchanged, &following]);
@@ -57,17 +75,17 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     steps.push(hide);
     let carried = &lookups(rule, found, from, &spare)?;
     let hidden =
-        Shadow { original: from, there: &after, new: &hidden, using: &q(to), trigger: &following, carried };
+        Shadow { original: from, there: &after, new: &hidden, using: &quote(to), trigger: &following, carried };
     let mut retired = shadow::build(rule, found, &found.shown(from), hidden)?.retire();
     shadow::guard_unknown(rule, found, [from, &spare], &mut retired.drop);
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
     Ok(functions
         .note_in(removal::of_name(found, found.shown(from), steps))
-        .with_hazards([hazard!(TwoForms(shown)), hazard!(InsertOfBothNames(from, to))])
+        .with_hazards([hazard!(TwoForms { column: shown }), hazard!(InsertOfBothNames { old: from, new: to })])
         .with_hazard(dependents::subscribers(found, &[to, &spare]))
         .with_hazards(order::hazards(rule, found).into_iter().chain(shadow::hazards(rule, found, from)))
-        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
+        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault { column: shown })))
         .of_columns(&[from, to]))
 }
 
@@ -75,10 +93,10 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
 fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> {
     let shown = found.shown(&there.name);
     if there.generated.is_some() {
-        return Err(refusal!(RenameComputed(shown)));
+        return Err(refusal!(RenameComputed { column: shown }));
     }
     if let Some(name) = dependents::trigger_using(&found.table, &there.name) {
-        return Err(refusal!(TriggerMissesNewName(name, shown)));
+        return Err(refusal!(TriggerMissesNewName { name, column: shown }));
     }
     shadow::refuse_within_partitions(rule, found, &there.name)?;
     dependents::refuse_domain(rule, found, there, &there.data_type)?;

@@ -1,19 +1,25 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
+use crate::draft::{Draft, Drafts, add_missing, assertion, step};
+use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column, second_key};
-use crate::rules::postgres::dialect::SHARE;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE, is_key};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::prelude::*;
 use crate::rules::postgres::references::with_column;
-use crate::rules::postgres::sync::Trigger;
+use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{constraint, dependents};
-use crate::rules::strategy::shadow_column::{Retirement, ShadowColumn};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::removal;
+use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::wording::{Refused, hazard};
+use lockstep_core::schema::Column;
+use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase};
 
 /// How values are converted, as SQL over the columns of the row.
 pub(crate) struct Ways {
@@ -48,14 +54,18 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
         matches!([there, wanted].map(|column| kind(&column.data_type)), [Number, Number] | [Time, Time]);
     // With two names, the trigger takes a client that writes the new default for one that left the column out.
     if (is_directed || may_round) && (keeps_default || !keeps_name) {
-        let using = if is_directed { ways.using.clone() } else { q(&there.name) };
+        let using = if is_directed { ways.using.clone() } else { quote(&there.name) };
         drafts.steps[0].require(dependents::default_converts(found, [there, wanted], &using)?);
     }
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     // The second column comes last, and an INSERT may give fewer values than there are columns.
     let (shown, is_last) = (found.shown(&wanted.name), order::is_last(found, &there.name));
-    let mut hazards = vec![if is_last { hazard!(TwoForms(shown)) } else { hazard!(TwoFormsMoveColumn(shown)) }];
-    hazards.extend(is_directed.then(|| hazard!(MisfitBecomesNull(shown))));
+    let mut hazards = vec![if is_last {
+        hazard!(TwoForms { column: shown })
+    } else {
+        hazard!(TwoFormsMoveColumn { column: shown })
+    }];
+    hazards.extend(is_directed.then(|| hazard!(MisfitBecomesNull { column: shown })));
     let hazards = [hazards, shadow::hazards(rule, found, &there.name), by_position, deferred].concat();
     Ok(drafts.instead_of(ACCESS_EXCLUSIVE.rewriting(found, found.rows)).with_hazards(hazards))
 }
@@ -75,7 +85,7 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     let both_ways = shadow::trigger(found, [there, &new], [using, back], from, Flow::Both(Misfit::BecomesNull));
     let sealed = shadow::trigger(found, [there, &new], [using, back], from, Flow::Sealed);
     // A client may have written NULL into the new column: then the old one has what `back` makes of it.
-    let is_suspect = sync::differs(&q(from), &format!("({back})::{}", there.data_type));
+    let is_suspect = sync::differs(&quote(from), &format!("({back})::{}", there.data_type));
     let search = Search::new(found, [there, &new], using, &is_suspect);
     let (back, forth) = (with_column(back, from, hidden), with_column(using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
@@ -86,7 +96,7 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     built.add.require([dependents::no_trigger_uses(found, from)]);
     built.add.append(search.create.clone(), search.drop.clone());
     await_decision(found, change, &mut built);
-    let differs = sync::differs(&q(to), &format!("({using})::{}", new.data_type));
+    let differs = sync::differs(&quote(to), &format!("({using})::{}", new.data_type));
     let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
     let [forward, revert] =
         [[there, wanted], [wanted, there]].map(|columns| move_default(found, columns, !is_stable));
@@ -110,8 +120,8 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     Ok(functions
         .note_in(Drafts { renames, ..removal::of_name(found, found.shown(from), steps) })
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
-        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault(shown))))
-        .with_hazard(hazard!(KeepsNewName(shown)))
+        .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault { column: shown })))
+        .with_hazard(hazard!(KeepsNewName { column: shown }))
         .of_columns(&[from, to]))
 }
 
@@ -172,15 +182,16 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     }
     built.add.require(merging);
     await_decision(found, change, &mut built);
-    let mut differs = sync::differs(&q(coming), &format!("({})::{to}", ways.using));
+    let mut differs = sync::differs(&quote(coming), &format!("({})::{to}", ways.using));
     if is_zoned(&there.data_type) != is_zoned(to) {
         // Where clocks are put forward, an hour has no moment of its own.
-        differs += &format!(" OR {}", sync::differs(&q(name), &format!("({back_from_new})::{}", there.data_type)));
+        differs +=
+            &format!(" OR {}", sync::differs(&quote(name), &format!("({back_from_new})::{}", there.data_type)));
     }
     let compare = shadow::proof(found, &new_form, [coming, name], &differs);
     // No client writes the new column, so each NULL in it beside a value is suspect.
     let search = matches!(at_first, Misfit::BecomesNull).then(|| {
-        Search::new(found, [there, &new], &ways.using, &format!("pg_catalog.num_nonnulls({}) = 1", q(name)))
+        Search::new(found, [there, &new], &ways.using, &format!("pg_catalog.num_nonnulls({}) = 1", quote(name)))
     });
     if let Some(search) = &search {
         built.add.append(search.create.clone(), search.drop.clone());
@@ -212,7 +223,7 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     }
     steps.extend(key_swap::steps(rule, found, [there, &new], swap));
 
-    let came_back = sync::differs(&q(name), &format!("({forth_from_old})::{to}"));
+    let came_back = sync::differs(&quote(name), &format!("({forth_from_old})::{to}"));
     let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
     steps.push(shadow_column::came_back(found, name, &came_back).why(why));
     let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
@@ -233,21 +244,23 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
     let only_widens = ways.again.is_some() && conversion::widens_within_family(&there.data_type, to);
     let duty = if only_widens {
-        hazard!(WidensLater(shown, there.data_type, to))
+        hazard!(WidensLater { column: shown, from: there.data_type, to })
     } else {
         let ready = Draft::traceless(format!("{shown} is {to}"), Phase::Validate, Action::Nothing);
         steps.push(ready.why("Nothing is done; a release that needs the new type may start from here on."));
-        hazard!(TypeChangesAtSwap(shown, there.data_type, to))
+        hazard!(TypeChangesAtSwap { column: shown, from: there.data_type, to })
     };
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).chain([fits]).map(Draft::housekeeping));
 
     rule.edit_column(found, name, |mine| mine.default.clone_from(&wanted.default));
     Ok(on(found, steps)
         .can_follow_release_if(only_widens)
-        .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap(shown, there.data_type))))
-        .with_hazards((there.data_type == "json" && to == "jsonb").then(|| hazard!(JsonbNormalizes(shown))))
+        .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap { column: shown, data_type: there.data_type })))
+        .with_hazards(
+            (there.data_type == "json" && to == "jsonb").then(|| hazard!(JsonbNormalizes { column: shown })),
+        )
         .with_hazards(move_sequence::hazard(found, there, to))
-        .with_hazards([hazard!(PreparedResultType(shown)), duty])
+        .with_hazards([hazard!(PreparedResultType { column: shown }), duty])
         .with_hazard(dependents::subscribers(found, &[coming, going]))
         .of_columns(&[name]))
 }
@@ -274,7 +287,7 @@ fn distinct_as(found: &Found, column: &str, to: &str) -> Vec<Assertion> {
     let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
     let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
     let distinct = |(name, parts): (&String, Vec<String>)| {
-        let value = |part: &String| if part == column { format!("{}::{to}", q(part)) } else { q(part) };
+        let value = |part: &String| if part == column { format!("{}::{to}", quote(part)) } else { quote(part) };
         let query = build::duplicates_of(&found.name, &Vec::from_iter(parts.iter().map(value)), None, true);
         assertion(format!("no two rows are equal by {name} as {to}"), query)
     };

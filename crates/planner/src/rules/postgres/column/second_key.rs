@@ -28,7 +28,7 @@ pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
     let keys = found.table.constraints.values().filter(|key| is_key(key) && !is_deferrable(key));
     let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
     let is_unique = keys.map(|key| &key.definition).chain(indexes).any(|key| references::mentions(key, column));
-    is_unique.then(|| hazard!(UpsertsRace(found.shown(column))))
+    is_unique.then(|| hazard!(UpsertsRace { column: found.shown(column) }))
 }
 
 /// The hazards of the deferrable keys of a column that is replaced by one like `wanted`.
@@ -37,9 +37,9 @@ pub(crate) fn undeferred(found: &Found, column: &str, wanted: &Column) -> Vec<Ha
     let mut hazards = Vec::new();
     for (name, key) in &found.table.constraints {
         if is_deferrable(key) && references::mentions(&key.definition, column) {
-            hazards.extend((!comes_first(key, &new)).then(|| hazard!(KeyNotDeferred(name))));
+            hazards.extend((!comes_first(key, &new)).then(|| hazard!(KeyNotDeferred { name })));
             let is_immediate = Checking::of(&key.definition).deferral == Some(" DEFERRABLE");
-            hazards.extend(is_immediate.then(|| hazard!(TwinNotDeferred(name))));
+            hazards.extend(is_immediate.then(|| hazard!(TwinNotDeferred { name })));
         }
     }
     hazards

@@ -1,20 +1,29 @@
 //! PostgreSQL's statements for a [`ShadowColumn`]: the column, its trigger, and everything that is carried over to it.
 
-use crate::catalog::table::{Identity, REPLICA_IDENTITY};
+use crate::catalog::column::Attributes;
+use crate::catalog::postgres::{Checking, IndexDefinition};
+use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
+use crate::draft::{Draft, one_by_one, step, together};
+use crate::name::quote;
 use crate::rules::postgres::column::conversion::kind;
 use crate::rules::postgres::column::{key_swap, misfits, not_null, second_key};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{Postgres, regclass};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Found, Postgres, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal, regclass,
+};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::object::view;
-use crate::rules::postgres::prelude::*;
-use crate::rules::postgres::sync::Trigger;
-use crate::rules::strategy::guard;
-use crate::rules::strategy::shadow_column::ShadowColumn;
+use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{dependents, references};
+use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::rules::strategy::{backfill, guard, removal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_core::step::{Assertion, Phase, RowWrite};
 use std::collections::BTreeSet;
 
 /// A column beside another one.
@@ -54,11 +63,11 @@ pub(crate) fn carried(found: &Found, column: &str, other: &str, as_twins: bool) 
     let mut carried = Carried::default();
     for (name, known) in &found.table.indexes {
         let index = IndexDefinition::of(known).filter(|index| index.table == found.name.key());
-        let index = index.ok_or_else(|| refusal!(UnreadableDefinition(name)))?;
+        let index = index.ok_or_else(|| refusal!(UnreadableDefinition { what: name }))?;
         if references::mentions(&index.body, column) {
             let body = references::with_column(&index.body, column, other);
             let index =
-                IndexDefinition { name: q(&naming(name)), is_only: false, table: found.sql(), body, ..index };
+                IndexDefinition { name: quote(&naming(name)), is_only: false, table: found.sql(), body, ..index };
             carried.indexes.push((naming(name), build::concurrently(&index.to_string())));
         }
     }
@@ -96,12 +105,12 @@ pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[
 
 /// What holds for any second column beside this one.
 pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
-    let mut hazards = vec![hazard!(PreparedSelectAll(found))];
+    let mut hazards = vec![hazard!(PreparedSelectAll { table: found })];
     hazards.extend(second_key::racing_upserts(found, column));
     // The backfill writes every row, so the server applies these checks to rows that were exempt.
     let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
     let unvalidated = checks.filter(|(_, check)| !Checking::of(&check.definition).is_valid);
-    hazards.extend(unvalidated.map(|(name, _)| hazard!(FillMeetsCheck(name))));
+    hazards.extend(unvalidated.map(|(name, _)| hazard!(FillMeetsCheck { name })));
     [hazards, dependents::taking_from_rows(rule, found, column)].concat()
 }
 
@@ -124,14 +133,14 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
         found.table.constraints.iter().filter(|(_, own)| references::mentions(foreign_key::own_part(own), column));
     let all = own.chain(pointing.iter().map(|key| (&key.name, &key.constraint)));
     all.filter(|(_, known)| Checking::of(&known.definition).validated.ends_with(" DEFERRABLE"))
-        .map(|(name, _)| hazard!(TwinNotDeferred(name)))
+        .map(|(name, _)| hazard!(TwinNotDeferred { name }))
         .collect()
 }
 
 /// Refuses what cannot have a shadow of the type `to`.
 pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
     if column.generated.is_some() {
-        return Err(refusal!(ComputedColumn(found.shown(&column.name))));
+        return Err(refusal!(ComputedColumn { column: found.shown(&column.name) }));
     }
     key_swap::check(rule, found, column, to)?;
     refuse_within_partitions(rule, found, &column.name)?;
@@ -144,7 +153,12 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
     if kind(&column.data_type) != kind(to)
         && let Some(name) = dependents::comparing(&found.table, &column.name)
     {
-        return Err(refusal!(ComparedAsOldType(name, found.shown(&column.name), column.data_type, to)));
+        return Err(refusal!(ComparedAsOldType {
+            name,
+            column: found.shown(&column.name),
+            from: column.data_type,
+            to
+        }));
     }
     dependents::refuse_whole_rows(rule, found)
 }
@@ -156,13 +170,13 @@ fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: 
         let constraints = table.constraints.iter().filter(|(own, _)| !whole.constraints.contains_key(*own));
         let mut parts = indexes.chain(constraints.map(|(own, constraint)| (own, &constraint.definition)));
         if let Some((own, _)) = parts.find(|(_, definition)| references::mentions(definition, &column.name)) {
-            return Err(refusal!(OwnOfPartition(own, partition)));
+            return Err(refusal!(OwnOfPartition { what: own, partition }));
         }
         let differs = |own: &Column| {
             own.nullable != column.nullable || own.default.is_some() && own.default != column.default
         };
         if table.columns.iter().any(|own| own.name == column.name && differs(own)) {
-            return Err(refusal!(OwnOfPartition("the default or NOT NULL", partition)));
+            return Err(refusal!(OwnOfPartition { what: "the default or NOT NULL", partition }));
         }
         refuse_own_of_partitions(rule, partition, table, column)?;
     }
@@ -173,17 +187,23 @@ fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: 
 pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     if let Some(computed) = computed_from(found, column) {
-        let (table, name) = (found.sql(), q(&computed.name));
-        return Err(refusal!(SourceOfComputed(found.shown(&computed.name), shown, table, name)));
+        let (table, name) = (found.sql(), quote(&computed.name));
+        return Err(refusal!(SourceOfComputed {
+            computed: found.shown(&computed.name),
+            column: shown,
+            table_sql: table,
+            computed_sql: name
+        }));
     }
-    mentioned_elsewhere(rule, found, column).map_or(Ok(()), |what| Err(refusal!(ChangeUsed(what, shown))))
+    mentioned_elsewhere(rule, found, column)
+        .map_or(Ok(()), |what| Err(refusal!(ChangeUsed { user: what, name: shown })))
 }
 
 /// What belongs to a whole of several tables cannot be built online, and a trigger of one does not work for the others.
 pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
     if let Some(whole) = found.table.parents().next() {
-        return Err(refusal!(InheritedColumn(shown, whole)));
+        return Err(refusal!(InheritedColumn { column: shown, whole }));
     }
     let carried = carried(found, column, column, false)?;
     let is_indexed = found.primary_key_over(column).is_some()
@@ -192,10 +212,10 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
         || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check);
     let by = Options::of(&found.table).partitioning.map(|by| by.text);
     if by.is_some_and(|by| is_indexed || references::mentions(by, column)) {
-        return Err(refusal!(IndexedOverPartitions(shown)));
+        return Err(refusal!(IndexedOverPartitions { column: shown }));
     }
     if by.is_none() && !children(rule.catalog, &found.name.key()).is_empty() {
-        return Err(refusal!(ColumnHasHeirs(shown)));
+        return Err(refusal!(ColumnHasHeirs { column: shown }));
     }
     Ok(())
 }
@@ -233,12 +253,16 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
     let Shadow { original, there, new, using, trigger, carried } = of;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
-        return Err(refusal!(TriggerFiresLast(later, q(later), found.sql())));
+        return Err(refusal!(TriggerFiresLast {
+            trigger: later,
+            trigger_sql: quote(later),
+            table_sql: found.sql()
+        }));
     }
     let table = &found.name;
 
     let collation = clause("COLLATE", Attributes::of(new).collation);
-    let column = table.alter(format!("ADD COLUMN {} {}{collation}", q(&new.name), new.data_type));
+    let column = table.alter(format!("ADD COLUMN {} {}{collation}", quote(&new.name), new.data_type));
     let default = new.default.as_ref().map(|default| table.set_default(&new.name, default));
     let writers = Vec::from_iter(default.into_iter().chain(trigger.create()));
     let mut attributes = vec![copy_of_grants(table, &there.name, &new.name)];
@@ -279,8 +303,9 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
     // The key is on the existing column.
     let in_force = |column: String| if column == original { there.name.clone() } else { column };
     let key = found.key_or_place(rule.target)?.into_iter().map(in_force).collect();
-    let write = RowWrite::Copy(format!("{} = {using}", q(&new.name)));
-    let fill = backfill::fill(found, shown, found.batches(key, write, Some(format!("{} IS NULL", q(&new.name)))));
+    let write = RowWrite::Copy(format!("{} = {using}", quote(&new.name)));
+    let fill =
+        backfill::fill(found, shown, found.batches(key, write, Some(format!("{} IS NULL", quote(&new.name)))));
     Ok(ShadowColumn { shown: shown.to_owned(), add, fill, not_null, attach })
 }
 
@@ -332,7 +357,7 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
             "(SELECT pg_catalog.obj_description(known.oid, 'pg_constraint') FROM pg_catalog.pg_constraint AS known \
              WHERE known.conrelid = {relation}::pg_catalog.regclass AND known.conname = {from})"
         );
-        (remark, format!("CONSTRAINT {} ON {table}", q(to)))
+        (remark, format!("CONSTRAINT {} ON {table}", quote(to)))
     };
     let comment = literal(&format!("COMMENT ON {} IS %L", target.replace('%', "%%")));
     let has_index =
@@ -350,8 +375,8 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
 
 /// See [`shadow_column::fits`]. `again` is what becomes of a value that goes back and comes again.
 pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
-    let changes = clause("OR", again.map(|again| sync::differs(&q(column), again)));
-    let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", q(column));
+    let changes = clause("OR", again.map(|again| sync::differs(&quote(column), again)));
+    let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", quote(column));
     shadow_column::fits(found, column, data_type, &misfits)
 }
 
@@ -438,8 +463,8 @@ impl Misfit {
 /// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
 pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of: &str, flow: Flow) -> Trigger {
     let [there, new] = columns;
-    let (old_form, new_form) = (format!("NEW.{}", q(&there.name)), format!("NEW.{}", q(&new.name)));
-    let is_column = |sql: &str| found.table.columns.iter().chain(columns).any(|known| q(&known.name) == sql);
+    let (old_form, new_form) = (format!("NEW.{}", quote(&there.name)), format!("NEW.{}", quote(&new.name)));
+    let is_column = |sql: &str| found.table.columns.iter().chain(columns).any(|known| quote(&known.name) == sql);
     let over = |sql| if is_column(sql) { format!("NEW.{sql}") } else { sync::over_row("NEW", &found.name, sql) };
     let [using, back] = ways.map(over);
     let mut is_other = sync::differs(&new_form, "lockstep_made");
@@ -470,8 +495,8 @@ pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of:
         let is_old_given = sync::differs("lockstep_made", "lockstep_initial");
         is_given = format!("{is_given} AND NOT ({new_form} IS NULL AND {is_old_given})");
     }
-    let new_changed = sync::differs(&new_form, &format!("OLD.{}", q(&new.name)));
-    let old_changed = sync::differs(&old_form, &format!("OLD.{}", q(&there.name)));
+    let new_changed = sync::differs(&new_form, &format!("OLD.{}", quote(&new.name)));
+    let old_changed = sync::differs(&old_form, &format!("OLD.{}", quote(&there.name)));
     let mut body = format!(
         "  {make};\n  IF TG_OP = 'INSERT' THEN\n    IF NOT ({is_given}) THEN\n      {new_form} := lockstep_made;\n    \
          ELSIF {is_other} THEN\n      {set_old};\n    END IF;\n  ELSIF {new_changed} THEN\n    IF {is_other} THEN\n      \

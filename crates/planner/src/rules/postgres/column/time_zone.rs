@@ -16,7 +16,7 @@ const LOCAL: &str = "timestamp without time zone";
 pub(crate) fn check(catalog: &Catalog, columns: &[Column], sql: Option<&str>, to: &str) -> Result<(), Refused> {
     let Some(parsed) = sql.and_then(syntax::expression) else { return Ok(()) };
     let row = Row { catalog, columns };
-    row.converted(&parsed, to).map(drop).map_err(|NeedsZone| refusal!(ExpressionNeedsZone(parsed)))
+    row.converted(&parsed, to).map(drop).map_err(|NeedsZone| refusal!(ExpressionNeedsZone { expression: parsed }))
 }
 
 struct NeedsZone;

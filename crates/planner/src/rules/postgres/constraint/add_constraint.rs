@@ -14,7 +14,7 @@ use crate::rules::postgres::dialect::{
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, hazard, notice, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, Deferral};
@@ -37,7 +37,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint
 
     let mut new = constraint::read(rule.catalog, &found.name, &found.table, written)?;
     if found.table.constraints.contains_key(&new.name) {
-        return Err(refusal!(ConstraintExists(new.name, found)));
+        return Err(refusal!(ConstraintExists { name: new.name, table: found }));
     }
     let not_valid = if written.not_valid && !written.not_enforced { " NOT VALID" } else { "" };
     let mut drafts = match new.kind {
@@ -63,7 +63,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint
             let step = at_once(found, &new).with_precondition(found.without_rows()).why(why);
             on(found, vec![step]).with_hazard(Hazard::OverlapsFail)
         }
-        _ => return Err(refusal!(ExclusionBlocks(new.name, found))),
+        _ => return Err(refusal!(ExclusionBlocks { name: new.name, table: found })),
     };
     if !not_valid.is_empty() {
         drafts.steps.retain(|draft| draft.role != Some(Role::Validation));
@@ -100,12 +100,12 @@ fn validated_later(found: &Found, new: &NewConstraint, lock: Mode, holds: Assert
         .why("From here on the server checks rows as they are written; it looks at no other row.");
     let add = Draft { parent: parent.map(ToString::to_string), ..add.can_follow_release() };
     let drafts = on(found, vec![add, validation(found, &new.name, &new.definition)]).touching(parent);
-    drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail(new.name)))
+    drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail { name: new.name }))
 }
 
 fn foreign_key(found: &Found, new: &NewConstraint) -> Planned {
     if found.table.is_partitioned() {
-        return Err(refusal!(ForeignKeyOverPartitions(found)));
+        return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
     Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, no_orphans(found, new)?))
 }
@@ -151,10 +151,10 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, name: &str) -> Planne
     }
     let checking = Checking::of(&found.constraint(name)?.definition);
     if !checking.is_enforced {
-        return Err(refusal!(ValidateUnenforced(name, found.sql(), quote(name))));
+        return Err(refusal!(ValidateUnenforced { name, table: found.sql(), quoted: quote(name) }));
     }
     if checking.is_valid {
-        return Ok(nothing(found, hazard!(Already(name, "valid"))));
+        return Ok(nothing(found, notice!(AlreadySet { name, state: "valid" })));
     }
 
     rule.redefine_constraint(found, name, checking.validated.to_owned());
@@ -165,7 +165,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &NewConstraint, outgoing: &[Key]) ->
     let (mut steps, partitions) = (Vec::new(), partition_index::partitions(rule, found)?);
     if new.kind == ConstraintKind::PrimaryKey {
         if let Some((name, _)) = dialect::primary_key(&found.table) {
-            return Err(refusal!(SecondPrimaryKey(found, name)));
+            return Err(refusal!(SecondPrimaryKey { table: found, name }));
         }
         for column in &new.columns {
             if found.column(column)?.nullable {
@@ -221,7 +221,7 @@ struct IndexAsKey<'a> {
 
 fn using_index(rule: &mut Rule<'_>, found: &Found, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
     let IndexAsKey { name, index, is_primary, deferral } = key;
-    let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey(found, index)))?;
+    let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey { table: found, index }))?;
     let (columns, head, deferral) =
         (columns_of(known, found), constraint::key_keywords(is_primary), deferral.sql());
 

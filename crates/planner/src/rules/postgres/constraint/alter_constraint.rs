@@ -8,7 +8,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal};
 use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
 
@@ -56,7 +56,7 @@ fn defer(rule: &mut Rule<'_>, found: &Found, name: &str, deferral: Deferral) -> 
         .why("The server notes it in its catalog: no row is looked at.")
         .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
     rule.redefine_constraint(found, name, after);
-    Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime(name))))
+    Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime { constraint: name })))
 }
 
 /// As written, ENFORCED reads every row under its lock. So the key is added again as NOT VALID, and then validated online.
@@ -66,7 +66,10 @@ fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) ->
     let parent = foreign_key::target_of(known).ok_or(Unreadable)?;
     let before = Checking::of(&known.definition);
     if before.is_enforced == is_enforced {
-        return Ok(nothing(found, hazard!(Already(name, if is_enforced { "enforced" } else { "not enforced" }))));
+        return Ok(nothing(
+            found,
+            notice!(AlreadySet { name, state: if is_enforced { "enforced" } else { "not enforced" } }),
+        ));
     }
 
     let enforced = format!("{}{}", before.bare, before.deferral.unwrap_or_default());
@@ -83,12 +86,12 @@ fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) ->
             .why("Less is checked from here on: no row is looked at.");
         let acts = foreign_key::ForeignKey::of(known).is_some_and(|key| key.has_actions());
         return Ok(on(found, vec![step])
-            .with_hazards(acts.then(|| hazard!(KeyActionsStop(name))))
-            .with_hazard(hazard!(ViolationsBlockRollback(name))));
+            .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
+            .with_hazard(hazard!(ViolationsBlockRollback { name })));
     }
 
     if found.table.is_partitioned() {
-        return Err(refusal!(ForeignKeyOverPartitions(found)));
+        return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
     let start = found
         .ddl(format!("check {name} for new rows"), Phase::Validate, for_new_rows.clone(), stop)
@@ -101,7 +104,7 @@ fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) ->
     Ok(on(found, vec![start, validation])
         .touching([parent])
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
-        .with_hazard(hazard!(ViolationsFail(name))))
+        .with_hazard(hazard!(ViolationsFail { name })))
 }
 
 /// A constraint of the catalog, as if a statement added it.
@@ -111,7 +114,7 @@ fn as_new(rule: &Rule<'_>, found: &Found, name: &str, definition: &str) -> Resul
     {
         return super::read(rule.catalog, &found.name, &found.table, written);
     }
-    Err(refusal!(UnreadableDefinition(name)))
+    Err(refusal!(UnreadableDefinition { what: name }))
 }
 
 /// One statement that drops a constraint and adds it with another definition. It keeps its comment.

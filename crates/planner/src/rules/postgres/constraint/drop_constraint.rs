@@ -9,7 +9,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDAT
 use crate::rules::postgres::index::build::concurrently;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 
@@ -18,11 +18,11 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
         return Ok(not_null_constraint::drop(rule, found, name, if_exists));
     }
     if if_exists && found.constraint(name).is_err() {
-        return Ok(nothing(found, hazard!(Absent("constraint", format!("{name} of {found}")))));
+        return Ok(nothing(found, notice!(Absent { kind: "constraint", name: format!("{name} of {found}") })));
     }
     let known = found.constraint(name)?.clone();
     if cascade {
-        return Err(refusal!(Cascade(name)));
+        return Err(refusal!(Cascade { name }));
     }
     dependents::refuse_identity(found, name)?;
     let steps = if replace_key::postpone(rule, found, &(name.to_owned(), known.clone())) {
@@ -39,10 +39,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
     }
     let acts = ForeignKey::of(&known).is_some_and(|key| key.has_actions());
     Ok(on(found, steps)
-        .with_hazards(acts.then(|| hazard!(KeyActionsStop(name))))
+        .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
         .of_index(found.dropping(name, true).filter(|_| known.kind == ConstraintKind::Unique))
-        .with_hazard(hazard!(ViolationsBlockRollback(name)))
-        .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails(name)))))
+        .with_hazard(hazard!(ViolationsBlockRollback { name }))
+        .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails { name }))))
 }
 
 /// The step that drops it.

@@ -99,7 +99,7 @@ pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&s
 /// Refuses to drop `what`, which makes the columns `key` unique, while a foreign key points at them.
 pub(crate) fn refuse_relying(rule: &Rule<'_>, found: &Found, key: &[String], what: &str) -> Result<(), Refused> {
     let keys = pointing_at(rule.catalog, &found.name, |columns| columns == list(key));
-    keys.first().map_or(Ok(()), |key| Err(refusal!(DropReferenced(key.name, key.of, what))))
+    keys.first().map_or(Ok(()), |key| Err(refusal!(DropReferenced { key: key.name, child: key.of, column: what })))
 }
 
 /// Those that point at the column.

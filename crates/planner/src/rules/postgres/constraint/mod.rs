@@ -111,7 +111,7 @@ pub(crate) fn read(
             if parent_columns.is_empty() {
                 let known =
                     if parent == *table { Some(existing) } else { catalog.schema.tables.get(&parent.key()) };
-                let unknown = || refusal!(UnknownParentKey(parent, table, key.parent));
+                let unknown = || refusal!(UnknownParentKey { target: parent, table, foreign_table: key.parent });
                 parent_columns.clone_from(&known.and_then(dialect::primary_key).ok_or_else(unknown)?.1.columns);
             }
 

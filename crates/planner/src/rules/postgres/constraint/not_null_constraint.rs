@@ -66,7 +66,7 @@ fn exists(found: &Found, name: &str) -> Assertion {
 /// `ADD [CONSTRAINT name] NOT NULL column [NOT VALID]`.
 pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, written: &sql::Constraint) -> Planned {
     if rule.target.version < SINCE {
-        return Err(refusal!(NotNullConstraint(SINCE, quote(column))));
+        return Err(refusal!(NotNullConstraint { version: SINCE, quoted: quote(column) }));
     }
     let (is_nullable, shown) = (found.column(column)?.nullable, found.shown(column));
     let mut drafts = if written.not_valid && is_nullable {
@@ -156,7 +156,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
         rule.edit_column(found, &column, |mine| mine.nullable = true);
         rule.catalog.not_null_names.remove(&(found.name.key(), name.to_owned()));
     }
-    on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(MayAllowNull(name, found))))
+    on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(MayAllowNull { name, table: found })))
 }
 
 /// The rest of the file is planned for columns that stay NOT NULL. Fails on a node where the constraint is that of one which it alters.

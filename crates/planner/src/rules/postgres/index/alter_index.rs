@@ -8,7 +8,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
+use crate::wording::{notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AlterObject, ObjectChange, ReindexTarget};
 
@@ -16,7 +16,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
     let name = Name::of(&alter.object.name);
     let table = rule.table_of_index(&name);
     if table.is_none() && alter.if_exists && rule.catalog.is_complete {
-        return Ok(nothing_at_all(hazard!(Absent("index", name))));
+        return Ok(nothing_at_all(notice!(Absent { kind: "index", name })));
     }
     let online = |step: Draft| vec![step.holds_all(&table, SHARE_UPDATE_EXCLUSIVE).can_follow_release()];
     match &alter.change {
@@ -29,7 +29,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
             Ok(on(table.map_or(EVERYTHING.to_owned(), |table| table.name.key()), steps))
         }
         ObjectChange::AttachIndex(partition) => partition_index::attach(rule, &name, &Name::of(partition)),
-        ObjectChange::SetTablespace => Err(refusal!(RewritesTable("SET TABLESPACE"))),
+        ObjectChange::SetTablespace => Err(refusal!(RewritesTable { form: "SET TABLESPACE" })),
         ObjectChange::Parameters { .. } => {
             let (forward, revert) = undo_log::settings(rule, "INDEX", &name, &alter.change_sql);
             let why = "It counts for what is written from here on.";
@@ -50,7 +50,7 @@ pub(crate) fn reindex(rule: &mut Rule<'_>, target: &ReindexTarget) -> Planned {
         rule.table_of_index(&name).filter(|_| what == "INDEX").unwrap_or_else(|| rule.assumed(name.clone()));
     let parts = partition_index::partitions(rule, &found)?;
     if found.table.is_partitioned() && rule.target.version < 14 {
-        return Err(refusal!(ReindexPartitioned(found)));
+        return Err(refusal!(ReindexPartitioned { table: found }));
     }
     let forward = format!("REINDEX {what} CONCURRENTLY {}", name.sql());
     let step = Draft::traceless(format!("reindex {name}"), Phase::Validate, one_by_one(forward))

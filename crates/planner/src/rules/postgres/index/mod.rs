@@ -16,7 +16,7 @@ use crate::rules::postgres::table::unknown_columns;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, kept};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
-use crate::wording::{Hazard, Refused, hazard};
+use crate::wording::{Hazard, Refused, hazard, notice};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
@@ -43,7 +43,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
         return Ok(match known.filter(|known| !known.valid) {
             Some(known) => rebuilt(rule, found, &index, known),
-            None => nothing(found, hazard!(Exists("index", index))),
+            None => nothing(found, notice!(Exists { kind: "index", name: index })),
         });
     }
 
@@ -120,7 +120,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, index: &Name, if_exists: bool, is_alone:
         return kept.map_or_else(|| drop_known(rule, &found, index, known), Ok);
     }
     if if_exists && rule.catalog.is_complete {
-        return Ok(nothing(index, hazard!(Absent("index", index))));
+        return Ok(nothing(index, notice!(Absent { kind: "index", name: index })));
     }
     let (forward, revert) = (format!("DROP INDEX CONCURRENTLY {}", index.sql()), rule.revert_of("index", index)?);
     let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, revert);
@@ -159,7 +159,7 @@ fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -
     }
     Ok(on(found, vec![step])
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))
-        .with_hazards(known.unique.then(|| hazard!(OnConflictFails(index))))
+        .with_hazards(known.unique.then(|| hazard!(OnConflictFails { name: index })))
         .of_index(found.dropping(&index.name, known.unique))
         .touching(partitions))
 }

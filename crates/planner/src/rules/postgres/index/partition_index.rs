@@ -27,10 +27,10 @@ pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, R
     let names = parts.filter_map(|(key, _)| Name::from_key(key));
     let found = names.map(|name| rule.found(name)).collect::<Result<Vec<_>, _>>()?;
     if !rule.catalog.is_complete && !whole.is_new {
-        return Err(refusal!(UnknownPartitions(whole)));
+        return Err(refusal!(UnknownPartitions { whole }));
     }
     match found.iter().find(|partition| partition.table.is_partitioned()) {
-        Some(nested) if !whole.is_new => Err(refusal!(NestedPartitions(nested, whole))),
+        Some(nested) if !whole.is_new => Err(refusal!(NestedPartitions { nested, whole })),
         _ => Ok(found),
     }
 }
@@ -151,12 +151,12 @@ pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) ->
     )
     .holds(&whole.name, SHARE)
     .why("Over the whole alone it reads no row.");
-    on(whole, vec![step]).with_hazard(hazard!(IndexIncomplete(index)))
+    on(whole, vec![step]).with_hazard(hazard!(IndexIncomplete { index }))
 }
 
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
 pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
-    let revert = rule.statement.revert_or(refusal!(AttachIndex(part, whole)))?;
+    let revert = rule.statement.revert_or(refusal!(AttachIndex { part, whole }))?;
     let step = step(format!("attach {part} to {whole}"), Phase::Validate, attaching(whole, part), revert)
         .why("The server compares the two definitions, and reads no row.");
     let tables = [whole, part].into_iter().filter_map(|index| rule.table_of_index(index));
@@ -197,7 +197,7 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
     let mut revert = vec![known.definition.clone()];
     for partition in partitions {
         let (own, part) =
-            part_of(partition, known).ok_or_else(|| refusal!(UnknownPartitionIndex(partition, index)))?;
+            part_of(partition, known).ok_or_else(|| refusal!(UnknownPartitionIndex { partition, index }))?;
         revert.push(build::concurrently(&part.definition));
         revert.push(attaching(index, &partition.name.beside(own)));
     }
@@ -215,5 +215,5 @@ pub(crate) fn refuse_part(rule: &Rule<'_>, found: &Found, index: &Name) -> Resul
     let whole = rule.found(whole)?;
     let owns = |over: &Index| part_of(found, over).is_some_and(|(name, _)| *name == index.name);
     let owner = whole.table.indexes.iter().find(|(_, over)| owns(over));
-    owner.map_or(Ok(()), |(name, _)| Err(refusal!(PartOfIndex(index, name, whole))))
+    owner.map_or(Ok(()), |(name, _)| Err(refusal!(PartOfIndex { index, name, whole })))
 }

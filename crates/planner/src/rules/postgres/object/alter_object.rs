@@ -38,7 +38,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
         (_, ObjectChange::Domain(change)) => user_type::domain(rule, old, change, forward),
         (_, ObjectChange::Sequence(options)) => sequence::alter(rule, old, options, forward),
         (ObjectKind::Type, change) => user_type::alter(rule, old, change, forward),
-        (ObjectKind::View, ObjectChange::RenameColumn) => Err(refusal!(RenameViewColumn(old.key()))),
+        (ObjectKind::View, ObjectChange::RenameColumn) => Err(refusal!(RenameViewColumn { name: old.key() })),
         (ObjectKind::View, ObjectChange::ColumnDefault | ObjectChange::Parameters { .. }) => {
             let why =
                 "The server notes it in its catalog. It counts for what is written through the view from here on.";
@@ -58,7 +58,7 @@ fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
         false => from.alter(format!("RENAME TO {}", quote(&to.name.name))),
     };
     if old.catalog_kind() == "type" && new.definition(rule).is_some() {
-        return Err(refusal!(ObjectExists("type", new.key())));
+        return Err(refusal!(ObjectExists { kind: "type", name: new.key() }));
     }
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
         .why("No client is left that says the old name.");
@@ -68,7 +68,7 @@ fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
         with_both_names(old, new, [rename(old, new), rename(new, old)])
     } else {
         anywhere(vec![removal::do_without(format!("the name of {old}")), renamed.restored_at_once()])
-            .with_hazard(hazard!(NeitherName(old.key(), new.key())))
+            .with_hazard(hazard!(NeitherName { from: old.key(), to: new.key() }))
     };
     let is_unsaid = old.kind == ObjectKind::Sequence && !is_moved && sequence::numbers_a_column(rule, &old.name);
     rename_in_catalog(rule, old, new);
@@ -83,11 +83,14 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
     let why =
         "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.";
     let both = object::expand(format!("rename {old}, and keep the old name"), forward, back, why);
-    let both = both.awaits_approval(hazard!(ArrayNeedsCast(old.name, new.name)));
+    let both = both.awaits_approval(hazard!(ArrayNeedsCast { name: old.name, after: new.name }));
     let dropped = step(format!("drop the old name of {old}"), Phase::Contract, unmake, make)
         .why("No client is left that says the old name.");
     anywhere(vec![both, switch(Phase::SwitchReads, format!("say {new}")), dropped.restored_at_once()])
-        .with_hazards([hazard!(ArrayNeedsCast(old.name, new.name)), hazard!(RollbackDropsTypeName(old.name))])
+        .with_hazards([
+            hazard!(ArrayNeedsCast { name: old.name, after: new.name }),
+            hazard!(RollbackDropsTypeName { name: old.name }),
+        ])
 }
 
 /// Columns follow a type to its new name, and defaults follow a type or a sequence.

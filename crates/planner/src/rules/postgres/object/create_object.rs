@@ -10,7 +10,7 @@ use crate::rules::postgres::dialect::{Rule, clause};
 use crate::rules::postgres::object::{self, Object, function, statistics, view};
 use crate::rules::rule::{Planned, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{Hazard, hazard, refusal};
+use crate::wording::{Hazard, notice, refusal};
 use lockstep_sql::postgres::{self as sql, CreateObject, Definition, ObjectKind, Persistence};
 
 const UNUSED: &str = "Nobody uses what was not there.";
@@ -19,7 +19,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateObject) -> Planned {
     let new = &Object::of(rule.catalog, &create.object, create.if_not_exists);
     match create.persistence {
         Persistence::Permanent => {}
-        Persistence::Temporary => return Err(refusal!(Temporary(new.noun()))),
+        Persistence::Temporary => return Err(refusal!(Temporary { kind: new.noun() })),
         Persistence::Unlogged => return Err(Unreadable),
     }
 
@@ -31,8 +31,10 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateObject) -> Planned {
         Definition::View { query, .. } => return view::create(rule, new, create, query),
         // What was there before is not known.
         _ if create.or_replace => return Err(Unreadable),
-        _ if exists && new.is_optional => return Ok(nothing_at_all(hazard!(Exists(new.noun(), new.key())))),
-        _ if exists => return Err(refusal!(ObjectExists(new.noun(), new.key()))),
+        _ if exists && new.is_optional => {
+            return Ok(nothing_at_all(notice!(Exists { kind: new.noun(), name: new.key() })));
+        }
+        _ if exists => return Err(refusal!(ObjectExists { kind: new.noun(), name: new.key() })),
         _ if new.kind == ObjectKind::ForeignTable => return Ok(foreign_table(rule, new, forward)),
         Definition::MaterializedView { query, .. } => return view::materialized(rule, new, create, query),
         Definition::Statistics { table } => return statistics::create(rule, new, table),

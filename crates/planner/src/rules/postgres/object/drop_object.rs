@@ -24,7 +24,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, drop: &DropObjects) -> Planned {
     let one = |old: &Object| match old.kind {
         ObjectKind::Table => drop_table::plan(rule, old, &together, cascade),
         ObjectKind::Index => index::drop(rule, &old.name, old.is_optional, all.len() == 1),
-        ObjectKind::Schema | ObjectKind::ForeignTable if cascade => Err(refusal!(Cascade(old.key()))),
+        ObjectKind::Schema | ObjectKind::ForeignTable if cascade => Err(refusal!(Cascade { name: old.key() })),
         _ => old.skipped(rule).map_or_else(|| existing(rule, old, cascade), Ok),
     };
     all.iter().map(one).collect()

@@ -29,7 +29,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned 
         let found = rule.assumed(table);
         for (name, _) in found.table.triggers.iter().filter(|(_, known)| references::calls(known, &old.name)) {
             if !cascade {
-                return Err(refusal!(FunctionOfTrigger(name, found, key)));
+                return Err(refusal!(FunctionOfTrigger { trigger: name, table: found, name: key }));
             }
             all.append(trigger::without(rule, &found, name));
         }

@@ -26,7 +26,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, notice, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{ObjectKind, ObjectName, Signature, quote_if_needed};
@@ -146,13 +146,13 @@ impl Object {
     pub(crate) fn skipped(&self, rule: &Rule<'_>) -> Option<Drafts> {
         let is_there = self.definition(rule).is_some() || (self.is_table() && rule.has_table(&self.name));
         let is_skipped = self.is_optional && !is_there && rule.catalog.is_complete;
-        is_skipped.then(|| nothing_at_all(hazard!(Absent(self.noun(), self.key()))))
+        is_skipped.then(|| nothing_at_all(notice!(Absent { kind: self.noun(), name: self.key() })))
     }
 
     /// What CREATE OR REPLACE replaces, if that is known.
     pub(crate) fn replaced(&self, rule: &Rule<'_>, replaces: bool) -> Result<Option<String>, Refused> {
         match self.definition(rule) {
-            Some(_) if !replaces => Err(refusal!(NeedsReplace(self.catalog_kind(), self.key()))),
+            Some(_) if !replaces => Err(refusal!(NeedsReplace { kind: self.catalog_kind(), name: self.key() })),
             old => Ok(old),
         }
     }

@@ -4,7 +4,7 @@ use crate::name::quote;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, NOTED};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{Hazard, hazard};
+use crate::wording::{Hazard, notice};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AlterPolicy, CreatePolicy, TableObject};
 
@@ -26,7 +26,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
     let (policy, found) = (&dropped.name, rule.table_of(dropped)?);
     if rule.table_mut(&found).options.remove(&option(policy)).is_none() && if_exists {
-        return Ok(nothing_at_all(hazard!(Absent("policy", format!("{policy} of {found}")))));
+        return Ok(nothing_at_all(notice!(Absent { kind: "policy", name: format!("{policy} of {found}") })));
     }
     let drop = found.name.on_table("DROP POLICY", policy);
     let drafts = object::dropping(rule, format!("policy {policy} of {found}"), drop, None);

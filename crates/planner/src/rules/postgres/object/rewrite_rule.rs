@@ -3,14 +3,14 @@
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
-use crate::wording::{hazard, refusal};
+use crate::wording::{notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::TableObject;
 
 pub(crate) fn create(rule: &mut Rule<'_>, created: &TableObject) -> Planned {
     let (name, found) = (&created.name, rule.table_of(created)?);
     if !found.is_new {
-        return Err(refusal!(RuleOnUsedTable(name, found)));
+        return Err(refusal!(RuleOnUsedTable { name, table: found }));
     }
     object::put(rule, "rule", &format!("{name} of {found}"), rule.sql());
     let drop = found.name.on_table("DROP RULE", name);
@@ -23,7 +23,9 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) 
     let (key, drop) = (format!("{name} of {found}"), found.name.on_table("DROP RULE", name));
     let back = match rule.catalog.drop_object("rule", &key) {
         Some(definition) => Some(vec![definition.trim_end().trim_end_matches(';').to_owned()]),
-        None if if_exists && rule.catalog.is_complete => return Ok(nothing_at_all(hazard!(Absent("rule", key)))),
+        None if if_exists && rule.catalog.is_complete => {
+            return Ok(nothing_at_all(notice!(Absent { kind: "rule", name: key })));
+        }
         None => rule.revert_of("rule", &key)?,
     };
     Ok(object::locking(object::dropping_known(rule, "rule", &key, drop, back), &found.name))

@@ -59,7 +59,7 @@ fn on_objects(rule: &mut Rule<'_>, written: &Privileges, named: &[ObjectName], o
     };
     let is_for_all = !written.is_revoke && written.grantees.includes_public;
     anywhere(vec![step.role(role)])
-        .with_hazards(is_for_all.then(|| hazard!(GrantedToAll(written.privileges, objects))))
+        .with_hazards(is_for_all.then(|| hazard!(GrantedToAll { rights: written.privileges, objects })))
 }
 
 /// Tables or sequences with their whole names; `None` for other objects, and for what may be the server's.
@@ -102,7 +102,7 @@ fn refuse_scope(scope: &PrivilegeScope) -> Result<(), Refused> {
             Err(Refused::OwnSchema)
         }
         // Of these no notes are kept.
-        PrivilegeScope::Server => Err(refusal!(OfTheServer("a right on this kind of object"))),
+        PrivilegeScope::Server => Err(refusal!(OfTheServer { what: "a right on this kind of object" })),
         _ => Ok(()),
     }
 }

@@ -29,7 +29,7 @@ pub(crate) fn alter(
         .why("It counts for the numbers that are given from here on.");
     Ok(anywhere(vec![step])
         .can_follow_release_if(matches!(options, [SequenceOption::Type(_)]))
-        .with_hazards(is_restart.then(|| hazard!(SequenceRestarts(key)))))
+        .with_hazards(is_restart.then(|| hazard!(SequenceRestarts { name: key }))))
 }
 
 /// True for the sequence of a serial or identity column: inserts use it without naming it.

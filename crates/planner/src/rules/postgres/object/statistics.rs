@@ -62,7 +62,8 @@ pub(crate) fn of(
     let uses = |text: &str| references::mentions(text, column) && references::mentions(text, &found.name.name);
     let mut all = Vec::new();
     for (key, text) in known.filter(|(_, text)| uses(text)) {
-        let (name, tokens) = (Name::from_key(key).ok_or_else(|| refusal!(UnreadableDefinition(key)))?, lex(text));
+        let (name, tokens) =
+            (Name::from_key(key).ok_or_else(|| refusal!(UnreadableDefinition { what: key }))?, lex(text));
         let mut words = Reader::new(&tokens);
         let head = words.take_until(&["ON"]).rest;
         let kinds =

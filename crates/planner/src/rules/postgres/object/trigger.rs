@@ -6,7 +6,7 @@ use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE};
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{CreateTrigger, TableObject, quote_if_needed};
 
@@ -17,7 +17,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
         Some(old) if create.or_replace => {
             restored(&found, trigger, &format!("CREATE OR REPLACE{}", &old["CREATE".len()..]))
         }
-        Some(_) => return Err(refusal!(TriggerExists(trigger, found))),
+        Some(_) => return Err(refusal!(TriggerExists { trigger, table: found })),
         None => vec![found.name.on_table("DROP TRIGGER", trigger)],
     };
 
@@ -26,15 +26,17 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
     let step = expand(format!("trigger {trigger} of {found}"), create.sql.clone(), revert, why)
         .holds(&found, SHARE_ROW_EXCLUSIVE);
     Ok(anywhere(vec![step.makes("trigger", trigger, Some(&found.name.key()))])
-        .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll(found)))))
+        .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll { table: found }))))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
     let (trigger, found) = (&dropped.name, rule.table_of(dropped)?);
     match found.table.triggers.get(trigger) {
         Some(_) => Ok(without(rule, &found, trigger)),
-        None if if_exists => Ok(nothing_at_all(hazard!(Absent("trigger", format!("{trigger} of {found}"))))),
-        None => Err(refusal!(NoTrigger(trigger, found))),
+        None if if_exists => {
+            Ok(nothing_at_all(notice!(Absent { kind: "trigger", name: format!("{trigger} of {found}") })))
+        }
+        None => Err(refusal!(NoTrigger { trigger, table: found })),
     }
 }
 
@@ -87,7 +89,8 @@ pub(crate) fn switch(
     };
     let say = |state: State| found.name.alter(format!("{} TRIGGER {written}", state.keywords()));
     let step = expand(format!("trigger {written} of {found}"), say(after), say(before), NOTED);
-    let (fires, stops) = (hazard!(TriggerFiresForAll(found)), hazard!(TriggersOff(written, found)));
+    let (fires, stops) =
+        (hazard!(TriggerFiresForAll { table: found }), hazard!(TriggersOff { triggers: written, table: found }));
     let (step, hazard) = match after {
         State::Enabled => (step.makes("trigger", trigger, Some(&table)), fires),
         State::Disabled => (step.drops_object("trigger", trigger, Some(&table)), stops),

@@ -10,14 +10,14 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::{removal, shadow_column};
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{DomainChange, ObjectChange};
 
 /// Refuses a type that a column has, or that another type is made of.
 fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused) -> Result<(), Refused> {
     if !rule.catalog.is_complete {
-        return Err(refusal!(UnknownTypeUsers(name)));
+        return Err(refusal!(UnknownTypeUsers { name }));
     }
     let uses = |text: &str| references::mentions_type(text, &name.name);
     let table =
@@ -34,7 +34,7 @@ pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, change: &DomainChange
     let revert = match change {
         DomainChange::AddCheck { name: check, condition, not_valid } => {
             if !not_valid {
-                refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain(user, name)))?;
+                refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain { user, name }))?;
             }
             if let Some(known) = domain.definition(rule) {
                 object::put(rule, "type", &name.key(), format!("{known} CHECK ({condition})"));
@@ -45,18 +45,18 @@ pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, change: &DomainChange
                 back(&format!("DROP CONSTRAINT {}", quote(check))),
                 NOTED,
             )?;
-            return Ok(drafts.with_hazards(not_valid.then(|| hazard!(ViolationsFail(check)))));
+            return Ok(drafts.with_hazards(not_valid.then(|| hazard!(ViolationsFail { name: check }))));
         }
         DomainChange::RenameConstraint { from, to } => {
             back(&format!("RENAME CONSTRAINT {} TO {}", quote(to), quote(from)))
         }
         DomainChange::SetNotNull => {
-            refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain(user, name)))?;
+            refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain { user, name }))?;
             back("DROP NOT NULL")
         }
         DomainChange::DropNotNull if refuse_used(rule, name, |_| Unreadable).is_ok() => back("SET NOT NULL"),
         DomainChange::ValidateConstraint => {
-            refuse_used(rule, name, |user| refusal!(ValidateUsedDomain(user, name)))?;
+            refuse_used(rule, name, |user| refusal!(ValidateUsedDomain { user, name }))?;
             rule.revert_of("domain", name)?
         }
         DomainChange::DropNotNull | DomainChange::DropConstraint | DomainChange::Default => {
@@ -74,8 +74,10 @@ pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, change: &ObjectChange, for
         ObjectChange::RenameValue { from, to } => value_renamed(rule, of, from, to),
         ObjectChange::AddAttribute(attribute) => {
             let back = of.alter(format!("DROP ATTRIBUTE {}", quote(attribute)));
-            Ok(one_step(format!("attribute {attribute} of {key}"), forward, back, NOTED)?
-                .with_hazards([hazard!(RowNeedsAttribute(key)), hazard!(RollbackDropsAttribute(attribute))]))
+            Ok(one_step(format!("attribute {attribute} of {key}"), forward, back, NOTED)?.with_hazards([
+                hazard!(RowNeedsAttribute { name: key }),
+                hazard!(RollbackDropsAttribute { attribute }),
+            ]))
         }
         ObjectChange::RenameAttribute { from, to } => {
             let back = of.alter(format!("RENAME ATTRIBUTE {} TO {}", quote(to), quote(from)));
@@ -86,7 +88,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, change: &ObjectChange, for
         ObjectChange::DropAttribute(attribute) => {
             Ok(object::dropping(rule, format!("attribute {attribute} of {key}"), forward, None))
         }
-        ObjectChange::AlterAttribute => Err(refusal!(AlterAttribute(key))),
+        ObjectChange::AlterAttribute => Err(refusal!(AlterAttribute { name: key })),
         _ => Err(Unreadable),
     }
 }
@@ -95,7 +97,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, change: &ObjectChange, for
 fn value_added(rule: &mut Rule<'_>, of: &Object, value: &str, if_not_exists: bool, forward: String) -> Planned {
     let key = of.key();
     if if_not_exists && rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&value)) {
-        return Ok(nothing_at_all(hazard!(HasValue(key, value))));
+        return Ok(nothing_at_all(notice!(HasValue { name: key, value })));
     }
     if let Some(old) = of.definition(rule) {
         // Where it stands among the others does not matter to any rule.
@@ -127,6 +129,6 @@ fn value_renamed(rule: &mut Rule<'_>, of: &Object, from: &str, to: &str) -> Plan
     let step = step.why("No older release is left. Rows keep their values: only the label changes.");
     let functions = rule.catalog.objects("function").filter(|(_, text)| text.contains(from));
     Ok(anywhere(vec![removal::do_without(&what), step, shadow_column::in_effect(&format!("type {key}"))])
-        .with_hazards([hazard!(BreaksClients(from)), hazard!(LabelChangesLater(key, from, to))])
-        .with_hazards(functions.map(|(function, _)| hazard!(FunctionUsesOldName(function, from)))))
+        .with_hazards([hazard!(BreaksClients { name: from }), hazard!(LabelChangesLater { name: key, from, to })])
+        .with_hazards(functions.map(|(function, _)| hazard!(FunctionUsesOldName { function, table: from }))))
 }

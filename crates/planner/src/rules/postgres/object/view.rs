@@ -31,7 +31,8 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, q
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     let mut made = new.made_by(expand(new, forward, revert, why));
     made.require(recreated.iter().skip(1).map(may_recreate));
-    Ok(anywhere(vec![made]).with_hazards(recreated.first().map(|view| hazard!(RollbackRecreatesView(view)))))
+    Ok(anywhere(vec![made])
+        .with_hazards(recreated.first().map(|view| hazard!(RollbackRecreatesView { name: view }))))
 }
 
 /// Fails on a node where the agent may not act as the owner of the view.
@@ -56,7 +57,7 @@ pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object, create: &CreateObj
     object::put_table(rule, new, query.to_owned());
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
     let made = new.made_by(expand(new, create.sql.clone(), new.drop(), why));
-    let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait(new.name)));
+    let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait { view: new.name }));
     Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }
 
@@ -71,10 +72,10 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
         }
         let users = with_users(rule, &old.name).split_off(1);
         if let Some(user) = users.iter().find(|user| !cascade && together.iter().all(|one| one.name != **user)) {
-            return Err(refusal!(ViewUsed(user, old.name)));
+            return Err(refusal!(ViewUsed { user, name: old.name }));
         }
         if cascade && !rule.catalog.is_complete {
-            return Err(refusal!(Cascade(old.name)));
+            return Err(refusal!(Cascade { name: old.name }));
         }
         users.iter().rev().for_each(|user| all.append(drop_one(rule, user, false)));
         all.append(drop_one(rule, &old.name, old.is_table()));
@@ -145,7 +146,7 @@ pub(crate) fn refresh(rule: &mut Rule<'_>, name: &QualifiedName) -> Planned {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
         Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
     } else {
-        return Err(refusal!(RefreshBlocks(view)));
+        return Err(refusal!(RefreshBlocks { name: view }));
     };
     Ok(anywhere(vec![step.reverted_by(Action::Nothing)]))
 }

@@ -10,7 +10,7 @@ use crate::rules::postgres::object::trigger;
 use crate::rules::postgres::table::{partition, rename_table, row_security, table_option, unknown_columns};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, notice, refusal};
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
@@ -24,7 +24,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
         return rule.plan_text(&format!("ALTER {} {} {}", kind.to_uppercase(), found.sql(), alter.actions_sql));
     }
     if alter.if_exists && rule.lacks_table(&found) {
-        return Ok(nothing(&found, hazard!(Absent("table", found))));
+        return Ok(nothing(&found, notice!(Absent { kind: "table", name: found })));
     }
     let is_formless = found.is_new && rule.catalog.table(&found.name.key()) == Known::Unknown;
     if is_formless && !alter.actions.iter().all(needs_no_columns) {
@@ -131,7 +131,7 @@ fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(
         _ => return Ok(()),
     };
     if found.table.is_partitioned() && !(is_setting && found.is_new) {
-        return Err(refusal!(OnlyOnPartitioned(found)));
+        return Err(refusal!(OnlyOnPartitioned { name: found }));
     }
 
     let reaches_heirs = matches!(
@@ -139,7 +139,7 @@ fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(
         TableAction::AlterColumn { .. } | TableAction::DropColumn { .. } | TableAction::DropConstraint { .. }
     );
     if reaches_heirs && !found.is_new && !children(rule.catalog, &found.name.key()).is_empty() {
-        return Err(refusal!(OnlyWithHeirs(found)));
+        return Err(refusal!(OnlyWithHeirs { table: found }));
     }
     Ok(())
 }
@@ -153,7 +153,7 @@ fn refuse_temporal_key(found: &Found, action: &TableAction) -> Result<(), Refuse
     };
     let mut constraints = found.table.constraints.iter();
     match constraints.find(|(_, key)| key.columns.contains(column) && is_temporal_key(&key.definition)) {
-        Some((name, _)) if !found.is_new => Err(refusal!(ExclusionBlocks(name, found))),
+        Some((name, _)) if !found.is_new => Err(refusal!(ExclusionBlocks { name, table: found })),
         _ => Ok(()),
     }
 }
@@ -194,6 +194,6 @@ fn dispatch(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, action: &Tab
         TableAction::ReplicaIdentity(identity) => table_option::replica_identity(rule, found, identity),
         TableAction::Cluster(change) => table_option::cluster(rule, found, change),
         TableAction::Parameters(change) => table_option::parameters(rule, found, change),
-        TableAction::Rewrite(keywords) => Err(refusal!(RewritesTable(keywords))),
+        TableAction::Rewrite(keywords) => Err(refusal!(RewritesTable { form: keywords })),
     }
 }

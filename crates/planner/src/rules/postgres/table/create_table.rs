@@ -13,7 +13,7 @@ use crate::rules::postgres::sync;
 use crate::rules::postgres::table::partition;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, CreateTable, CreateTableAs, Persistence};
@@ -71,11 +71,13 @@ fn check_name(
 ) -> Result<ControlFlow<Drafts, Drafts>, Refused> {
     let drafts = on(name, Vec::new());
     match rule.catalog.table(&name.key()) {
-        _ if persistence == Persistence::Temporary => Err(refusal!(Temporary("table"))),
-        Known::Table(_) if if_not_exists => Ok(ControlFlow::Break(nothing(name, hazard!(Exists("table", name))))),
-        Known::Table(_) => Err(refusal!(TableExists(name))),
+        _ if persistence == Persistence::Temporary => Err(refusal!(Temporary { kind: "table" })),
+        Known::Table(_) if if_not_exists => {
+            Ok(ControlFlow::Break(nothing(name, notice!(Exists { kind: "table", name }))))
+        }
+        Known::Table(_) => Err(refusal!(TableExists { name })),
         Known::Unknown if if_not_exists => {
-            Ok(ControlFlow::Continue(drafts.with_hazard(hazard!(IfNotExistsIgnored(name)))))
+            Ok(ControlFlow::Continue(drafts.with_hazard(hazard!(IfNotExistsIgnored { name }))))
         }
         Known::Absent | Known::Unknown => Ok(ControlFlow::Continue(drafts)),
     }
@@ -190,5 +192,9 @@ fn constraints(create: &CreateTable) -> impl Iterator<Item = &sql::Constraint> {
 }
 
 fn own_column<'a>(table: &'a mut Table, name: &Name, column: &str) -> Result<&'a mut Column, Refused> {
-    table.columns.iter_mut().find(|own| own.name == column).ok_or_else(|| refusal!(NoColumn(name, column)))
+    table
+        .columns
+        .iter_mut()
+        .find(|own| own.name == column)
+        .ok_or_else(|| refusal!(NoColumn { table: name, column }))
 }

@@ -11,13 +11,13 @@ use crate::rules::postgres::object::Object;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Refused, notice, refusal};
 
 /// One of the tables that a statement drops `together`.
 pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade: bool) -> Planned {
     let name = &old.name;
     if old.is_optional && rule.lacks_table(name) {
-        return Ok(nothing(name, hazard!(Absent("table", name))));
+        return Ok(nothing(name, notice!(Absent { kind: "table", name })));
     }
     let mut found = match rule.catalog.table(&name.key()) {
         // What is dropped need not be known: nothing of it stays.
@@ -37,13 +37,18 @@ pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade
 fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
     let keys = foreign_key::pointing_at(rule.catalog, name, |_| true);
     if let Some(key) = keys.iter().find(|key| !together.contains(&key.of)) {
-        return Err(refusal!(DropParent(key.name, key.of, name, key.of.drop_constraint(&key.name))));
+        return Err(refusal!(DropParent {
+            key: key.name,
+            child: key.of,
+            table: name,
+            statement: key.of.drop_constraint(&key.name)
+        }));
     }
     if let Some(view) = shadow::view_on(rule, name, None) {
-        return Err(refusal!(DropUsed(view, name)));
+        return Err(refusal!(DropUsed { user: view, name }));
     }
     if cascade && !rule.catalog.is_complete {
-        return Err(refusal!(Cascade(name)));
+        return Err(refusal!(Cascade { name }));
     }
     Ok(())
 }

@@ -32,7 +32,7 @@ pub(crate) fn attach(
         if child.is_new { step } else { step.with_precondition(child.without_rows()) }
     } else {
         refuse_without_indexes(found, &child)?;
-        let condition = condition(found, bound).ok_or_else(|| refusal!(UnprovableBound(bound.sql)))?;
+        let condition = condition(found, bound).ok_or_else(|| refusal!(UnprovableBound { bound: bound.sql }))?;
         let name = format!("every row of {child} is within its bounds");
         attaching(
             proven(found, &child, &bound.sql, &condition),
@@ -100,7 +100,7 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> 
     let mut keys = parent.table.constraints.iter().filter(|(_, key)| key.kind != ConstraintKind::Check);
     let lacks_key = keys.find(|(_, key)| !child.table.constraints.values().any(|other| is_same(key, other)));
     let lacking = lacks_index.map(|(name, _)| name).or(lacks_key.map(|(name, _)| name));
-    lacking.map_or(Ok(()), |name| Err(refusal!(PartitionLacksIndex(child, name, parent))))
+    lacking.map_or(Ok(()), |name| Err(refusal!(PartitionLacksIndex { child, name, parent })))
 }
 
 /// What holds of the rows within the bounds: of one column, by list or range.
@@ -120,7 +120,7 @@ fn condition(parent: &Found, bound: &PartitionBound) -> Option<String> {
 /// DETACH PARTITION.
 pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, partition: &QualifiedName) -> Planned {
     let child = rule.found(Name::of(partition))?;
-    let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition(child)))?;
+    let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition { child }))?;
     let mut back = match PartitionBound::parse(bound).ok().and_then(|bound| condition(found, &bound)) {
         Some(condition) => proven(found, &child, bound, &condition),
         None => vec![attached(found, &child, bound)],

@@ -17,7 +17,7 @@ use lockstep_core::step::{Assertion, Phase};
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
     let from = &found.name;
     if rule.has_table(to) {
-        return Err(refusal!(TableExists(to)));
+        return Err(refusal!(TableExists { name: to }));
     }
     let (forward, back) = (moves(from, to), moves(to, from));
     let drafts = if found.is_new {
@@ -38,14 +38,14 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
 fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
     let from = &found.name;
     if !found.table.is_partitioned() && !children(rule.catalog, &from.key()).is_empty() {
-        return Err(refusal!(RenameWithHeirs(from)));
+        return Err(refusal!(RenameWithHeirs { table: from }));
     }
     let functions = dependents::functions_of_renamed(rule, from, to)?;
     let columns: Vec<String> = found.table.columns.iter().map(|column| column.name.clone()).collect();
     // From PostgreSQL 15 on, the table's own rights and policies decide. Such a view demands the right to read all its columns.
     let is_invoker = rule.target.version >= 15;
     if !is_invoker && Options::of(&found.table).has_row_security {
-        return Err(refusal!(RenameWithRowSecurity(from)));
+        return Err(refusal!(RenameWithRowSecurity { table: from }));
     }
     let invoker = if is_invoker { " WITH (security_invoker = true)" } else { "" };
     let view = vec![

@@ -28,7 +28,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> P
     let has = |kind| constraints.values().any(|constraint| constraint.kind == kind);
     found.refuse_taken(name)?;
     if has(ConstraintKind::Unique) || has(ConstraintKind::PrimaryKey) {
-        return Err(refusal!(AddUniqueColumn(found, quote(name))));
+        return Err(refusal!(AddUniqueColumn { table: found, quoted: quote(name) }));
     }
     if !found.is_new && matches!(Attributes::of(&column).generated, Some((_, true))) {
         return Err(Refused::AddStoredColumn);
@@ -49,7 +49,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> P
         add.why("Only the definition is written; rows that are there get the default when they are read.")
     };
     let fill = rule.backfill_of(name).map(|value| fill(&found, &column, value)).transpose()?;
-    let hazard = fill.is_some().then(|| hazard!(InsertsGetDefault(name)));
+    let hazard = fill.is_some().then(|| hazard!(InsertsGetDefault { name }));
     if found.is_known {
         *rule.table_mut(&found) = becomes;
     }
@@ -78,7 +78,7 @@ fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Col
     let (mut values, mut steps) = (values_with_rowid(&becomes), Vec::new());
     values.retain(|value| value.column != *name);
     let expression = if is_mandatory(column) {
-        let filled = directed.ok_or_else(|| refusal!(NeedsBackfill(shown, quote(name))))?;
+        let filled = directed.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(name) }))?;
         // Releases that know the column must be able to write it before all others are gone.
         let optional = Column { nullable: true, ..column.clone() };
         let (add, drop) = (statement(&found, &optional)?, found.drop_column(name));
@@ -94,5 +94,7 @@ fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Col
     let purpose = format!("add {shown}");
     steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps()?);
     *rule.table_mut(&found) = becomes;
-    Ok(on(&found, steps).instead_of(LOCK.rewriting(&found, found.rows)).with_hazard(hazard!(Rebuilt(found))))
+    Ok(on(&found, steps)
+        .instead_of(LOCK.rewriting(&found, found.rows))
+        .with_hazard(hazard!(Rebuilt { table: found })))
 }

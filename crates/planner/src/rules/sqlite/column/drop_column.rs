@@ -33,7 +33,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Pla
     table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     let drafts = on(&found, steps).instead_of((!found.is_new).then(|| LOCK.rewriting(&found, found.rows)));
     let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts);
-    let drafts = drafts.with_hazards((!found.is_new && is_mandatory(&known)).then(|| hazard!(Rebuilt(found))));
+    let drafts =
+        drafts.with_hazards((!found.is_new && is_mandatory(&known)).then(|| hazard!(Rebuilt { table: found })));
     Ok(if found.is_new || is_mandatory(&known) { drafts } else { drafts.of_columns(&[&known.name]) })
 }
 
@@ -69,7 +70,13 @@ fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> R
         (Some(directed), _) => directed,
         (None, Affinity::Integer) => "0",
         (None, Affinity::Text) => "''",
-        (None, _) => return Err(refusal!(DropMandatoryColumn(found, column.name, quote(&column.name)))),
+        (None, _) => {
+            return Err(refusal!(DropMandatoryColumn {
+                table: found,
+                name: column.name,
+                quoted: quote(&column.name)
+            }));
+        }
     };
     let mut becomes = found.table.clone();
     for other in becomes.columns.iter_mut().filter(|other| other.name == column.name) {
@@ -100,7 +107,7 @@ fn check_uses(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), 
             ConstraintKind::Check if is_own(constraint, column) && uses_others() => "a CHECK",
             _ => continue,
         };
-        return Err(refusal!(InConstraint(found, column, what)));
+        return Err(refusal!(InConstraint { table: found, column, what }));
     }
     let index = found.table.indexes.iter().find(|(_, index)| uses(&index.definition, column));
     let generated = others().find(|other| other.generated.as_ref().is_some_and(|text| uses(text, column)));
@@ -110,5 +117,5 @@ fn check_uses(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), 
         .or_else(|| generated.map(|other| format!("generated column {}", other.name)))
         .or_else(|| user_of(catalog, &[&found.name, column], |_, _| true))
         .or_else(|| child.map(|(name, ..)| format!("a foreign key of table {name}")));
-    user.map_or(Ok(()), |user| Err(refusal!(DropUsed(user, found.shown(column)))))
+    user.map_or(Ok(()), |user| Err(refusal!(DropUsed { user, name: found.shown(column) })))
 }

@@ -67,8 +67,14 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
         for (column, to) in &renamed {
             check(rule.catalog, found, column)?;
             let (from, shown) = (&column.name, found.shown(to));
-            hazards.extend([hazard!(StaleReturning(from)), hazard!(InsertOfBothNames(from, to))]);
-            hazards.extend([hazard!(ConflictClausesDiffer(shown)), hazard!(TwoFormsBreakInsert(shown))]);
+            hazards.extend([
+                hazard!(StaleReturning { name: from }),
+                hazard!(InsertOfBothNames { old: from, new: to }),
+            ]);
+            hazards.extend([
+                hazard!(ConflictClausesDiffer { column: shown }),
+                hazard!(TwoFormsBreakInsert { column: shown }),
+            ]);
         }
         let steps = Rename { found, renamed: &renamed, key: found.batch_key()? }.steps(&title, forth, back)?;
         on(found, steps).instead_of(LOCK.on(found)).with_hazards(hazards)
@@ -80,24 +86,24 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
 fn check(catalog: &Catalog, found: &TableInfo, column: &Column) -> Result<(), Refused> {
     let name = found.shown(&column.name);
     if definition::primary_key(&found.table).is_some_and(|key| includes(key, &column.name)) {
-        return Err(refusal!(RenameKeyColumn(name)));
+        return Err(refusal!(RenameKeyColumn { name }));
     }
     if column.generated.is_some() {
-        return Err(refusal!(RenameComputed(name)));
+        return Err(refusal!(RenameComputed { column: name }));
     }
     if let Some(trigger) = found.table.triggers.keys().next() {
-        return Err(refusal!(RenameWithTrigger(trigger, found)));
+        return Err(refusal!(RenameWithTrigger { trigger, table: found }));
     }
     if let Some(view) = user_of(catalog, &[&found.name, &column.name], |kind, _| kind == "view") {
-        return Err(refusal!(RenameShownByView(view, name)));
+        return Err(refusal!(RenameShownByView { view, name }));
     }
     let default = column.default.as_deref().unwrap_or("NULL");
     if !is_constant(default) && !is_clock(default) {
-        return Err(refusal!(RenameWithVolatileDefault(name)));
+        return Err(refusal!(RenameWithVolatileDefault { name }));
     }
     let is_unique = copy::replaceable(&found.table, &[]).iter().any(|key| uses(key, &column.name));
     if is_unique && !default.eq_ignore_ascii_case("NULL") {
-        return Err(refusal!(RenameUniqueWithDefault(name)));
+        return Err(refusal!(RenameUniqueWithDefault { name }));
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use crate::rules::rule::{Planned, nothing_at_all, on_all};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, touched, user_of};
 use crate::rules::sqlite::syntax::object::{CreateTrigger, CreateView, Object};
 use crate::rules::sqlite::syntax::text::definition_of;
-use crate::wording::{hazard, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 
@@ -35,7 +35,7 @@ pub(crate) fn drop_view(rule: &mut RuleContext<'_>, object: &Object) -> Planned 
         revert.push(definition_of(trigger, text));
     }
     if let Some(user) = user_of(rule.catalog, &[name], |kind, user| !gone.contains(&(kind, user.to_owned()))) {
-        return Err(refusal!(DropUsed(user, format!("view {name}"))));
+        return Err(refusal!(DropUsed { user, name: format!("view {name}") }));
     }
     let drafts = on_all(touched(rule.catalog, definition), drop_steps(object, None, leave, revert));
     for (kind, name) in gone {
@@ -64,7 +64,7 @@ pub(crate) fn create_trigger(
         create = create.holds_all((!found.is_new).then_some(found), LOCK);
     }
     let create = create.makes("trigger", name, Some(table)).why("A trigger is a definition only.");
-    Ok(on_all(touched(rule.catalog, sql), vec![create]).with_hazard(hazard!(TriggerFiresForAll(table))))
+    Ok(on_all(touched(rule.catalog, sql), vec![create]).with_hazard(hazard!(TriggerFiresForAll { table })))
 }
 
 /// The table or view of a trigger, its name, and its text.
@@ -120,15 +120,15 @@ pub(crate) fn drop_unknown(rule: &RuleContext<'_>, object: &Object, leave: Optio
 /// The outcome of a CREATE whose name is taken. `is_meant`: by such an object as the statement describes.
 pub(crate) fn name_taken(Object { kind, name, is_conditional }: &Object, is_meant: bool) -> Planned {
     match *is_conditional && is_meant {
-        true => Ok(nothing_at_all(hazard!(Exists(kind.name(), name)))),
-        false => Err(refusal!(NewNameExists(name, name))),
+        true => Ok(nothing_at_all(notice!(Exists { kind: kind.name(), name }))),
+        false => Err(refusal!(NewNameExists { shown: name, name })),
     }
 }
 
 /// The outcome of a DROP of an object that does not exist.
 pub(crate) fn absent(Object { kind, name, is_conditional }: &Object) -> Planned {
     match is_conditional {
-        true => Ok(nothing_at_all(hazard!(Absent(kind.name(), name)))),
-        false => Err(refusal!(NoObject(kind.name(), name))),
+        true => Ok(nothing_at_all(notice!(Absent { kind: kind.name(), name }))),
+        false => Err(refusal!(NoObject { kind: kind.name(), name })),
     }
 }

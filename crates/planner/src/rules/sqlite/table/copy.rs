@@ -7,20 +7,20 @@ use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
 use crate::draft::{Draft, Revert, assertion};
 use crate::name::{joined, own, quote, quoted_list};
+use crate::rules::sqlite::dialect::Sqlite;
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::syntax::object::CreateIndex;
 use crate::rules::sqlite::syntax::text::{self, includes, render, tokens, uses};
 use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{column_of, is_row_id, keys};
+use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;
+use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::tokens::{Token, is_syntax};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase, RowWrite};
-use crate::rules::sqlite::dialect::Sqlite;
-use crate::rules::strategy::guard;
-use crate::rules::strategy::unknown_objects::KnownObjects;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";

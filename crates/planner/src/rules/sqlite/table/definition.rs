@@ -59,7 +59,7 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
     let columns = table.columns.iter().map(|column| write_column(column, &inline));
     let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
     if let Some(text) = table.options.get("clauses").or_else(|| table.options.get("virtual")) {
-        return Err(refusal!(Unwritable(text::executable(text))));
+        return Err(refusal!(Unwritable { what: text::executable(text) }));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
     Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
@@ -89,7 +89,7 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
     parts.extend(column.generated.as_ref().map(|text| format!("GENERATED ALWAYS AS {}", text::executable(text))));
     for option in others.into_iter().filter(|option| option != "autoincrement" && option != "null") {
         if !option.starts_with("collate ") {
-            return Err(refusal!(Unwritable(format!("{} {option}", column.name))));
+            return Err(refusal!(Unwritable { what: format!("{} {option}", column.name) }));
         }
         parts.push(option);
     }
@@ -139,7 +139,7 @@ impl References {
 }
 
 fn write_references(constraint: &Constraint) -> Result<String, Refused> {
-    let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable(constraint.definition)))?;
+    let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable { what: constraint.definition }))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
     let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
     Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))

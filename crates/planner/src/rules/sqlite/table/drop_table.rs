@@ -26,7 +26,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
     let child = child.map(|(child, ..)| format!("a foreign key of table {child}"));
     let stays = |kind: &str, user: &str| kind != "trigger" || !found.table.triggers.contains_key(user);
     if let Some(user) = child.or_else(|| user_of(rule.catalog, &[name], stays)) {
-        return Err(refusal!(TableNamed(user, name)));
+        return Err(refusal!(TableNamed { user, name }));
     }
     let (title, drop) = (format!("drop {name}"), |table: &str| format!("DROP TABLE {}", quote(table)));
     let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
@@ -47,6 +47,6 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
     rule.catalog.drop_table(name);
     let drafts = if found.is_new { on(name, steps) } else { removal::of_name(&found, name, steps) };
     let drafts =
-        drafts.touching(sources).with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers(name))));
+        drafts.touching(sources).with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers { name })));
     Ok(removal::with_constraints_named(&found, None, drafts))
 }

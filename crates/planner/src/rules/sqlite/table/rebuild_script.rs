@@ -160,7 +160,7 @@ impl<'a> Sequence<'a> {
         found.must_be_known()?;
         if let Some(index) = self.dropped_indexes.iter().find(|index| named(&found.table.indexes, index).is_none())
         {
-            return Err(refusal!(NoIndexOnOldTable(index, found)));
+            return Err(refusal!(NoIndexOnOldTable { index, table: found }));
         }
         // Rows that are put elsewhere do not mind whether the copy is there: they go first.
         let mut all: Drafts =
@@ -180,8 +180,8 @@ impl<'a> Sequence<'a> {
         let lost =
             triggers.map(|name| format!("trigger {name}")).chain(indexes.map(|name| format!("index {name}")));
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
-        let drafts = drafts.with_hazard(hazard!(TakenTogether(self.length)));
-        all.append(drafts.with_hazards(lost.map(|what| hazard!(GoesWithOldTable(what)))));
+        let drafts = drafts.with_hazard(hazard!(TakenTogether { count: self.length }));
+        all.append(drafts.with_hazards(lost.map(|what| hazard!(GoesWithOldTable { what }))));
         *rule.table_mut(found) = becomes;
         Ok(all)
     }
@@ -195,18 +195,22 @@ impl<'a> Sequence<'a> {
             false => self.expressions.clone(),
         };
         if columns.len() != expressions.len() {
-            return Err(refusal!(ValueCount(self.name, expressions.len(), columns.len())));
+            return Err(refusal!(ValueCount {
+                table: self.name,
+                values: expressions.len(),
+                columns: columns.len()
+            }));
         }
         let is_window = |pair: &[Token]| pair[0].is_symbol(")") && pair[1].is_word("over");
         if let Some(window) = expressions.iter().find(|one| tokens(one).windows(2).any(is_window)) {
-            return Err(refusal!(CopyWithWindow(window)));
+            return Err(refusal!(CopyWithWindow { expression: window }));
         }
         // Such a column turns text into numbers where it can.
         let is_number = |column: &Column| !matches!(Affinity::of(column), Affinity::Text | Affinity::Blob);
         let value = |(column, expression): (String, String)| match column_of(old, expression.trim_matches('"')) {
             None => Ok(Value { column, expression }),
             Some(from) if !is_number(from) && column_of(new, &column).is_some_and(is_number) => {
-                Err(refusal!(NumericAffinity(column, expression)))
+                Err(refusal!(NumericAffinity { column, expression }))
             }
             Some(from) => Ok(Value { column, expression: quote(&from.name) }),
         };

@@ -40,7 +40,7 @@ impl Redefinition<'_> {
     pub(crate) fn steps_as_written(&self, create: String, attach: Vec<String>) -> Result<Vec<Draft>, Refused> {
         let (name, key) = (&self.found.name, self.found.batch_key()?);
         if !key.iter().all(|column| self.is_copied(column)) {
-            return Err(refusal!(CopyChangesKey(name, key.join(", "))));
+            return Err(refusal!(CopyChangesKey { table: name, columns: key.join(", ") }));
         }
         let replaces = copy::replaceable(&self.found.table, &key);
         let copy = Copy { replaces, ..Copy::new(name, &copy_name(name), &key, self.values.clone(), "forth") };

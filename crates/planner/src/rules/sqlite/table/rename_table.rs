@@ -25,10 +25,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, name: &str) -> Plann
     found.must_be_known()?;
     let is_same = found.name.eq_ignore_ascii_case(name);
     if rule.is_taken(name) && !is_same {
-        return Err(refusal!(TableExists(name)));
+        return Err(refusal!(TableExists { name }));
     }
     if let Some((child, ..)) = References::to(rule.catalog, name).next().filter(|_| !is_same) {
-        return Err(refusal!(DanglingForeignKey(child, name)));
+        return Err(refusal!(DanglingForeignKey { child, name }));
     }
     let drafts = if found.is_new || is_same {
         let (forward, revert) = (renaming(&found.name, name), renaming(name, &found.name));
@@ -37,7 +37,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, name: &str) -> Plann
     } else {
         let reacts =
             !found.table.triggers.is_empty() || References::to(rule.catalog, &found.name).next().is_some();
-        let hazard = reacts.then(|| hazard!(ReplaceActsAsUpdate(name)));
+        let hazard = reacts.then(|| hazard!(ReplaceActsAsUpdate { table: name }));
         removal::of_name(&found, &found, with_both_names(&found, name)?).with_hazards(hazard)
     };
     move_on(rule.catalog, &found.name, name);
@@ -48,7 +48,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, name: &str) -> Plann
 fn with_both_names(found: &TableInfo, to: &str) -> Result<Vec<Draft>, Refused> {
     let is_of_columns = |sql: &str| CreateTrigger::of(sql).is_some_and(|trigger| trigger.lists_columns);
     if let Some((trigger, _)) = found.table.triggers.iter().find(|(_, sql)| is_of_columns(sql)) {
-        return Err(refusal!(RenameWithColumnTrigger(trigger, to)));
+        return Err(refusal!(RenameWithColumnTrigger { trigger, name: to }));
     }
     let (name, key, copy) = (&found.name, found.batch_key()?, own("copy", &[&found.name, to]));
     let between =
