@@ -162,11 +162,6 @@ impl<'a> Reader<'a> {
         self.word(words).then_some(()).ok_or(Unreadable)
     }
 
-    /// Nothing may be left.
-    pub(crate) fn expect_end(self) -> Result<(), Refused> {
-        self.is_empty().then_some(()).ok_or(Unreadable)
-    }
-
     /// Takes the first of these phrases that is next.
     pub(crate) fn one_of<'w>(&mut self, phrases: &[&'w str]) -> Option<&'w str> {
         phrases.iter().copied().find(|words| self.word(words))
