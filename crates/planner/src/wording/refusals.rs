@@ -280,6 +280,7 @@ messages! {
         "write `ALTER TABLE {table} ALTER CONSTRAINT {quoted} ENFORCED`";
     ValidateUsedDomain { user, name }: "{user} uses {name}, and its rows would be read while writes to it wait",
         "leave the constraint as it is: it counts for what is written; or add a CHECK to each table";
+    ViewIsMaterialized { name }: "{name} is a materialized view", "write DROP MATERIALIZED VIEW";
     ViewUsed { user, name }: "view {user} uses {name}", "drop it before, by its name, or write CASCADE";
     VirtualColumn { column, version }: "`{column}` is computed when it is read, which PostgreSQL can from {version} on",
         "write STORED behind the expression, or compute it in a view";

@@ -3,6 +3,7 @@
 use super::mutation::Mutation;
 use Place::{After, Anywhere, Before, In};
 use lockstep_core::Engine;
+use lockstep_planner::script::{Directive, Statement};
 
 /// Stands for any one name.
 const NAME: &str = "NAME";
@@ -51,12 +52,33 @@ const SQLITE: &[Entry] = &[
 ];
 
 const POSTGRES: &[Entry] = &[
-    // An optional word.
+    // Optional words.
     (&["COLUMN"], Anywhere),
+    (&["TABLE"], In("REVOKE", " ON")),
+    (&["AS"], In("UPDATE ", "")),
+    (&["DEFERRABLE"], Before("INITIALLY DEFERRED")),
+    // Defaults, spelled out: a key refers to the primary key, and serial and identity columns reject NULL.
+    (&["VIRTUAL", "ON UPDATE NO ACTION"], Anywhere),
+    (&["DEFAULT"], Before("NULL")),
+    (&["( ID )", "( TENANT , ID )"], In("REFERENCES", "")),
+    (&["NOT NULL"], After(&["IDENTITY", "SERIAL", "SERIAL PRIMARY KEY"])),
+    // These count only where a table has heirs, or an object has dependents. Goldens with those show it.
+    (&["ONLY", "CASCADE"], Anywhere),
+    // A function is found without the names of its arguments, and without their types if it has no namesake.
+    (&[NAME], In("FUNCTION", "(")),
+    (&["( )", "( INTEGER )"], In("FUNCTION", "")),
+    // These change only what is printed.
+    (&["VERBOSE"], After(&["ANALYZE"])),
+    (&[NAME], After(&["SELECT", "SELECT 1"])),
 ];
 
 /// True when the variant means the same as its golden.
-pub(super) fn covers(engine: Engine, Mutation { before, removed, added, after, .. }: &Mutation) -> bool {
+pub(super) fn covers(engine: Engine, statement: &Statement, mutation: &Mutation) -> bool {
+    let Mutation { before, removed, added, after, .. } = mutation;
+    // The directive takes the place of USING.
+    if statement.directives.iter().any(|one| matches!(one, Directive::As { .. })) && before.contains(" USING") {
+        return true;
+    }
     let entries = match engine {
         Engine::Postgres => POSTGRES,
         Engine::Sqlite => SQLITE,

@@ -66,7 +66,7 @@ impl Findings {
                 let variant = [&change[..start], &mutation.sql, &change[searched_to..]].concat();
                 let Some(plan) = planned(&variant) else { continue };
                 self.planned += 1;
-                if Outcome::of(plan) == expected && !meaningless::covers(target.engine, &mutation) {
+                if Outcome::of(plan) == expected && !meaningless::covers(target.engine, &statement, &mutation) {
                     self.lost.push(format!("{stem}: {mutation}"));
                 }
             }

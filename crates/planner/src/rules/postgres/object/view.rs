@@ -70,6 +70,9 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
             all.append(skipped);
             continue;
         }
+        if !old.is_table() && Options::of(&rule.assumed(old.name.clone()).table).query.is_some() {
+            return Err(refusal!(ViewIsMaterialized { name: old.name }));
+        }
         let users = with_users(rule, &old.name).split_off(1);
         if let Some(user) = users.iter().find(|user| !cascade && together.iter().all(|one| one.name != **user)) {
             return Err(refusal!(ViewUsed { user, name: old.name }));
