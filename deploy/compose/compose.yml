@@ -30,6 +30,7 @@ x-agent: &agent
 x-agent-environment: &agent-environment
   LOCKSTEP_DATABASE_ENGINE: postgres
   LOCKSTEP_DATABASE_DSN_FILE: /run/lockstep/dsn
+  LOCKSTEP_REHEARSAL_REQUIRED: "true"
 
 x-joining-environment: &joining-environment
   <<: *agent-environment

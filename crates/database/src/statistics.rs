@@ -22,6 +22,8 @@ pub struct Statement {
     pub user: Option<String>,
     /// How often it has run.
     pub calls: u64,
+    /// True when the server knows its tables by number: after a rename, it counts statements with the new name under this text.
+    pub follows_renames: bool,
     /// Without values and comments.
     words: Vec<Word>,
     /// The server has kept only the beginning of the text.
@@ -68,7 +70,7 @@ impl Statement {
     /// As the server has it.
     #[must_use]
     pub fn new(engine: Engine, id: String, user: Option<String>, calls: u64, text: &str, is_cut: bool) -> Self {
-        Self { id, user, calls, words: words(engine, text), is_cut }
+        Self { id, user, calls, follows_renames: false, words: words(engine, text), is_cut }
     }
 
     fn is(&self, at: Option<usize>, text: &str) -> bool {

@@ -48,7 +48,10 @@ pub enum Impossible {
     /// It took too long.
     #[error("it had not finished after {} s", .0.as_secs())]
     Slow(Duration),
-    /// A server crashed or went away. Unlike the other causes, this one may be the fault of a change.
+    /// The database that is to be copied does not answer.
+    #[error("the schema cannot be read: {0}")]
+    OriginalUnavailable(Error),
+    /// The copy's server crashed or went away. Unlike the other causes, this one may be the fault of a change.
     #[error("the rehearsal was interrupted: {0}")]
     Interrupted(Error),
 }
@@ -95,7 +98,9 @@ async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>)
     let place = Place::make(&folder)
         .map_err(|error| Error::Engine { database: folder.display().to_string(), reason: error.to_string() });
     let directory = Arc::new(place?);
-    let blueprint = original.blueprint().await?;
+    let blueprint = original.blueprint().await.map_err(|error| {
+        if is_interruption(&error) { Impossible::OriginalUnavailable(error) } else { error.into() }
+    })?;
     let mut stage = Stage::start(original.engine(), blueprint, directory, options.shadow).await?;
     let wanted = as_they_stand(&mut stage, changes).await?;
     let mut copy = Copy::of(&mut stage).await?;

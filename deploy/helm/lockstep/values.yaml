@@ -19,7 +19,8 @@ database:
   dsnSecret: ""
 
 # More settings of the agents, as environment variables, e.g. LOCKSTEP_LOCKS_LOCK_TIMEOUT: 200ms. See docs/settings.md.
-settings: {}
+settings:
+  LOCKSTEP_REHEARSAL_REQUIRED: "true"   # for PostgreSQL 18 and MySQL, see docs/rehearsal.md
 
 storage: 2Gi                      # for each agent's data directory
 storageClassName: ""              # "": the cluster's default

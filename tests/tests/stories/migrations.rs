@@ -29,6 +29,10 @@ const FAILS: &str = "-- lockstep: opaque
 -- lockstep: revert SELECT 1
 ALTER TABLE nobody ADD COLUMN phone text;";
 
+const BREAKS_OFF: &str = "-- lockstep: opaque
+-- lockstep: revert SELECT 1
+SELECT pg_terminate_backend(pg_backend_pid());";
+
 pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: Engine) {
     let cluster = Cluster::start(engine, 3).await;
     let folder = tempfile::tempdir().expect("there is room for temporary files");
@@ -69,6 +73,12 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     std::fs::remove_file(renumbered).expect("the folder is ours");
 
     let fails = folder.path().join("0004_fails.sql");
+    if engine == Engine::Postgres {
+        std::fs::write(&fails, BREAKS_OFF).expect("the folder is ours");
+        let refused = apply(&cluster, &fails).await;
+        let is_interrupted = stderr(&refused).contains("the rehearsal was interrupted");
+        assert!(refused.status.code() == Some(1) && is_interrupted, "{}", stderr(&refused));
+    }
     std::fs::write(&fails, FAILS).expect("the folder is ours");
     let refused = apply(&cluster, &fails).await;
     assert!(!refused.status.success());

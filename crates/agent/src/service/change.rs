@@ -120,7 +120,9 @@ impl ChangeService for Changes {
         let rehearse = async {
             let outcome = lockstep_rehearsal::rehearse(&**database, &changes, options).await;
             outcome.map_err(|error| match error {
-                Impossible::Interrupted(_) => status::database_unavailable(&error.to_string()),
+                Impossible::OriginalUnavailable(_) => status::database_unavailable(&error.to_string()),
+                // Not retryable: the change itself may have crashed the server.
+                Impossible::Interrupted(_) => status::internal(&error.to_string()),
                 _ => status::not_rehearsed(&error.to_string()),
             })
         };

@@ -70,7 +70,7 @@ impl Cluster {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    fn try_run(&self, line: &str) -> Output {
+    pub(crate) fn try_run(&self, line: &str) -> Output {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lockstep"));
         command.args(line.split(' ')).args(["--output", "json", "--endpoint", &self.endpoint]);
         command.args(["--token-file", "data/admin-token"]).current_dir(self.folder()).output().unwrap()

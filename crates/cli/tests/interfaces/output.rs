@@ -171,6 +171,13 @@ fn real_output_has_the_shape_of_its_type() {
     std::fs::create_dir(cluster.folder().join("empty")).unwrap();
     OFFLINE_EXAMPLES.lines().for_each(|line| check(&cluster, line));
 
+    std::fs::write(cluster.folder().join("refused.sql"), "VACUUM;").unwrap();
+    let refused = cluster.try_run("change plan refused.sql --engine sqlite");
+    let refusal: Value = serde_json::from_slice(&refused.stdout).unwrap();
+    assert_eq!((refused.status.code(), &refusal["code"]), (Some(2), &"unsupported_statement".into()), "{refusal}");
+    assert!(shape_of(&source, "view::Refusal", Direction::Write).fits(&refusal), "{refusal}");
+    seen.insert("view::Refusal");
+
     let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
     assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());
 }

@@ -191,7 +191,6 @@ impl Server {
     pub(super) async fn login_problem(&self) -> Option<String> {
         let fresh_login = async {
             if let Ok(connection) = self.connect_plain().await {
-                self.remember(connection.id());
                 let _ = connection.disconnect().await;
             }
         };

@@ -24,14 +24,15 @@ pub(super) async fn is_working(database: &Mysql, version: Option<Version>) -> Re
     answer
 }
 
-/// A job's session may be between two statements. Of other sessions only a long statement counts: readings are taken all the time.
+/// A job's session may be between two statements, or show the definer of a trigger as its user. Of other sessions only a long statement counts: readings are taken all the time.
 /// MySQL counts the ticks of the clock, so that a statement of one millisecond can be one second old.
 async fn ask(place: &str, connection: &mut Conn, version: Option<Version>) -> Result<bool, Error> {
     let job = version.map_or("NULL".to_owned(), |version| format!("IS_USED_LOCK({})", job_lock(version)));
     let sql = format!(
         "SELECT COUNT(*) > 0 FROM information_schema.PROCESSLIST
-         WHERE DB = DATABASE() AND LOCATE(CONCAT(USER, '@'), USER()) = 1 AND ID <> CONNECTION_ID()
-             AND IF(ID = {job}, COMMAND <> 'Sleep' OR TIME < 5, COMMAND <> 'Sleep' AND TIME >= 2)"
+         WHERE DB = DATABASE() AND ID <> CONNECTION_ID()
+             AND IF(ID = {job}, COMMAND <> 'Sleep' OR TIME < 5,
+                 LOCATE(CONCAT(USER, '@'), USER()) = 1 AND COMMAND <> 'Sleep' AND TIME >= 2)"
     );
     let found: Option<bool> = connection
         .query_first(sql)

@@ -134,10 +134,10 @@ pub(super) async fn revert_if_untouched(run: &mut Run<'_>, row: &Row) -> Result<
     Ok(true)
 }
 
-/// True when the server itself said that the statement failed; what drops a list may have dropped a part of it.
+/// True when a guard has stopped the statement, or the server itself said that it failed. A DROP of a list may have dropped a part of it.
 fn had_no_effect(sql: &str, error: &Error) -> bool {
     let is_answer = !matches!(error, Error::ConnectionLost { .. } | Error::Unknown { .. });
-    is_answer && statement::drop_what_is_left(sql).is_none()
+    matches!(error, Error::Blocked { .. }) || (is_answer && statement::drop_what_is_left(sql).is_none())
 }
 
 /// Of the job's own objects: what other jobs change meanwhile must not look as if this one's statement had been done.

@@ -25,7 +25,8 @@ WHERE datname = current_database() AND usename IS NOT NULL AND coalesce(backend_
 /// The extension's function, if it counts statements.
 const STATISTICS: &str = "
 SELECT extnamespace::regnamespace || '.pg_stat_statements', session_user::text,
-    EXISTS (SELECT FROM pg_proc WHERE pronamespace = extnamespace AND proname = extname AND 'toplevel' = ANY (proargnames))
+    EXISTS (SELECT FROM pg_proc WHERE pronamespace = extnamespace AND proname = extname AND 'toplevel' = ANY (proargnames)),
+    current_setting('server_version_num')::int < 180000
 FROM pg_extension
 WHERE extname = 'pg_stat_statements' AND current_setting('pg_stat_statements.track', true) IN ('top', 'all')
     AND current_setting('compute_query_id', true) IS DISTINCT FROM 'off' AND has_schema_privilege(extnamespace, 'USAGE')";
@@ -39,11 +40,18 @@ struct Extension {
     own_user: String,
     /// True from PostgreSQL 14 on: statements inside others have entries of their own.
     tells_nesting: bool,
+    /// True before PostgreSQL 18, which tells statements apart by the names or aliases of their tables.
+    follows_renames: bool,
 }
 
 async fn extension(database: &Postgres) -> Result<Option<Extension>, Error> {
     let row = rows(database, STATISTICS).await?.pop();
-    Ok(row.map(|row| Extension { function: row.get(0), own_user: row.get(1), tells_nesting: row.get(2) }))
+    Ok(row.map(|row| Extension {
+        function: row.get(0),
+        own_user: row.get(1),
+        tells_nesting: row.get(2),
+        follows_renames: row.get(3),
+    }))
 }
 
 async fn rows(database: &Postgres, sql: &str) -> Result<Vec<Row>, Error> {
@@ -95,7 +103,9 @@ pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<
     );
     let statement = |row: &SimpleQueryRow| {
         let (id, user) = (text(row, "id"), Some(text(row, "login")));
-        Statement::new(Engine::Postgres, id, user, calls(row), &text(row, "query"), false)
+        let mut statement = Statement::new(Engine::Postgres, id, user, calls(row), &text(row, "query"), false);
+        statement.follows_renames = extension.follows_renames;
+        statement
     };
     let rows = statistics_rows(database, &sql).await?;
     // No program sends the statements of foreign keys, and they follow their tables and columns.

@@ -146,6 +146,9 @@ impl Server {
         let mut order: Vec<usize> = (0..dsn.hosts.len()).collect();
         if dsn.hosts[0].get_load_balance_hosts() == LoadBalanceHosts::Random {
             order.shuffle(&mut rand::rng());
+        } else {
+            // After a fail-over, the hosts before it may cost a timeout each.
+            order.rotate_left(self.last_host.load(Ordering::Relaxed) % dsn.hosts.len());
         }
         let (mut found, mut failures) = (None, Vec::new());
         for index in order {

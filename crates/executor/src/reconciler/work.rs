@@ -105,15 +105,18 @@ impl Running {
 
     /// The step would lose a value or an object. It waits, without a deadline, until somebody has fixed that.
     fn blocked(&mut self, job: &Job, message: String) -> Next {
+        let mut pause = self.parts.settings.recheck_interval;
         if let Some(attempts) = &mut self.attempts {
-            attempts.begin_again(&self.parts.settings);
+            attempts.restart_deadline();
+            // Each attempt may scan the table, or take its lock.
+            pause = pause.max(attempts.pause(&self.parts.settings));
             if attempts.failures.is_due(Instant::now()) {
                 let node = &self.parts.owner.node_name;
                 tracing::warn!(%node, version = %job.version, step = %job.step_name, by = message, "blocked");
             }
         }
         self.show_error(Some(message));
-        Next::After(self.parts.settings.recheck_interval)
+        Next::After(pause)
     }
 
     fn step(&self, version: Version) -> Option<Step> {

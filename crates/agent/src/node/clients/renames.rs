@@ -1,6 +1,6 @@
 //! Which entries of PostgreSQL's statement statistics have a text that a rename has made wrong. No I/O.
 //!
-//! The server tells statements apart by the numbers of their tables, and keeps the first text of each. After `RENAME TO`, it counts statements
+//! Before version 18, the server tells statements apart by the numbers of their tables, and keeps the first text of each. After `RENAME TO`, it counts statements
 //! with the new name under the texts with the old one. Statements that still use the old name go through a view, and get entries of their own.
 
 use lockstep_core::change::Change;
@@ -53,7 +53,9 @@ impl Renames {
 
     pub(super) fn observe(&mut self, statements: &[Statement]) {
         for ((_, object), rename) in &mut self.0 {
-            let naming = statements.iter().filter(|statement| statement.names(object) != Naming::No);
+            let naming = statements
+                .iter()
+                .filter(|statement| statement.follows_renames && statement.names(object) != Naming::No);
             rename.entries.observe(naming.cloned().collect(), rename.is_settled);
             rename.is_read = true;
         }

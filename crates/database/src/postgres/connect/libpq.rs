@@ -80,7 +80,7 @@ impl Values {
     }
 
     fn of_url(url: &str) -> Result<Self, String> {
-        let (address, query) = url.split_once('?').unwrap_or((url, ""));
+        let (address, query) = split_query(url);
         // The parser's own error may repeat a part of the text.
         let config: Config = address.parse().map_err(|_| MALFORMED)?;
         let mut values = Self { url_password: config.get_password().map(<[u8]>::to_vec), ..Self::default() };
@@ -126,6 +126,14 @@ impl Values {
         self.by_key.insert(key.to_owned(), value);
         Ok(())
     }
+}
+
+/// A URL without its query, and the query. A password may contain a question mark: it ends at an `@` before the first slash.
+fn split_query(url: &str) -> (&str, &str) {
+    let start = url.find("://").map_or(0, |at| at + 3);
+    let login_end = url[start..].find(['@', '/']).map(|at| start + at).filter(|at| url[*at..].starts_with('@'));
+    let login_end = login_end.unwrap_or(start);
+    url[login_end..].find('?').map_or((url, ""), |at| (&url[..login_end + at], &url[login_end + at + 1..]))
 }
 
 /// A host's name, or the directory of its socket.

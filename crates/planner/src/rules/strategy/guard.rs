@@ -24,6 +24,13 @@ pub(crate) fn protect<D: Dialect>(draft: &mut Draft, table: &D::Name, check: Ass
     draft.require([check]);
 }
 
+/// Runs the check again before the step's last statement. For MariaDB and MySQL, where a guard covers only the statement after it.
+pub(crate) fn repeat_before_last<D: Dialect>(draft: &mut Draft, check: &Assertion) {
+    if let Action::Statements { statements, .. } = &mut draft.step.forward {
+        statements.insert(statements.len().saturating_sub(1), statement::<D>(check));
+    }
+}
+
 /// The check as a statement that takes no lock.
 pub(crate) fn statement<D: Dialect>(check: &Assertion) -> String {
     spelled::<D>(check, "")

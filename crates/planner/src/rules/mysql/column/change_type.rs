@@ -69,7 +69,9 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
     steps.extend(is_needed.then(|| shadow_column::in_effect(shown)));
     let mut retired = go.build(rule, found)?.retire();
-    guard::protect::<Mysql>(&mut retired.drop, &found.name, shadow::all_known(change, &other));
+    let all_known = shadow::all_known(change, &other);
+    guard::repeat_before_last::<Mysql>(&mut retired.drop, &all_known);
+    guard::protect::<Mysql>(&mut retired.drop, &found.name, all_known);
     retired.release.extend(fits.clone());
     let last = retired.steps(named).chain(fits);
     // Otherwise applications notice the old column: it is visible, or limits their values.
