@@ -54,7 +54,7 @@ impl Output {
     pub(crate) fn print<T: Serialize>(self, value: &T, text: impl FnOnce(Look) -> String) -> Result<(), Failure> {
         let printed = match self.format {
             Format::Table | Format::Markdown => text(stdout_look()),
-            Format::Json => serde_json::to_string_pretty(&data(value)?).map_err(unprintable)?,
+            Format::Json => escape_hidden(&serde_json::to_string_pretty(&data(value)?).map_err(unprintable)?),
             Format::Yaml => yaml(value)?,
         };
         write(&printed)
@@ -68,7 +68,7 @@ impl Output {
     ) -> Result<(), Failure> {
         let printed = match self.format {
             Format::Table | Format::Markdown => text(stdout_look()),
-            Format::Json => serde_json::to_string(&data(value)?).map_err(unprintable)?,
+            Format::Json => escape_hidden(&serde_json::to_string(&data(value)?).map_err(unprintable)?),
             Format::Yaml => format!("---\n{}", yaml(value)?),
         };
         write(&printed)
@@ -102,6 +102,15 @@ fn is_colour_wanted() -> bool {
 
 fn data<T: Serialize>(value: &T) -> Result<impl Serialize + use<T>, Failure> {
     with_first_keys(value).map_err(unprintable)
+}
+
+/// Escapes invisible characters in JSON's own way. The escapes of [`harmless`] are not JSON.
+fn escape_hidden(json: &str) -> String {
+    let escaped = |character: char| match character != '\n' && is_hidden(character) {
+        true => character.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}")).collect(),
+        false => character.to_string(),
+    };
+    json.chars().map(escaped).collect()
 }
 
 fn yaml<T: Serialize>(value: &T) -> Result<String, Failure> {
@@ -155,7 +164,15 @@ pub(crate) fn write(text: &str) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::harmless;
+    use super::{escape_hidden, harmless};
+
+    #[test]
+    fn json_keeps_its_value_and_shows_invisible_characters() {
+        let value = serde_json::json!({"name": "a\u{200e}\u{9b}\u{e0041}\n"});
+        let printed = escape_hidden(&serde_json::to_string_pretty(&value).unwrap());
+        assert_eq!(harmless(&printed), printed);
+        assert_eq!(serde_json::from_str::<serde_json::Value>(&printed).unwrap(), value);
+    }
 
     #[test]
     fn only_colours_reach_a_terminal() {

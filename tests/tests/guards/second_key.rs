@@ -50,6 +50,7 @@ fn an_index_that_can_reject_legal_writes_needs_a_decision() {
         ("UNIQUE (a) DEFERRABLE INITIALLY DEFERRED", RETYPE, None),
         ("UNIQUE (a) DEFERRABLE", RENAME, None),
         ("CHECK (a > 0)", RENAME, None),
+        ("n serial PRIMARY KEY", "ALTER TABLE t ALTER COLUMN n TYPE bigint", None),
     ] {
         let schema = format!("CREATE TABLE t (id int NOT NULL UNIQUE, a int, {key})");
         let target = Target { engine: Engine::Postgres, version: 15 };

@@ -66,7 +66,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         Shadow { original: from, there: &before, new: &coming, using: &quote(from), trigger: &trigger, carried };
     let mut built = shadow::build(rule, found, &shown, second)?;
     built.add.require([dependents::no_trigger_uses(found, from)]);
-    second_key::await_decision(&mut built, second_key::racing_upserts(found, from));
+    second_key::await_decision(&mut built, second_key::likely_racing_upserts(found, found.column(from)?));
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&quote(to), &quote(from)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));

@@ -135,7 +135,7 @@ fn accepting_misfits(mut built: ShadowColumn, mut compare: Draft, what: &str) ->
 /// See [`second_key::await_decision`].
 fn await_decision(found: &Found, Replacement { there, wanted, .. }: Replacement<'_>, built: &mut ShadowColumn) {
     let mut hazards = second_key::undeferred(found, &there.name, wanted);
-    hazards.extend(second_key::racing_upserts(found, &there.name));
+    hazards.extend(second_key::likely_racing_upserts(found, there));
     second_key::await_decision(built, hazards);
 }
 

@@ -8,6 +8,7 @@ use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, statements_of};
 use crate::name::joined;
 use crate::rules::postgres::column::conversion::is_citext;
+use crate::rules::postgres::column::move_sequence::is_numbered;
 use crate::rules::postgres::dialect::{Found, is_key};
 use crate::rules::postgres::references;
 use crate::rules::strategy::shadow_column::ShadowColumn;
@@ -29,6 +30,11 @@ pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
     let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
     let is_unique = keys.map(|key| &key.definition).chain(indexes).any(|key| references::mentions(key, column));
     is_unique.then(|| hazard!(UpsertsRace { column: found.shown(column) }))
+}
+
+/// The same, if it needs an approval. Sessions do not race for one new value of a column that the server numbers, unless they choose it.
+pub(crate) fn likely_racing_upserts(found: &Found, column: &Column) -> Option<Hazard> {
+    racing_upserts(found, &column.name).filter(|_| !is_numbered(column))
 }
 
 /// The hazards of the deferrable keys of a column that is replaced by one like `wanted`.
