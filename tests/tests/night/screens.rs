@@ -5,7 +5,7 @@ use lockstep_core::Engine;
 use lockstep_tests::cluster::{Cluster, node};
 
 /// What differs from run to run, and what stands for it.
-const VARYING: [(&str, &str); 25] = [
+const VARYING: [(&str, &str); 26] = [
     (r"127\.0\.0\.1:\d+", "ADDRESS"),
     (r"127\.0\.0\.1 port \d+", "ADDRESS"),
     (r"port=\d+", "port=PORT"),
@@ -18,6 +18,7 @@ const VARYING: [(&str, &str); 25] = [
     (r"\(limit 5 s\)", "(limit of five seconds)"),
     (r"\b\d+(\.\d+)? ?(ms|s|min|h|m)( \d+(s|m|h))?\b", "AGE"),
     (r"answered by shard-\d", "answered by NODE"),
+    (r"agent shard-\d accepts", "agent NODE accepts"),
     (r"not the leader \(shard-\d\), so a moment behind", "TRUST"),
     (r"the leader, with a majority; \d of \d voters heard lately", "TRUST"),
     (r"\b(leader|voter|learner)\b", "MEMBER"),
