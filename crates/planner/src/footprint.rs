@@ -503,7 +503,8 @@ impl Words {
     /// As [`Self::mentions`], unless the name always stands behind another schema than the table's.
     fn mentions_table(&self, table: &str) -> bool {
         let (schema, name) = (prefix(table).trim_matches(['.', '"']).to_lowercase(), bare(table).to_lowercase());
-        if schema.is_empty() || schema.contains(is_between) || name.contains(is_between) {
+        let is_one_word = !table[prefix(table).len()..].trim_matches('"').contains(is_between);
+        if schema.is_empty() || schema.contains(is_between) || !is_one_word {
             return self.has(&name);
         }
         [schema, String::new()].into_iter().any(|qualifier| self.qualified.contains(&(name.clone(), qualifier)))

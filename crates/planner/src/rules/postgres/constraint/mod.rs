@@ -169,7 +169,12 @@ pub(crate) fn parent(written: &sql::Constraint) -> Option<Name> {
 fn key_definition(key: &sql::Key) -> String {
     let nulls = if key.nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
     let period = if key.is_temporal { " WITHOUT OVERLAPS" } else { "" };
-    format!("{}{nulls} ({}{period}){}", key_keywords(key.is_primary), list(&key.columns), including(&key.include))
+    format!(
+        "{}{nulls} ({}{period}){}",
+        key_keywords(key.is_primary),
+        list(&key.columns),
+        build::including(&key.include)
+    )
 }
 
 pub(crate) fn key_keywords(is_primary: bool) -> &'static str {
@@ -179,11 +184,6 @@ pub(crate) fn key_keywords(is_primary: bool) -> &'static str {
 /// `a, "B"`, as the server prints it.
 pub(crate) fn list(columns: &[String]) -> String {
     joined(columns.iter(), ", ", |column| quote_if_needed(column))
-}
-
-/// The INCLUDE clause of a key or an index.
-pub(crate) fn including(columns: &[String]) -> String {
-    if columns.is_empty() { String::new() } else { format!(" INCLUDE ({})", list(columns)) }
 }
 
 /// How a key is added to a table in use: the concurrent build of its `index`, and the statement by which it takes that over.

@@ -3,7 +3,6 @@
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Draft;
 use crate::name::{joined, quote};
-use crate::rules::postgres::constraint;
 use crate::rules::postgres::dialect::{SHARE_UPDATE_EXCLUSIVE, clause, literal};
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::schema::Index;
@@ -11,6 +10,12 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{
     CreateIndex, Expression, ExpressionKind, IndexKey, IndexStorage, StorageParameter, quote_if_needed,
 };
+
+/// The INCLUDE clause of a key or an index.
+pub(crate) fn including(columns: &[String]) -> String {
+    let names = joined(columns, ", ", |column| quote_if_needed(column));
+    if columns.is_empty() { String::new() } else { format!(" INCLUDE ({names})") }
+}
 
 /// One concurrent build.
 pub(crate) fn build(table: &Name, forward: String, index: &Name) -> Draft {
@@ -97,7 +102,7 @@ pub(crate) fn columns_in_name(create: &CreateIndex) -> String {
 pub(crate) fn body(create: &CreateIndex) -> String {
     let method = quote_if_needed(create.method.as_deref().unwrap_or("btree"));
     let keys = joined(&create.keys, ", ", printed_key);
-    let including = constraint::including(&create.include);
+    let including = including(&create.include);
     let nulls = if create.nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
     let condition = clause("WHERE", create.predicate.as_ref().map(|predicate| format!("({predicate})")));
     format!("{method} ({keys}){including}{nulls}{}{condition}", with_clause(&create.storage))
