@@ -50,7 +50,7 @@ pub(super) struct Scene {
 }
 
 impl Scene {
-    /// `None`: there is no plan.
+    /// `None`: there is no plan, or it cannot be played.
     pub(super) async fn begin(
         golden: &Golden,
         ground: &Ground,
@@ -165,6 +165,10 @@ async fn read(
     let stand = ground.stand(&format!("{}_plain_{seed}", golden.name)).await?;
     prepare(&stand, golden).await?;
     let bare = stand.database.schema().await?;
+    if bare.tables.values().any(|table| table.options.contains_key("virtual")) {
+        // SQLite allows no witness on a virtual table. The cases `full_text_*` write to those.
+        return Ok(None);
+    }
     let script = witness::script(target.engine, &golden.name, &bare);
     if golden.plan(target, &mut Catalog::of(bare, golden.sizes.clone())).is_err() {
         return Ok(None);

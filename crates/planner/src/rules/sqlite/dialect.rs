@@ -1,17 +1,17 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Mode, Revert, Sql, Stall, add_missing, assertion, step};
+use crate::draft::{Draft, Mode, Revert, Sql, Stall, assertion, step};
 use crate::name::quote;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
-use crate::rules::sqlite::full_text;
 use crate::rules::sqlite::syntax::text::{is_column, mentions, tokens};
-use crate::tokens::Token;
+use crate::rules::sqlite::syntax::{self, Statement};
+use crate::script::{self, Directive};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -97,17 +97,9 @@ pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(
     all.get_key_value(name).or_else(|| all.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)))
 }
 
-/// What a text touches: the tables and views that it names, and the sources of the full-text indexes among them.
-pub(crate) fn touched(catalog: &Catalog, sql: &str) -> Vec<String> {
-    let mut names = Vec::from_iter(tokens(sql).into_iter().filter(Token::is_name).map(|token| token.value));
-    names.sort_unstable();
-    names.dedup();
-    let is_named = |known: &&String| names.iter().any(|name| name.eq_ignore_ascii_case(known));
-    let all = catalog.schema.tables.keys().chain(catalog.objects("view").map(|(name, _)| name));
-    let mut touched: Vec<String> = all.filter(is_named).cloned().collect();
-    let sources: BTreeSet<String> = touched.iter().flat_map(|name| full_text::sources(catalog, name)).collect();
-    add_missing(&mut touched, sources);
-    touched
+/// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.
+pub(crate) fn parse_later(later: &script::Statement) -> Option<Statement> {
+    if later.says(&Directive::Opaque) { None } else { syntax::parse(&later.sql) }
 }
 
 /// A view or trigger whose text has all of these names, as a message shows it. `counts` is asked with its kind and name.

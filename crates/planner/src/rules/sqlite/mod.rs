@@ -12,17 +12,19 @@ mod object;
 mod refused;
 mod syntax;
 mod table;
+mod touched;
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::plan::Target;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
-use crate::rules::sqlite::dialect::{RuleContext, touched};
+use crate::rules::sqlite::dialect::RuleContext;
 use crate::rules::sqlite::syntax::Statement;
 use crate::rules::sqlite::syntax::object::ObjectKind;
 use crate::rules::sqlite::syntax::table::{AlterTable, Alteration};
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
+use crate::rules::sqlite::touched::touched;
 use crate::rules::strategy::opaque;
 use crate::script::{self, Directive};
 
@@ -68,9 +70,4 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned
         Statement::Unsupported { first_words } => Err(refused::statement(&first_words, &rule.statement.sql)),
     };
     (1, planned)
-}
-
-/// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.
-fn parse_later(later: &script::Statement) -> Option<Statement> {
-    if later.says(&Directive::Opaque) { None } else { syntax::parse(&later.sql) }
 }

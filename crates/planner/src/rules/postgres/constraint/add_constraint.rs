@@ -7,7 +7,9 @@ use crate::name::{joined, quote};
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
-use crate::rules::postgres::constraint::{self, NewConstraint, columns_of, drop_constraint, not_null_constraint};
+use crate::rules::postgres::constraint::{
+    self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint,
+};
 use crate::rules::postgres::dialect::{
     self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, clause,
 };
@@ -31,7 +33,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint
                 outgoing,
             );
         }
-        ConstraintRule::NotNull { column } => return not_null_constraint::add(rule, found, column, written),
+        ConstraintRule::NotNull { column } => return add_not_null::plan(rule, found, column, written),
         _ => {}
     }
 

@@ -1,6 +1,7 @@
 //! Constraints as they are written, and as the server has them.
 
 pub(crate) mod add_constraint;
+mod add_not_null;
 pub(crate) mod alter_constraint;
 pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;

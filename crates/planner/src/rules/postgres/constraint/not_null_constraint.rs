@@ -4,14 +4,12 @@
 //! steps for such a name look it up on each node, when they run.
 
 use crate::draft::{Draft, Drafts, Role, catalog_assertion, one_by_one, together};
-use crate::name::{joined, quote};
-use crate::rules::postgres::column::alter_column;
+use crate::name::joined;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{sync, undo_log};
-use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::backfill;
-use crate::wording::{hazard, refusal};
+use crate::rules::rule::on;
+use crate::wording::hazard;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, TableAction};
@@ -54,49 +52,13 @@ fn constraints_of(found: &Found) -> String {
     )
 }
 
-fn exists(found: &Found, name: &str) -> Assertion {
+pub(super) fn exists(found: &Found, name: &str) -> Assertion {
     let query = format!(
         "SELECT 'there is no such constraint' AS problem, 'correct the name' AS remedy WHERE NOT EXISTS (SELECT {} AND conname = {})",
         constraints_of(found),
         literal(name)
     );
     catalog_assertion(format!("{found} has a constraint {name}"), query)
-}
-
-/// `ADD [CONSTRAINT name] NOT NULL column [NOT VALID]`.
-pub(crate) fn add(rule: &mut Rule<'_>, found: &Found, column: &str, written: &sql::Constraint) -> Planned {
-    if rule.target.version < SINCE {
-        return Err(refusal!(NotNullConstraint { version: SINCE, quoted: quote(column) }));
-    }
-    let (is_nullable, shown) = (found.column(column)?.nullable, found.shown(column));
-    let mut drafts = if written.not_valid && is_nullable {
-        rule.edit_column(found, column, |mine| mine.nullable = false);
-        let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));
-        let step = found
-            .ddl(
-                format!("not null {shown} for new rows"),
-                Phase::Validate,
-                forward,
-                found.name.alter_column(column, "DROP NOT NULL"),
-            )
-            .can_follow_release()
-            .why("From here on the server checks rows as they are written; it looks at no other row.");
-        let notify = (!found.is_new).then(|| backfill::forbid_null(&shown));
-        on(found, notify.into_iter().chain([step]).collect())
-    } else {
-        alter_column::set_not_null(rule, found, column)?
-    };
-
-    if let Some(name) = &written.name {
-        // The server does not rename the constraint of a column that is NOT NULL already: it rejects another name.
-        let nothing_to_do = || {
-            Draft::proof(format!("check {name} of {found}"), vec![exists(found, name)])
-                .why("The column is NOT NULL already.")
-        };
-        drafts.steps.push(if is_nullable { naming(found, column, name) } else { nothing_to_do() });
-        rule.catalog.not_null_names.insert((found.name.key(), name.clone()), column.to_owned());
-    }
-    Ok(drafts)
 }
 
 /// The step that names the constraint which earlier steps gave a column. Their reverts drop it under any name.

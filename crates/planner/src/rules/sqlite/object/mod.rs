@@ -3,9 +3,10 @@
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Revert, step, switch};
 use crate::rules::rule::{Planned, nothing_at_all, on_all};
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, touched, user_of};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, user_of};
 use crate::rules::sqlite::syntax::object::{CreateTrigger, CreateView, Object};
 use crate::rules::sqlite::syntax::text::definition_of;
+use crate::rules::sqlite::touched::touched;
 use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;

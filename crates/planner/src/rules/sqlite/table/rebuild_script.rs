@@ -4,7 +4,7 @@
 use crate::draft::Drafts;
 use crate::name::quote;
 use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, parse_later};
 use crate::rules::sqlite::syntax::Statement;
 use crate::rules::sqlite::syntax::dml::{Insert, Source, Write, WriteRows};
 use crate::rules::sqlite::syntax::object::{Object, ObjectKind};
@@ -14,7 +14,7 @@ use crate::rules::sqlite::table::copy::{ROWID_NAMES, Value, hidden_rowid, plain_
 use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
-use crate::rules::sqlite::{full_text, parse_later, refused};
+use crate::rules::sqlite::{full_text, refused};
 use crate::script;
 use crate::tokens::Token;
 use crate::wording::{Refused, hazard, refusal};

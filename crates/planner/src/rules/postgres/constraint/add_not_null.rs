@@ -1,0 +1,48 @@
+//! Adds NOT NULL as a constraint of the table, from PostgreSQL 18 on.
+
+use crate::draft::Draft;
+use crate::name::quote;
+use crate::rules::postgres::column::alter_column;
+use crate::rules::postgres::constraint::not_null_constraint::{SINCE, exists, naming};
+use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::rule::{Planned, on};
+use crate::rules::strategy::backfill;
+use crate::wording::refusal;
+use lockstep_core::step::Phase;
+use lockstep_sql::postgres as sql;
+
+/// `ADD [CONSTRAINT name] NOT NULL column [NOT VALID]`.
+pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, written: &sql::Constraint) -> Planned {
+    if rule.target.version < SINCE {
+        return Err(refusal!(NotNullConstraint { version: SINCE, quoted: quote(column) }));
+    }
+    let (is_nullable, shown) = (found.column(column)?.nullable, found.shown(column));
+    let mut drafts = if written.not_valid && is_nullable {
+        rule.edit_column(found, column, |mine| mine.nullable = false);
+        let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));
+        let step = found
+            .ddl(
+                format!("not null {shown} for new rows"),
+                Phase::Validate,
+                forward,
+                found.name.alter_column(column, "DROP NOT NULL"),
+            )
+            .can_follow_release()
+            .why("From here on the server checks rows as they are written; it looks at no other row.");
+        let notify = (!found.is_new).then(|| backfill::forbid_null(&shown));
+        on(found, notify.into_iter().chain([step]).collect())
+    } else {
+        alter_column::set_not_null(rule, found, column)?
+    };
+
+    if let Some(name) = &written.name {
+        // The server does not rename the constraint of a column that is NOT NULL already: it rejects another name.
+        let nothing_to_do = || {
+            Draft::proof(format!("check {name} of {found}"), vec![exists(found, name)])
+                .why("The column is NOT NULL already.")
+        };
+        drafts.steps.push(if is_nullable { naming(found, column, name) } else { nothing_to_do() });
+        rule.catalog.not_null_names.insert((found.name.key(), name.clone()), column.to_owned());
+    }
+    Ok(drafts)
+}
