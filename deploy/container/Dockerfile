@@ -10,6 +10,8 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry \
 FROM debian:trixie-slim
 # The servers that changes are rehearsed on: PostgreSQL 17 and MariaDB 11.8. Leave out the one that you do not use.
 ARG SERVERS="postgresql mariadb-server"
+# Debian keeps only the newest version of a package, so a pinned one would break the build.
+# hadolint ignore=DL3008
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends $SERVERS \
     && rm -rf /var/lib/apt/lists/* /var/lib/mysql /var/lib/mariadb /var/lib/postgresql /etc/ssl/private/* \
