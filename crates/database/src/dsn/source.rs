@@ -74,7 +74,7 @@ impl DataSource {
         Ok(Self { first, origin: Origin::Command(Arc::new(Helper { command, last_run })) })
     }
 
-    /// The text as it was at first. Do not log it.
+    /// The text that was read at the start. Do not log it.
     #[must_use]
     pub fn reveal(&self) -> &str {
         &self.first

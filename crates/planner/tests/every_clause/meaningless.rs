@@ -75,7 +75,7 @@ const POSTGRES: &[Entry] = &[
 /// True when the variant means the same as its golden.
 pub(super) fn covers(engine: Engine, statement: &Statement, mutation: &Mutation) -> bool {
     let Mutation { before, removed, added, after, .. } = mutation;
-    // The directive takes the place of USING.
+    // The directive replaces USING.
     if statement.directives.iter().any(|one| matches!(one, Directive::As { .. })) && before.contains(" USING") {
         return true;
     }

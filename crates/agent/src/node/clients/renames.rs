@@ -16,7 +16,7 @@ pub(super) struct Renames(BTreeMap<(ChangeId, Object), Rename>);
 
 #[derive(Default)]
 struct Rename {
-    /// As it was before the statistics were read.
+    /// Whether the rename had settled before the statistics were read.
     is_settled: bool,
     /// Whether the statistics were read since `is_settled` has changed.
     is_read: bool,

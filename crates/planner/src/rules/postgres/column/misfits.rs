@@ -42,7 +42,7 @@ impl Search {
         }
     }
 
-    /// Makes three transactions of the step that renames the old `column` to `hidden`: the seal, the search, and the step as it was. Each
+    /// Makes three transactions of the step that renames the old `column` to `hidden`: the seal, the search, and the original step. Each
     /// can be run again, and the revert works after any of them. The trigger is `lenient` before the seal, and `sealed` after it.
     pub(crate) fn before(
         self,
