@@ -35,7 +35,7 @@ messages! {
     FillLeavesNull { column, expression }: "where `{expression}` gives NULL or an error, a client's write succeeds without \
          setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";
     HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
-    IfNotExistsIgnored { name }: "IF NOT EXISTS is left out: a table {name} that is there already would not be this one";
+    IfNotExistsIgnored { name }: "IF NOT EXISTS is left out: an existing table {name} would not be this one";
     Irreversible { step }: "nothing undoes `{step}`: it waits for approval; `-- lockstep: revert STATEMENT` above the \
          statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
     IrreversibleAccepted { step }: "nothing undoes `{step}`";
