@@ -54,7 +54,8 @@ impl SmallDisk {
     ///
     /// When it took nothing.
     pub fn free(&self) -> Result<()> {
-        Ok(std::fs::remove_file(self.filler())?)
+        // A removed file keeps its space while a process that another test starts holds it open.
+        Ok(File::options().write(true).open(self.filler())?.set_len(0)?)
     }
 
     fn filler(&self) -> PathBuf {

@@ -67,8 +67,9 @@ impl SmallDisk {
         file.set_len((pages.saturating_sub(free_pages) * PAGE_BYTES) as u64).unwrap();
     }
 
+    /// Truncates the file: a removed one keeps its space while a process that another test starts holds it open.
     fn free(&self) {
-        std::fs::remove_file(self.0.join("other")).unwrap();
+        std::fs::write(self.0.join("other"), []).unwrap();
     }
 }
 
