@@ -116,7 +116,12 @@ fn escape_hidden(json: &str) -> String {
 fn yaml<T: Serialize>(value: &T) -> Result<String, Failure> {
     // By way of JSON values: map keys are text in both, so that one description serves both formats.
     let value = serde_json::to_value(data(value)?).map_err(unprintable)?;
-    serde_yaml_ng::to_string(&value).map(|text| text.trim_end().to_owned()).map_err(unprintable)
+    let yaml = serde_yaml_ng::to_string(&value).map_err(unprintable)?;
+    if harmless(&yaml) == yaml {
+        return Ok(yaml.trim_end().to_owned());
+    }
+    // The library leaves some invisible characters as they are. JSON is YAML too, and can escape all of them.
+    Ok(escape_hidden(&serde_json::to_string_pretty(&value).map_err(unprintable)?))
 }
 
 fn unprintable(error: impl std::fmt::Display) -> Failure {
@@ -164,7 +169,7 @@ pub(crate) fn write(text: &str) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::{escape_hidden, harmless};
+    use super::{escape_hidden, harmless, yaml};
 
     #[test]
     fn json_keeps_its_value_and_shows_invisible_characters() {
@@ -172,6 +177,15 @@ mod tests {
         let printed = escape_hidden(&serde_json::to_string_pretty(&value).unwrap());
         assert_eq!(harmless(&printed), printed);
         assert_eq!(serde_json::from_str::<serde_json::Value>(&printed).unwrap(), value);
+    }
+
+    #[test]
+    fn yaml_keeps_its_value_and_shows_invisible_characters() {
+        for name in ["plain", "a\u{200e}b", "a\u{202e}\n\u{9b}b", "a\u{2028}b"] {
+            let value = serde_json::json!({"name": name});
+            let printed = yaml(&value).ok().unwrap();
+            assert_eq!(serde_yaml_ng::from_str::<serde_json::Value>(&harmless(&printed)).unwrap(), value);
+        }
     }
 
     #[test]
