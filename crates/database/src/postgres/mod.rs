@@ -28,7 +28,6 @@ mod preflight;
 pub(crate) mod printed;
 mod probe;
 mod reader;
-mod replay;
 mod rights;
 mod sample;
 mod sizes;
@@ -196,6 +195,6 @@ impl Database for Postgres {
     }
 
     async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
-        replay::positions(&self.server, &*self.reader().await?).await
+        standbys::positions(&self.server, &*self.reader().await?).await
     }
 }
