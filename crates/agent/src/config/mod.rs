@@ -1,8 +1,8 @@
 //! The configuration of an agent: a TOML file, environment variables and flags.
 //!
 //! `settings.rs` is the table of settings: look there to read or add one. Flags win over the environment, the environment over the
-//! file, and the file over defaults. A secret has a second key that ends in `_file` and names a file that holds it. The data source
-//! name of a database has a third, which ends in `_command`. `data_dir`, these file names and commands are relative to the directory of the
+//! file, and the file over defaults. A secret has a second key that ends in `_file` and names a file that holds it. A data source
+//! name has a third, which ends in `_command`. `data_dir`, these file names and commands are relative to the directory of the
 //! configuration file, whichever source sets them.
 //!
 //! Errors name the key and the line, variable or flag that set it, which is why values are not read with serde.

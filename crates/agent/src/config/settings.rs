@@ -82,7 +82,7 @@ settings! {
         engine: Engine,
         /// Data source name of this node's database; see [connections.md](connections.md). It never leaves this agent.
         dsn: DataSource,
-        /// Time limit of `dsn_command` and `pooler_dsn_command`.
+        /// Time limit of `dsn_command`, `pooler_dsn_command` and `shadow.dsn_command`.
         dsn_command_timeout: Duration = "10s" where check::at_least_1ms,
         /// `replica` for a database that receives its writes by replication.
         role: Role = "primary",
@@ -161,7 +161,7 @@ settings! {
     struct Shadow in "shadow." {
         /// Data source name of a server that is for rehearsals only, as its superuser. Default: the agent starts one for each rehearsal, which
         /// takes the server's programs on the agent's machine.
-        dsn: Option<Secret>,
+        dsn: Option<DataSource>,
     }
 }
 

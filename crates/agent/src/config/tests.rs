@@ -111,6 +111,16 @@ fn relative_paths_start_at_the_file() {
     assert!(load(None, &[], &flags).unwrap().config.data_dir.is_absolute());
 }
 
+#[tokio::test]
+async fn the_file_of_the_shadow_server_is_read_again() {
+    let file = File::new(NEEDED);
+    let path = file.directory.path().join("shadow");
+    std::fs::write(&path, "first.db\n").unwrap();
+    let config = file.load(&[("LOCKSTEP_SHADOW_DSN_FILE", "shadow")], &[]).unwrap().config;
+    std::fs::write(&path, "second.db\n").unwrap();
+    assert_eq!(config.shadow.dsn.unwrap().current().await.unwrap(), "second.db");
+}
+
 #[test]
 fn a_secret_can_stand_in_a_file_of_its_own() {
     let file = File::new(&NEEDED.replace("dsn = \"shard.db\"", "dsn_file = \"dsn\""));

@@ -4,7 +4,6 @@ use super::caller::Caller;
 use super::rehearsed::ActionsHash;
 use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, pages, unexpected};
-use crate::config::Secret;
 use crate::view;
 use futures_util::StreamExt as _;
 use lockstep_core::change::Spec;
@@ -111,9 +110,15 @@ impl ChangeService for Changes {
         let changes: Vec<rehearsal::Change> =
             convert::list("changes", changes).map_err(|error| status::invalid(&error))?;
         let (node, database) = self.context.planning_node();
+        let shadow = match &self.context.own.shadow {
+            Some(source) => Some(source.current().await.map_err(|problem| {
+                status::database_unavailable(&format!("`shadow.dsn` is not available: {problem}"))
+            })?),
+            None => None,
+        };
         let options = lockstep_rehearsal::Options {
             node,
-            shadow: self.context.own.shadow.as_ref().map(Secret::reveal),
+            shadow: shadow.as_deref(),
             sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX),
             duration_max: limits::REHEARSAL_TIMEOUT,
         };

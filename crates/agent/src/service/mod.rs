@@ -30,12 +30,12 @@ use caller::Caller;
 pub(crate) use hub::Hub;
 pub(crate) use rights::may_call;
 
-use crate::config::{Config, Secret};
+use crate::config::Config;
 use crate::leases::Leases;
 use crate::view::Surroundings;
 use lockstep_consensus::{Committed, Consensus, Proposal};
 use lockstep_core::{Command, RequestId, State};
-use lockstep_database::Database;
+use lockstep_database::{DataSource, Database};
 use lockstep_proto::{convert, limits, status};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -48,7 +48,7 @@ pub(crate) struct Own {
     /// With the names of their nodes. They are only read, never claimed.
     databases: Vec<(String, Arc<dyn Database>)>,
     /// Data source name of a server for rehearsals.
-    pub(crate) shadow: Option<Secret>,
+    pub(crate) shadow: Option<DataSource>,
     /// The setting `rehearsal.required`.
     requires_rehearsal: bool,
     /// The patterns of `drift.ignore`.

@@ -80,6 +80,15 @@ impl DataSource {
         &self.first
     }
 
+    /// The text as it is now. Do not log it.
+    ///
+    /// # Errors
+    ///
+    /// What its file or command did, e.g. `its command printed nothing`.
+    pub async fn current(&self) -> Result<String, String> {
+        self.read(None).await
+    }
+
     /// The text as it is now. A command is run again unless it has ended after `refused_at`, or recently if no login was refused.
     pub(super) async fn read(&self, refused_at: Option<Instant>) -> Result<String, String> {
         match &self.origin {
