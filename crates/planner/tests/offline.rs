@@ -1,7 +1,8 @@
 //! Plans for a database that nobody looked at: what needs no facts is planned the careful way, the rest is refused.
 
-use lockstep_core::Engine;
-use lockstep_planner::{Catalog, Target, plan};
+use lockstep_core::step::Action;
+use lockstep_core::{Engine, Schema};
+use lockstep_planner::{Catalog, Target, plan, replay};
 
 /// What becomes of a file: the names of the steps, or the refusal.
 fn check(text: &str, expected: &str) {
@@ -78,4 +79,74 @@ fn mysql_and_mariadb_plan_without_a_catalog_too() {
             check(text, "nothing is known of table users, and a safe plan depends on what it is like");
         }
     }
+}
+
+const POSTGRES: Target = Target { engine: Engine::Postgres, version: 15 };
+
+/// The statements of all steps, and those of their reverts. An empty schema is an unknown one.
+fn statements(target: Target, schema: &str, text: &str) -> (String, String) {
+    let mut catalog =
+        if schema.is_empty() { Catalog::unknown() } else { Catalog::of(Schema::default(), [].into()) };
+    replay(target, "schema.sql", schema, &mut catalog).unwrap();
+    let steps = plan(target, "change.sql", "change", text, &mut catalog).unwrap().change.steps;
+    let sql = |action: &Action| match action {
+        Action::Statements { statements, .. } => statements.join("; "),
+        other => format!("{other:?}"),
+    };
+    (
+        steps.iter().map(|step| sql(&step.forward)).collect(),
+        steps.iter().flat_map(|step| &step.revert).map(sql).collect(),
+    )
+}
+
+/// In double quotes, SQLite would take the misspelled name for a string, and the condition would hold for every row.
+#[test]
+fn a_name_keeps_its_quotes_on_sqlite() {
+    let (sqlite, schema) =
+        (Target { engine: Engine::Sqlite, version: 3 }, "CREATE TABLE t (id integer PRIMARY KEY, status text)");
+    for (text, name) in
+        [("DELETE FROM t WHERE `staus` <> 'keep'", "`staus`"), ("UPDATE t SET status = [staus]", "[staus]")]
+    {
+        let (forward, _) = statements(sqlite, schema, text);
+        assert!(forward.contains(name), "{forward}");
+    }
+}
+
+#[test]
+fn a_rollback_drops_nothing_that_may_have_been_there() {
+    for text in ["CREATE TABLE IF NOT EXISTS x (LIKE y)", "CREATE TABLE IF NOT EXISTS x AS SELECT 1 AS a"] {
+        let (forward, _) = statements(POSTGRES, "", text);
+        assert!(forward.contains("CREATE TABLE") && !forward.contains("IF NOT EXISTS"), "{forward}");
+    }
+
+    let schema =
+        "CREATE TABLE t (n int); CREATE FUNCTION f(g public.geometry) RETURNS int LANGUAGE sql AS 'SELECT 1'";
+    for text in [
+        "CREATE COLLATION IF NOT EXISTS plain (locale = 'C')",
+        "CREATE OR REPLACE FUNCTION f(g geometry) RETURNS int LANGUAGE sql AS 'SELECT 2'",
+        "-- lockstep: irreversible\nCREATE OR REPLACE FUNCTION g(x t.n%TYPE) RETURNS int LANGUAGE sql AS 'SELECT 2'",
+    ] {
+        let (_, revert) = statements(POSTGRES, schema, text);
+        assert!(!revert.contains("DROP"), "{text}: {revert}");
+    }
+}
+
+/// The table may have had a row filter or a list of columns.
+#[test]
+fn a_rollback_does_not_publish_a_dropped_table_whole() {
+    assert_eq!(statements(POSTGRES, "CREATE TABLE u (id int)", "ALTER PUBLICATION p DROP TABLE u").1, "");
+}
+
+#[test]
+fn tables_are_read_as_mysql_and_mariadb_take_them() {
+    check_on(
+        Target { engine: Engine::Mariadb, version: 1011 },
+        "CREATE TABLE n (id int) `PAGE_COMPRESSED`='ON'",
+        "create n",
+    );
+    check_on(
+        Target { engine: Engine::Mysql, version: 804 },
+        "CREATE TABLE n (id int CHECK (id > 0) CHECK (id < 5))",
+        "create n",
+    );
 }

@@ -44,6 +44,8 @@ pub struct CreateTableAs {
     pub persistence: Persistence,
     /// True when its query has an INSERT, UPDATE, DELETE or MERGE in it.
     pub writes_rows: bool,
+    /// The statement, without `IF NOT EXISTS`.
+    pub sql: String,
 }
 
 /// How long an object lasts.
@@ -120,7 +122,7 @@ impl CreateTableAs {
         node.accept();
         Ok(Self {
             name: node.need(SyntaxKind::TABLE_NAME)?.qualified_name()?,
-            if_not_exists: node.flag(SyntaxKind::IF_NOT_EXISTS),
+            if_not_exists: node.omitted_flag(SyntaxKind::IF_NOT_EXISTS),
             persistence: Persistence::read(node),
             writes_rows: node.descendants().any(|part| {
                 matches!(
@@ -128,6 +130,7 @@ impl CreateTableAs {
                     SyntaxKind::INSERT | SyntaxKind::UPDATE | SyntaxKind::DELETE | SyntaxKind::MERGE
                 )
             }),
+            sql: node.text(),
         })
     }
 }

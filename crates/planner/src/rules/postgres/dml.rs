@@ -143,7 +143,9 @@ fn typed(found: &Found, column: &str, value: &Expression) -> String {
     let is_plain = matches!(value.kind, ExpressionKind::Literal(Literal::String(_) | Literal::Null));
     match found.column(column).ok().filter(|_| is_plain) {
         // Without its length, which is looked at when the value is assigned.
-        Some(known) if known.data_type.starts_with("character") => format!("({value}::text)"),
+        Some(known) if known.data_type.starts_with("character") => {
+            format!("({value}::text{})", if known.data_type.ends_with("[]") { "[]" } else { "" })
+        }
         Some(known) => format!("({value}::{})", known.data_type),
         None => format!("({value})"),
     }

@@ -158,7 +158,15 @@ pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key)
     let algorithms = [Algorithm::NoCopy, building(rule, found, known)];
     let step =
         rule.altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms);
-    Ok(built(found, &key, step.why("The new one is built online, and replaces the old one atomically.")))
+    let step = step.why("The new one is built online, and replaces the old one atomically.");
+    // Upserts of the old release rely on the old key.
+    let stays_unique = key.is_unique() && Key::of(known).is_some_and(|old| old.columns() == key.columns());
+    if known.unique && !stays_unique {
+        return Ok(
+            built(found, &key, step.requires_understanding()).with_hazard(hazard!(UpsertDuplicates { name }))
+        );
+    }
+    Ok(built(found, &key, step))
 }
 
 pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
@@ -184,9 +192,9 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
     }
     schema::put_key(rule.table_mut(found), key);
     let alter = |clause: String| rule.alter(found, clause, Algorithm::Inplace);
-    let replace = |key: &Key| alter(format!("DROP PRIMARY KEY, {}", key.adding()));
-    let (forward, revert) = match old {
-        Some(old) => (replace(key), replace(&Key::on(KeyKind::Primary, PRIMARY, old))),
+    let replace = |adding: String| alter(format!("DROP PRIMARY KEY, {adding}"));
+    let (forward, revert) = match found.table.constraints.get(PRIMARY) {
+        Some(old) => (replace(key.adding()), replace(format!("ADD {}", old.definition))),
         None => (alter(key.adding()), format!("ALTER TABLE {} DROP PRIMARY KEY", found.sql())),
     };
     let step = step(format!("primary key of {found}"), Phase::Validate, forward, revert)

@@ -234,7 +234,10 @@ fn read_add(engine: Engine, item: &mut Reader<'_>) -> Option<Vec<Clause>> {
     item.word("column");
     let if_not_exists = item.word("if not exists");
     let columns = item.group().map_or_else(|| vec![item.take(usize::MAX)], Reader::items);
-    let add = |mut column| Some(Clause::AddColumn { new: NewColumn::read(engine, &mut column)?, if_not_exists });
+    let add = |mut column| {
+        let new = NewColumn::read(engine, &mut column).filter(|new| new.more_checks.is_empty())?;
+        Some(Clause::AddColumn { new, if_not_exists })
+    };
     columns.into_iter().map(add).collect::<Option<Vec<_>>>().filter(|clauses| !clauses.is_empty())
 }
 
@@ -280,7 +283,8 @@ fn read_change(engine: Engine, item: &mut Reader<'_>, has_old_name: bool) -> Opt
     item.word("column");
     let if_exists = item.word("if exists");
     let from = if has_old_name { item.name()? } else { item.clone().name()? };
-    let new = NewColumn::read(engine, item).filter(|new| new.references.is_none())?;
+    let new =
+        NewColumn::read(engine, item).filter(|new| new.references.is_none() && new.more_checks.is_empty())?;
     Some(Clause::Change { from, new, if_exists })
 }
 

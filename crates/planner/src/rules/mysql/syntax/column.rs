@@ -34,6 +34,8 @@ pub(crate) struct NewColumn {
     pub(crate) generated: Option<(String, bool)>,
     pub(crate) check: Option<String>,
     pub(crate) check_name: Option<String>,
+    /// Names and expressions of the checks after the first. Only `CREATE TABLE` takes them.
+    pub(crate) more_checks: Vec<(String, String)>,
     pub(crate) references: Option<ForeignKey>,
     pub(crate) invisible: bool,
     pub(crate) srid: Option<String>,
@@ -123,11 +125,15 @@ impl NewColumn {
         self.generated.replace((expression, is_stored)).is_none().then_some(())
     }
 
-    /// Reads `CHECK` or `REFERENCES`. A second one would count too, and has no field: it is not understood.
+    /// Reads `CHECK` or `REFERENCES`. A second `REFERENCES` would count too, and has no field: it is not understood.
     fn read_constraint(&mut self, reader: &mut Reader<'_>, name: Option<String>) -> Option<()> {
         if reader.word("check") {
-            self.check_name = name;
-            return self.check.replace(reader.group()?.text()).is_none().then_some(());
+            let expression = reader.group()?.text();
+            match self.check {
+                None => (self.check_name, self.check) = (name, Some(expression)),
+                Some(_) => self.more_checks.push((name.unwrap_or_default(), expression)),
+            }
+            return Some(());
         }
         let key = ForeignKey::read_references(reader, vec![self.name.clone()])?;
         self.references.replace(key.named(&name.unwrap_or_default())).is_none().then_some(())

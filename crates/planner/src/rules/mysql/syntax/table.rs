@@ -86,6 +86,8 @@ impl TableBody {
             let new = NewColumn::read(engine, &mut rest).ok_or_else(unsupported)?;
             clauses.push(Clause::AddColumn { new: new.without_keys(), if_not_exists: false });
             clauses.extend(new.keys().map(Clause::AddKey));
+            let check = |(name, expression)| Clause::AddCheck { name, expression, is_enforced: true };
+            clauses.extend(new.more_checks.into_iter().map(check));
             // MySQL reads a column's REFERENCES and makes no foreign key.
             clauses.extend(new.references.filter(|_| engine == Engine::Mariadb).map(Clause::AddForeignKey));
         }

@@ -57,7 +57,9 @@ impl OptionKind {
         }
         let known = [Self::AutoIncrement, Self::Comment, Self::Engine, Self::KeyBlockSize, Self::RowFormat];
         let mut all = known.into_iter().chain(OTHERS.split_whitespace().map(Self::Other));
-        Self::read_charset_or_collation(reader).or_else(|| all.find(|kind| reader.word(kind.name())))
+        // MariaDB prints the options of a storage engine in backticks.
+        Self::read_charset_or_collation(reader)
+            .or_else(|| all.find(|kind| reader.take_if(|token| token.names(kind.name())).is_some()))
     }
 }
 

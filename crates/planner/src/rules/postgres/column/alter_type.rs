@@ -1,6 +1,7 @@
 //! ALTER COLUMN TYPE: in place where the server only changes its catalog; otherwise by [`replace_column`].
 
 use crate::catalog::Catalog;
+use crate::catalog::column::{Attributes, set_collation};
 use crate::draft::{Draft, Drafts};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
@@ -98,6 +99,11 @@ impl Retyping<'_> {
         self.alter(format!("TYPE {}{}", self.to, clause("USING", self.using)))
     }
 
+    /// The old type, with the column's collation.
+    fn old_type(&self) -> String {
+        format!("{}{}", self.existing.data_type, clause("COLLATE", Attributes::of(self.existing).collation))
+    }
+
     /// Restores the default as written: the server casts it to and fro.
     fn old_default(&self) -> Option<String> {
         self.existing.default.as_ref().map(|default| self.alter(format!("SET DEFAULT {default}")))
@@ -106,7 +112,10 @@ impl Retyping<'_> {
     /// One step that changes the column in place. The catalog is moved on.
     fn step(&self, rule: &mut Rule<'_>, forward: &[Option<String>], revert: &[Option<String>]) -> Draft {
         let Self { found, existing, to, .. } = *self;
-        rule.edit_column(found, &existing.name, |column| to.clone_into(&mut column.data_type));
+        rule.edit_column(found, &existing.name, |column| {
+            to.clone_into(&mut column.data_type);
+            set_collation(column, None);
+        });
         let given = |statements: &[Option<String>]| statements.iter().flatten().cloned().collect::<Vec<_>>();
         found.ddl(format!("type of {}", found.shown(&existing.name)), Phase::Expand, given(forward), given(revert))
     }
@@ -121,11 +130,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts,
     if found.is_new {
         return Ok((at_once(rule, change), false));
     }
-    if using.is_none() && existing.data_type == to {
+    // A type without COLLATE resets the collation, and the server would rebuild indexes under its lock.
+    let keeps_values_and_order = using.is_none() && Attributes::of(existing).collation.is_none();
+    if keeps_values_and_order && existing.data_type == to {
         return Ok((nothing(found, notice!(AlreadySet { name: shown, state: to })), false));
     }
     shadow::refuse_used(rule, found, column)?;
-    if using.is_none() && is_widening(&existing.data_type, to) {
+    if keeps_values_and_order && is_widening(&existing.data_type, to) {
         return Ok((widened(rule, change), false));
     }
     let is_handed_over = found.primary_key_over(column).is_some() || move_sequence::is_numbered(existing);
@@ -139,7 +150,8 @@ pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts,
         NewDefault::Set(value) => types::kept_default(value, to),
     };
     let planned = ways(rule, change).and_then(|(name, ways)| {
-        let wanted = Column { name, data_type: to.to_owned(), default: default_after, ..existing.clone() };
+        let mut wanted = Column { name, data_type: to.to_owned(), default: default_after, ..existing.clone() };
+        set_collation(&mut wanted, None);
         let keeps_default = matches!(default, NewDefault::Kept);
         replace_column::plan(
             rule,
@@ -163,7 +175,8 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let kept = kept.and_then(|default| default.split("::").next());
     let set_default = kept.map(|default| change.alter(format!("SET DEFAULT {default}")));
     let forward = [using.and(drop_default.clone()), Some(change.forward()), set_default];
-    let back = change.alter(format!("TYPE {0} USING {1}::text::{0}", existing.data_type, quote(&existing.name)));
+    let (old_type, column) = (change.old_type(), quote(&existing.name));
+    let back = change.alter(format!("TYPE {old_type} USING {column}::text::{}", existing.data_type));
     let child = foreign_key::pointing_at_column(rule.catalog, &found.name, &existing.name).into_iter().next();
     let related = foreign_key::targets(&found.table).into_iter().chain(child.map(|key| key.of));
     let revert = [drop_default, Some(back), change.old_default()];
@@ -175,7 +188,7 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
 
 fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
     let using = if change.existing.nullable { " USING NULL" } else { "" };
-    let back = change.alter(format!("TYPE {}{using}", change.existing.data_type));
+    let back = change.alter(format!("TYPE {}{using}", change.old_type()));
     let drop_default = (!matches!(change.default, NewDefault::Kept)).then(|| change.alter("DROP DEFAULT"));
     let step = change.step(rule, &[drop_default.clone(), Some(change.forward())], &[drop_default, Some(back)]);
     on(change.found, vec![step.why("The table is new: nobody waits for it.")])

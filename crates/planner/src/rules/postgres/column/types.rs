@@ -38,8 +38,13 @@ pub(crate) fn is_serial(data_type: &DataType) -> bool {
 /// A default as the server prints it, as far as that is plain; otherwise as written.
 fn printed_default(expression: &Expression, data_type: &str) -> String {
     let (base, _) = conversion::parts(data_type);
-    let of_text =
-        if base.starts_with("character") { data_type.split('(').next().unwrap_or(data_type) } else { data_type };
+    // Without a length, `character` has one character.
+    let of_text = match base.as_str() {
+        "character" => "bpchar",
+        "character[]" => "bpchar[]",
+        "character varying" | "character varying[]" => &base,
+        _ => data_type,
+    };
     match &expression.kind {
         ExpressionKind::Literal(Literal::String(text)) => format!("{}::{of_text}", literal(text)),
         ExpressionKind::Literal(Literal::Null) if data_type.starts_with("character(") => "NULL::bpchar".to_owned(),
@@ -48,7 +53,13 @@ fn printed_default(expression: &Expression, data_type: &str) -> String {
         ExpressionKind::Prefix { operator, operand }
             if operator == "-" && operand.kind == ExpressionKind::Literal(Literal::Other) =>
         {
-            format!("'-{operand}'::integer")
+            let number = format!("-{operand}");
+            let data_type = match (number.parse::<i32>(), number.parse::<i64>()) {
+                (Ok(_), _) => "integer",
+                (_, Ok(_)) => "bigint",
+                _ => "numeric",
+            };
+            format!("'{number}'::{data_type}")
         }
         ExpressionKind::Parenthesized(inner) => printed_default(inner, data_type),
         _ => expression.to_string(),

@@ -16,7 +16,7 @@ use crate::rules::postgres::table::unknown_columns;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, kept};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
-use crate::wording::{Hazard, Refused, hazard, notice};
+use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
@@ -45,6 +45,15 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
             Some(known) => rebuilt(rule, found, &index, known),
             None => nothing(found, notice!(Exists { kind: "index", name: index })),
         });
+    }
+
+    // The name of an index is unique in its schema.
+    let has_it = |other: &Found| other.name != found.name && other.table.indexes.contains_key(&index.name);
+    if create.name.is_some() && rule.table_of_index(&index).as_ref().is_some_and(has_it) {
+        return match create.if_not_exists {
+            true => Ok(nothing(found, notice!(Exists { kind: "index", name: index }))),
+            false => Err(refusal!(NewNameExists { shown: index, name: index.name })),
+        };
     }
 
     let is_whole = found.table.is_partitioned();

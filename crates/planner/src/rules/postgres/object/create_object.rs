@@ -3,14 +3,15 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::Sequence;
 use crate::catalog::table::FOREIGN;
-use crate::draft::Drafts;
+use crate::draft::{Draft, Drafts, together};
 use crate::name::joined;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{Rule, clause};
 use crate::rules::postgres::object::{self, Object, function, statistics, view};
-use crate::rules::rule::{Planned, nothing_at_all, on};
+use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, notice, refusal};
+use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, CreateObject, Definition, ObjectKind, Persistence};
 
 const UNUSED: &str = "Nobody uses what was not there.";
@@ -53,7 +54,13 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateObject) -> Planned {
             return Err(Unreadable);
         }
         Definition::Other if new.is_optional && !rule.catalog.is_complete => return Err(Unreadable),
-        // Introspection does not list the other kinds, so IF NOT EXISTS stays.
+        // Introspection does not list collations. One that may have been there before is not dropped by a rollback.
+        Definition::Other if new.is_optional && new.kind == ObjectKind::Collation => {
+            object::put(rule, new.catalog_kind(), &new.key(), String::new());
+            let step = Draft::traceless(new, Phase::Expand, together(rule.sql())).why(UNUSED);
+            return Ok(anywhere(vec![step]));
+        }
+        // Nor does it list the other kinds, so IF NOT EXISTS stays.
         Definition::Other => {
             forward = rule.sql();
             String::new()

@@ -54,7 +54,7 @@ impl Object {
         let name = Name::of(&written.name);
         let arguments = match (written.kind, &written.signature) {
             (ObjectKind::Aggregate, Some(signature)) => signature.sql.clone(),
-            (_, Some(signature)) => printed_signature(catalog, signature),
+            (_, Some(signature)) => known_signature(catalog, &name, printed_signature(catalog, signature)),
             (ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine, None) => {
                 known_arguments(catalog, &name)
             }
@@ -159,7 +159,9 @@ impl Object {
 
     /// What reverts its creation, where it replaces nothing that is known.
     pub(crate) fn unmade(&self, rule: &Rule<'_>, replaces: bool) -> Result<Back, Refused> {
-        if replaces && !rule.catalog.is_complete {
+        // Only the server knows which type `%TYPE` stands for.
+        let may_exist = !rule.catalog.is_complete || self.arguments.to_ascii_lowercase().contains("%type");
+        if replaces && may_exist {
             rule.revert_of(self.catalog_kind(), self.key())
         } else {
             Ok(Some(vec![self.drop()]))
@@ -180,10 +182,24 @@ fn printed_signature(catalog: &Catalog, signature: &Signature) -> String {
     format!("({})", joined(&signature.input_types, ",", without_length))
 }
 
+/// The arguments of each function of this name.
+fn overloads<'a>(catalog: &'a Catalog, name: &Name) -> Vec<&'a str> {
+    let known = catalog.objects("function").filter_map(|(key, _)| key.strip_prefix(&name.key()));
+    known.filter(|rest| rest.starts_with('(')).collect()
+}
+
+/// The signature as the catalog has it. The catalog lists no types of extensions, but qualifies them in signatures.
+fn known_signature(catalog: &Catalog, name: &Name, printed: String) -> String {
+    let unqualified = |arguments: &str| arguments.replace("(public.", "(").replace(",public.", ",");
+    let overloads = overloads(catalog, name);
+    let same = overloads.iter().find(|known| **known == printed);
+    let known = same.or_else(|| overloads.iter().find(|known| unqualified(known) == unqualified(&printed)));
+    known.map_or(printed, |known| (*known).to_owned())
+}
+
 /// Those of the only function of this name.
 fn known_arguments(catalog: &Catalog, name: &Name) -> String {
-    let mut known = catalog.objects("function").filter_map(|(key, _)| key.strip_prefix(&name.key()));
-    known.find(|rest| rest.starts_with('(')).unwrap_or_default().to_owned()
+    if let [only] = overloads(catalog, name)[..] { only.to_owned() } else { String::new() }
 }
 
 /// One step that changes the server's catalog only.

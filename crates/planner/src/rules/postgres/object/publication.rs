@@ -17,10 +17,11 @@ pub(crate) fn create(rule: &mut Rule<'_>, name: &str, tables: &[QualifiedName]) 
 }
 
 pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPublication) -> Planned {
-    let (verb, opposite) = if alter.is_add { ("ADD", "DROP") } else { ("DROP", "ADD") };
+    let verb = if alter.is_add { "ADD" } else { "DROP" };
     let change = |verb: &str| format!("ALTER PUBLICATION {} {verb} {}", quote(&alter.name), alter.objects_sql);
-    // Which rows and columns of a table were published is not known.
-    let revert = rule.statement.directed_revert().or((!alter.is_filtered).then(|| vec![change(opposite)]));
+    // Which rows and columns of a dropped table were published is not known.
+    let is_reversible = alter.is_add && !alter.is_filtered;
+    let revert = rule.statement.directed_revert().or(is_reversible.then(|| vec![change("DROP")]));
 
     let step = expand(
         format!("publication {}", alter.name),

@@ -81,14 +81,21 @@ pub(crate) fn switch(
     after: State,
 ) -> Planned {
     let (trigger, table) = (name.unwrap_or(written), found.name.key());
-    let before = match name.and_then(|name| rule.table_mut(found).triggers.get_mut(name)) {
-        Some(definition) => State::split(&std::mem::replace(definition, after.mark(definition))).1,
-        // ALL and USER.
-        None if after == State::Enabled => State::Disabled,
-        None => State::Enabled,
-    };
     let say = |state: State| found.name.alter(format!("{} TRIGGER {written}", state.keywords()));
-    let step = expand(format!("trigger {written} of {found}"), say(after), say(before), NOTED);
+    let mut revert = Vec::new();
+    for (own, definition) in &mut rule.table_mut(found).triggers {
+        if name.is_none_or(|name| name == own) {
+            let before = State::split(&std::mem::replace(definition, after.mark(definition))).1;
+            revert.push(found.name.alter_part(&format!("{} TRIGGER", before.keywords()), own));
+        }
+    }
+    // The catalog lacks the triggers of foreign keys, which are taken to be enabled.
+    match name {
+        None => revert.insert(0, say(State::Enabled)),
+        Some(_) if !revert.is_empty() => {}
+        Some(_) => revert.push(say(if after == State::Enabled { State::Disabled } else { State::Enabled })),
+    }
+    let step = expand(format!("trigger {written} of {found}"), say(after), revert, NOTED);
     let (fires, stops) =
         (hazard!(TriggerFiresForAll { table: found }), hazard!(TriggersOff { triggers: written, table: found }));
     let (step, hazard) = match after {

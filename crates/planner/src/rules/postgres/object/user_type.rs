@@ -54,6 +54,9 @@ pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, change: &DomainChange
             refuse_used(rule, name, |user| refusal!(NotNullOnUsedDomain { user, name }))?;
             back("DROP NOT NULL")
         }
+        DomainChange::DropNotNull if rule.catalog.domain(&name.key()).is_some_and(|known| !known.not_null) => {
+            back("DROP NOT NULL")
+        }
         DomainChange::DropNotNull if refuse_used(rule, name, |_| Unreadable).is_ok() => back("SET NOT NULL"),
         DomainChange::ValidateConstraint => {
             refuse_used(rule, name, |user| refusal!(ValidateUsedDomain { user, name }))?;

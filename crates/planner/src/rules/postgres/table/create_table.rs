@@ -30,7 +30,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
     let parents = create.inherits.iter().chain(create.partition_of.iter().map(|(parent, _)| parent));
     let parents = parents.map(|parent| rule.found(Name::of(parent))).collect::<Result<Vec<_>, _>>()?;
     if create.copies_columns {
-        let step = locking(creating(&name, rule.sql()), &name, create, &parents);
+        let step = locking(creating(&name, create.sql.clone()), &name, create, &parents);
         return Ok(formless(rule, &name, drafts, step));
     }
 
@@ -56,7 +56,7 @@ pub(crate) fn from_query(rule: &mut Rule<'_>, create: &CreateTableAs) -> Planned
         return Err(Refused::CreateTableWrites);
     }
 
-    let mut step = creating(&name, rule.sql());
+    let mut step = creating(&name, create.sql.clone());
     // Beside the lock of another step, its query would hold others up.
     step.impact.scans = true;
     Ok(formless(rule, &name, drafts, step).with_hazard(Hazard::LongTransaction))

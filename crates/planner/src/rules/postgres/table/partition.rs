@@ -14,7 +14,9 @@ use crate::rules::strategy::removal;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{self as sql, BoundValues, PartitionBound, QualifiedName};
+use lockstep_sql::postgres::{
+    self as sql, BoundValues, Expression, ExpressionKind, Literal, PartitionBound, QualifiedName,
+};
 
 /// ATTACH PARTITION.
 pub(crate) fn attach(
@@ -107,7 +109,13 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> 
 fn condition(parent: &Found, bound: &PartitionBound) -> Option<String> {
     let key = sql::fold(Options::of(&parent.table).partitioning?.key?);
     let column = quote(&parent.column(&key).ok()?.name);
+    let is_null = |value: &Expression| value.kind == ExpressionKind::Literal(Literal::Null);
     let limits = match &bound.values {
+        BoundValues::List(values) if values.iter().any(is_null) => {
+            let others = joined(values.iter().filter(|value| !is_null(value)), ", ", ToString::to_string);
+            let or_listed = if others.is_empty() { others } else { format!(" OR {column} IN ({others})") };
+            return Some(format!("{column} IS NULL{or_listed}"));
+        }
         BoundValues::List(values) => format!(" AND {column} IN ({})", joined(values, ", ", ToString::to_string)),
         BoundValues::Range { from, to } => {
             clause(&format!("AND {column} >="), from.as_ref()) + &clause(&format!("AND {column} <"), to.as_ref())

@@ -22,7 +22,7 @@ pub(crate) fn tokens(sql: &str) -> Vec<Token> {
     tokens
 }
 
-/// Tokens as text again, spaced as people do.
+/// Tokens as text again, spaced as people do. Names keep their quotes: in double quotes, SQLite takes an unknown name for a string.
 pub(crate) fn render(tokens: &[Token]) -> String {
     let mut text = String::new();
     for (at, token) in tokens.iter().enumerate() {
@@ -30,7 +30,7 @@ pub(crate) fn render(tokens: &[Token]) -> String {
         if at > 0 && !is_close && !["(", "."].contains(&tokens[at - 1].text.as_str()) {
             text.push(' ');
         }
-        text.push_str(&if token.kind == Kind::Name { quote(&token.value) } else { token.text.clone() });
+        text.push_str(&token.text);
     }
     text
 }
@@ -120,7 +120,7 @@ mod tests {
             ("select a||b, c<>1 -- why", "select a || b, c <> 1"),
             ("select a - > > '$.b'", "select a ->> '$.b'"),
             ("values ( x '00' , 1e-5 , .5 , - 1 )", "values (x'00', 1e-5, .5, - 1)"),
-            ("on [a b](`c``d`, \"e\"\"f\")", "on \"a b\" (\"c`d\", \"e\"\"f\")"),
+            ("on [a b](`c``d`, \"e\"\"f\")", "on [a b] (`c``d`, \"e\"\"f\")"),
             ("a . b", "a.b"),
         ] {
             assert_eq!(executable(text), expected);

@@ -9,7 +9,7 @@ use crate::rules::sqlite::syntax::Statement;
 use crate::rules::sqlite::syntax::dml::{Insert, Source, Write, WriteRows};
 use crate::rules::sqlite::syntax::object::{Object, ObjectKind};
 use crate::rules::sqlite::syntax::table::{AlterTable, Alteration, CreateTable, Definition, TableBody};
-use crate::rules::sqlite::syntax::text::tokens;
+use crate::rules::sqlite::syntax::text::{is_column, tokens};
 use crate::rules::sqlite::table::copy::{ROWID_NAMES, Value, hidden_rowid, plain_values};
 use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
@@ -207,7 +207,8 @@ impl<'a> Sequence<'a> {
         }
         // Such a column turns text into numbers where it can.
         let is_number = |column: &Column| !matches!(Affinity::of(column), Affinity::Text | Affinity::Blob);
-        let value = |(column, expression): (String, String)| match column_of(old, expression.trim_matches('"')) {
+        let copied = |expression: &str| old.columns.iter().find(|column| is_column(expression, &column.name));
+        let value = |(column, expression): (String, String)| match copied(&expression) {
             None => Ok(Value { column, expression }),
             Some(from) if !is_number(from) && column_of(new, &column).is_some_and(is_number) => {
                 Err(refusal!(NumericAffinity { column, expression }))

@@ -81,7 +81,14 @@ fn move_on(catalog: &mut Catalog, from: &str, to: &str) {
     };
     let rename = |sql: &mut String| *sql = render(&text::renamed_where(sql, from, to, is_table));
     if let Some(table) = catalog.rename_table(from, to) {
-        table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
+        // In an index, the same name elsewhere is that of a column, unless it qualifies one.
+        let is_indexed = |tokens: &[Token], at: usize| {
+            tokens[..at].last().is_some_and(|before| before.is_word("on"))
+                || tokens.get(at + 1).is_some_and(|next| next.is_symbol("."))
+        };
+        for index in table.indexes.values_mut() {
+            index.definition = render(&text::renamed_where(&index.definition, from, to, is_indexed));
+        }
     }
     if let Some(size) = catalog.sizes.remove(from) {
         catalog.sizes.insert(to.to_owned(), size);

@@ -1,0 +1,6 @@
+CREATE TABLE tag (id integer PRIMARY KEY, tag text);
+CREATE INDEX by_tag ON tag (tag);
+INSERT INTO tag VALUES (1, 'a');
+-- change
+ALTER TABLE tag RENAME TO tags;
+DROP INDEX by_tag;
