@@ -25,6 +25,8 @@ pub(crate) struct Samples(pub(crate) Vec<Sample>);
 pub(crate) struct Seen {
     pub(crate) p99_ms: f64,
     pub(crate) worst_ms: f64,
+    /// From the beginning of the window to that of the slowest transaction.
+    pub(crate) worst_after: Duration,
     pub(crate) failures: Vec<String>,
 }
 
@@ -37,6 +39,9 @@ impl Samples {
         Seen {
             p99_ms: percentile(&sorted, 0.99),
             worst_ms: sorted.last().copied().map_or(f64::NAN, milliseconds),
+            worst_after: inside()
+                .max_by_key(|sample| sample.took)
+                .map_or(Duration::ZERO, |worst| worst.due - from),
             failures: inside().filter_map(|sample| sample.failure.clone()).collect(),
         }
     }

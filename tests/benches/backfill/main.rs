@@ -40,7 +40,7 @@ async fn run(options: &Options) -> Result<()> {
         let mut ground = Ground::start(engine)?;
         println!("\n# {engine} {}\n", ground.version().await?);
         let peers = installed_peers(engine).await?;
-        let with_peers = |ways: &[Way]| [ways, &peers].concat();
+        let with_peers = |ways: &[Way]| options.chosen(&[ways, &peers].concat());
 
         if options.has(Part::Fill) || options.has(Part::Quiet) || options.has(Part::Copy) {
             ground.warm_up(options.rows).await?;

@@ -1,5 +1,6 @@
 //! What the command line sets.
 
+use crate::way::{Peer, Way};
 use anyhow::{Context, Result, bail, ensure};
 use lockstep_core::Engine;
 use std::time::Duration;
@@ -18,10 +19,12 @@ pub(crate) enum Part {
 }
 
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
-/// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table).
+/// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
+/// `--ways lockstep,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,
+    ways: Option<Vec<Way>>,
     /// Engines, in the order in which they are measured.
     pub(crate) engines: Vec<Engine>,
     /// How often each way is measured.
@@ -40,6 +43,7 @@ impl Options {
     pub(crate) fn parse(mut arguments: impl Iterator<Item = String>) -> Result<Self> {
         let mut options = Self {
             only: None,
+            ways: None,
             engines: vec![Engine::Postgres, Engine::Mariadb],
             rounds: 3,
             rows: 1_000_000,
@@ -65,6 +69,7 @@ impl Options {
     fn set(&mut self, name: &str, value: &str) -> Result<()> {
         match name {
             "--only" => self.only = Some(part(value)?),
+            "--ways" => self.ways = Some(value.split(',').map(way).collect::<Result<_>>()?),
             "--engines" => self.engines = value.split(',').map(engine).collect::<Result<_>>()?,
             "--rounds" => self.rounds = value.parse()?,
             "--rows" => self.rows = value.parse()?,
@@ -79,6 +84,11 @@ impl Options {
     pub(crate) fn has(&self, part: Part) -> bool {
         self.only.is_none_or(|only| only == part)
     }
+
+    /// Those of `ways` that are to be measured.
+    pub(crate) fn chosen(&self, ways: &[Way]) -> Vec<Way> {
+        ways.iter().copied().filter(|way| self.ways.as_ref().is_none_or(|chosen| chosen.contains(way))).collect()
+    }
 }
 
 fn part(name: &str) -> Result<Part> {
@@ -88,6 +98,20 @@ fn part(name: &str) -> Result<Part> {
         "reader" => Ok(Part::Reader),
         "copy" => Ok(Part::Copy),
         _ => bail!("the parts are fill, quiet, reader and copy"),
+    }
+}
+
+fn way(name: &str) -> Result<Way> {
+    match name {
+        "lockstep" => Ok(Way::Lockstep),
+        "loop" => Ok(Way::ByHand),
+        "retry" => Ok(Way::Retry),
+        "plain" => Ok(Way::Plain),
+        _ => Peer::ALL
+            .into_iter()
+            .find(|peer| peer.program() == name)
+            .map(Way::Peer)
+            .context("the ways are lockstep, loop, retry, plain, reshape, pt-online-schema-change and gh-ost"),
     }
 }
 

@@ -12,9 +12,7 @@ use std::time::{Duration, Instant};
 /// The agent leaves a core to each session that ran a statement in the last ten seconds, also to the one that loaded the table.
 const REST: Duration = Duration::from_secs(12);
 
-const WAYS: [Way; 3] = [Way::Lockstep, Way::ByHand, Way::Plain];
-
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct Figures {
     took_s: Rounds,
     rows_per_second: Rounds,
@@ -25,8 +23,9 @@ pub(crate) async fn run(ground: &mut Ground, options: &Options) -> Result<()> {
     println!("\n`{}`", Change::FilledColumn.statement(ground.engine));
     println!("{rows} rows, no application; {rounds} rounds, min / median / max");
 
-    let mut figures = WAYS.map(|_| Figures::default());
-    for (position, way) in in_turns(&WAYS, rounds) {
+    let ways = options.chosen(&[Way::Lockstep, Way::ByHand, Way::Plain]);
+    let mut figures = vec![Figures::default(); ways.len()];
+    for (position, way) in in_turns(&ways, rounds) {
         let place = ground.place(rows).await?;
         let ready = way.prepare(&place).await?;
         tokio::time::sleep(REST).await;
@@ -44,7 +43,7 @@ pub(crate) async fn run(ground: &mut Ground, options: &Options) -> Result<()> {
     }
 
     print_header(&["", "whole change, s", "backfill, rows/s"]);
-    for (way, figures) in WAYS.iter().zip(&figures) {
+    for (way, figures) in ways.iter().zip(&figures) {
         print_row(&[way, &figures.took_s, &figures.rows_per_second]);
     }
     Ok(())

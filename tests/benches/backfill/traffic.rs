@@ -21,12 +21,15 @@ struct Measurement {
     before: Seen,
     during: Seen,
     took: Duration,
+    /// The part of `took` that went into batches, if the way reports it.
+    backfill: Option<Duration>,
 }
 
 /// One row of the table.
 #[derive(Clone, Default)]
 struct Figures {
     took_s: Rounds,
+    backfill_s: Rounds,
     p99_ms: Rounds,
     worst_ms: Rounds,
     failures: Vec<String>,
@@ -49,20 +52,27 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
     let mut unchanged = Figures::default();
     for (position, way) in in_turns(ways, rounds) {
         let place = ground.place(rows).await?;
-        let Measurement { before, during, took } = measure(&place, change, way, options).await.context(way)?;
+        let Measurement { before, during, took, backfill } =
+            measure(&place, change, way, options).await.context(way)?;
         ground.clear(place).await?;
-        let Seen { p99_ms, worst_ms, .. } = during;
-        eprintln!("  {way}: {took:.1?}, p99 {p99_ms:.1} ms, longest {worst_ms:.1} ms; {}", load_average());
+        let Seen { p99_ms, worst_ms, worst_after, .. } = during;
+        eprintln!(
+            "  {way}: {took:.1?}, p99 {p99_ms:.1} ms, longest {worst_ms:.1} ms after {worst_after:.1?}; {}",
+            load_average()
+        );
         unchanged.push(before);
         figures[position].push(during);
         figures[position].took_s.push(took.as_secs_f64());
+        if let Some(backfill) = backfill {
+            figures[position].backfill_s.push(backfill.as_secs_f64());
+        }
     }
 
     let names = ways.iter().map(Way::to_string).chain(["no change".to_owned()]);
     let table: Vec<(String, Figures)> = names.zip(figures.into_iter().chain([unchanged])).collect();
-    print_header(&["", "whole change, s", "p99, ms", "longest wait, ms", "failed statements"]);
-    for (name, Figures { took_s, p99_ms, worst_ms, failures }) in &table {
-        print_row(&[name, took_s, p99_ms, worst_ms, &failures.len()]);
+    print_header(&["", "whole change, s", "backfill, s", "p99, ms", "longest wait, ms", "failed statements"]);
+    for (name, Figures { took_s, backfill_s, p99_ms, worst_ms, failures }) in &table {
+        print_row(&[name, took_s, backfill_s, p99_ms, worst_ms, &failures.len()]);
     }
     for (name, figures) in &table {
         print_failures(name, &figures.failures);
@@ -78,7 +88,7 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
     tokio::time::sleep(options.before).await;
 
     let begin = Instant::now();
-    ready.run(change, place).await?;
+    let backfill = ready.run(change, place).await?;
     let end = Instant::now();
 
     let samples = application.finish().await?;
@@ -87,5 +97,6 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
         before: samples.within(before, begin),
         during: samples.within(begin, end),
         took: end - begin,
+        backfill,
     })
 }
