@@ -15,6 +15,9 @@ const FAR_BEYOND: u32 = 3;
 /// A target that is shorter than usual makes no batches smaller than this: on an overloaded machine a statement takes long however few rows
 /// it has, and fewer would only make the work endless.
 const ROWS_SHORT_MIN: f64 = 100.0;
+/// A short batch may take as long as so many commits. Finding its end, planning it and committing it cost a server as much as one to
+/// three hundred rows, so much shorter batches would take more CPU time from applications, not less.
+const COMMITS_A_SHORT_BATCH: u32 = 16;
 
 /// Follows a target time for each batch, within bounds.
 pub(crate) struct BatchSize {
@@ -37,9 +40,11 @@ impl BatchSize {
         Self { rows, rows_max, usual, target: usual, commit: Duration::ZERO, recent }
     }
 
-    /// The target from here on. Where others need the cores it is short, but not so short that most of the time goes into commits.
+    /// The target from here on. Where others need the cores it is short, but long enough that little of the time goes into commits.
+    /// That raises it to half the usual target at most, unless a single commit takes longer.
     pub(crate) fn aim(&mut self, patience: &Patience, is_crowded: bool) {
-        let short = patience.batch_target_crowded.max(self.commit).min(self.usual);
+        let efficient = (self.commit * COMMITS_A_SHORT_BATCH).min(self.usual / 2).max(self.commit);
+        let short = patience.batch_target_crowded.max(efficient).min(self.usual);
         let target = if is_crowded { short } else { self.usual };
         if self.target != target {
             self.target = target;
@@ -187,15 +192,16 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_is_not_shorter_than_its_commit() {
+    fn a_short_batch_spends_little_time_on_its_commit() {
         let mut size = BatchSize::new(100_000, TARGET);
-        for (commit, rows) in [(1, 200), (10, 1_000), (1_000, 10_000)] {
+        // The short target, sixteen commits, half the usual target, one commit, the usual target.
+        for (commit, rows) in [(100, 200), (1_000, 1_600), (10_000, 5_000), (70_000, 7_000), (1_000_000, 10_000)] {
             for _ in 0..100 {
-                size.observe_commit(Duration::from_millis(commit));
+                size.observe_commit(Duration::from_micros(commit));
             }
             size.aim(&patience(), true);
             settle(&mut size, Duration::from_micros(10));
-            assert!(size.rows().abs_diff(rows) <= 1, "{} rows where a commit takes {commit} ms", size.rows());
+            assert!(size.rows().abs_diff(rows) <= 1, "{} rows where a commit takes {commit} µs", size.rows());
         }
     }
 

@@ -76,7 +76,7 @@ pub struct Patience {
     pub deadline: Duration,
     /// What one batch of a backfill should take: for so long may others wait for a row of it.
     pub batch_target: Duration,
-    /// The same where others need the cores, who wait for one as long as a batch keeps it; longer where commits take longer than that.
+    /// The same where others need the cores, who wait for one as long as a batch keeps it; longer where much of that time would go into commits.
     pub batch_target_crowded: Duration,
     /// So many sessions do batches of one backfill at most, however much room there is.
     pub backfill_sessions_max: u32,

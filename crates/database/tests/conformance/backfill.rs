@@ -2,7 +2,7 @@
 
 use super::{Running, Stand, execute, forward, one_integer, patience, revert};
 use lockstep_core::step::{Action, Assertion, Backfill, RowWrite};
-use lockstep_core::{Fence, Version};
+use lockstep_core::{Engine, Fence, Version};
 use lockstep_database::{Error, Job, Patience};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -209,7 +209,7 @@ pub(crate) async fn several_sessions_pass_a_row_that_is_held(stand: Stand) {
     assert_eq!((row.rows_done, row.rows_written), (ROWS.into(), ROWS.into()));
 }
 
-/// Where others need the cores, a batch keeps one for as long as its commit takes, or a hundred rows.
+/// Where others need the cores, a batch keeps one for as long as some commits take, or a hundred rows.
 #[allow(dead_code, reason = "an engine that locks whole files has one writer")]
 pub(crate) async fn batches_are_short_where_others_need_the_cores(stand: Stand) {
     const ROWS: u32 = 5_000;
@@ -221,9 +221,12 @@ pub(crate) async fn batches_are_short_where_others_need_the_cores(stand: Stand) 
         backfill_sessions_max: 1,
         ..Patience::default()
     };
+    // The first batch makes rows look far slower than commits.
+    let slow = if stand.engine == Engine::Postgres { "pg_sleep(0.5) IS NOT NULL" } else { "sleep(0.5) = 0" };
+    let fill = Backfill { only_where: Some(format!("CASE WHEN id = 1 THEN {slow} ELSE TRUE END")), ..touch(ROWS) };
     let mut batches = Vec::new();
     for (version, sessions) in [(1, 1), (2, 2)] {
-        let job = Job { patience: patience.clone(), ..forward(version, Action::Backfill(touch(ROWS))) };
+        let job = Job { patience: patience.clone(), ..forward(version, Action::Backfill(fill.clone())) };
         let measurement = Running::start_with(&database, &job, sessions).result.await.unwrap().unwrap();
         assert_eq!(measurement.rows, u64::from(ROWS));
         batches.push(measurement.batches);
@@ -231,7 +234,7 @@ pub(crate) async fn batches_are_short_where_others_need_the_cores(stand: Stand) 
     // 500, 1,000, 2,000 and the rest, where nobody does.
     assert!(batches[1] <= 5, "{batches:?}");
     // 500, and 45 times 100 if commits took no time.
-    assert!((2 * batches[1]..=46).contains(&batches[0]), "{batches:?}");
+    assert!((batches[1] + 1..=46).contains(&batches[0]), "{batches:?}");
 }
 
 /// Its rows are written before the ledger is: they go with it, and are not written twice.
