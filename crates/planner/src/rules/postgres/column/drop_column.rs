@@ -2,11 +2,11 @@
 
 use crate::catalog::column::{Attributes, generated_clause};
 use crate::catalog::postgres::IndexDefinition;
-use crate::draft::Draft;
+use crate::draft::{Draft, catalog_assertion};
 use crate::name::quote;
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, children};
+use crate::rules::postgres::dialect::{Found, Rule, children, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{dependents, references};
@@ -14,7 +14,7 @@ use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::{Column, Constraint, Index};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{Action, Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool, cascade: bool) -> Planned {
     let name = column.to_owned();
@@ -158,7 +158,25 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> 
     let [hide, drop] = statements.steps(rule, found, column);
     steps.extend(removal::detached_and_hidden(detach, hide.with_precondition(unused)));
     steps.push(drop);
+    steps[0].require(no_heir_keeps(rule, found, column));
     Ok(steps)
+}
+
+/// Fails on a node where an heir has the column from elsewhere too. It would keep the column, under the hidden name.
+fn no_heir_keeps(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Assertion> {
+    if found.table.is_partitioned() || children(rule.catalog, &found.name.key()).is_empty() {
+        return None;
+    }
+    let query = format!(
+        "WITH RECURSIVE heirs (id) AS (SELECT inhrelid FROM pg_catalog.pg_inherits WHERE inhparent = {}::pg_catalog.regclass \
+         UNION SELECT inhrelid FROM pg_catalog.pg_inherits JOIN heirs ON inhparent = id) \
+         SELECT pg_catalog.format('%s also defines %I itself, or inherits it twice', attrelid::pg_catalog.regclass, attname) AS problem, \
+         'make that table independent first (NO INHERIT)' AS remedy \
+         FROM pg_catalog.pg_attribute JOIN heirs ON attrelid = id WHERE attname = {} AND (attislocal OR attinhcount > 1)",
+        literal(&found.sql()),
+        literal(column)
+    );
+    Some(catalog_assertion(format!("no heir keeps {}", found.shown(column)), query))
 }
 
 /// The catalog without the column, and without what goes with it.
