@@ -3,6 +3,9 @@
 //! [`postgres`] also knows that grammar. What the pieces of the other engines mean together, the planner and the adapters say.
 
 pub mod postgres;
+mod write;
+
+pub use write::Write;
 
 use lockstep_core::Engine;
 

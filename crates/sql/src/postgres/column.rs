@@ -15,6 +15,8 @@ pub struct ColumnDefinition {
     pub name: String,
     /// `None` in a partition, whose parent has the type.
     pub data_type: Option<DataType>,
+    /// Its STORAGE and COMPRESSION clauses, as written.
+    pub storage: Vec<String>,
     /// The name behind COLLATE, as written.
     pub collation: Option<String>,
     /// True when it says NOT NULL.
@@ -60,6 +62,9 @@ impl ColumnDefinition {
         for clause in node.children() {
             match clause.kind() {
                 SyntaxKind::WITH_OPTIONS => clause.accept(),
+                SyntaxKind::STORAGE | SyntaxKind::COMPRESSION_METHOD => column.storage.push(clause.text()),
+                // That is how ADD COLUMN has these two.
+                SyntaxKind::COLLATE if clause.is_masked() => column.storage.push(clause.text()),
                 SyntaxKind::COLLATE => set_once(&mut column.collation, collation(&clause)?, &clause)?,
                 SyntaxKind::NULL_CONSTRAINT if node.child(SyntaxKind::NOT_NULL_CONSTRAINT).is_some() => {
                     return Err(clause.unsupported());

@@ -88,6 +88,10 @@ pub struct ForeignKey {
     pub is_temporal: bool,
     /// Its MATCH, ON UPDATE and ON DELETE clauses as the server prints them, each behind a space.
     pub actions: String,
+    /// True when its rows change with the key of their parent.
+    pub follows_updates: bool,
+    /// True when its rows are deleted or changed when their parent is deleted.
+    pub follows_deletes: bool,
 }
 
 /// When a constraint is checked.
@@ -140,6 +144,18 @@ pub(super) fn constraint_name(node: &Node<'_>) -> Result<Option<String>, Error> 
 }
 
 impl Constraint {
+    /// Reads a definition as the server prints it.
+    ///
+    /// # Errors
+    ///
+    /// See [`Error`].
+    pub fn parse(definition: &str) -> Result<Self, Error> {
+        super::node::convert(&format!("ALTER TABLE t ADD {definition}"), |alter| {
+            alter.keywords("alter table").need(SyntaxKind::TABLE_RELATION_NAME)?.accept();
+            Self::read(&alter.need(SyntaxKind::ADD_CONSTRAINT)?.keywords("add").first()?, None)
+        })
+    }
+
     /// `column` is the one beside which it stands. An option that its kind cannot have stays unread.
     pub(super) fn read(node: &Node<'_>, column: Option<&str>) -> Result<Self, Error> {
         let rule = match node.kind() {
@@ -167,6 +183,11 @@ impl Constraint {
             deferral: if is_deferrable {
                 Deferral::read(node).unwrap_or_default()
             } else {
+                // A constraint of the table may spell the default out.
+                if column.is_none() {
+                    node.flag(SyntaxKind::NOT_DEFERRABLE_CONSTRAINT_OPTION);
+                    node.flag(SyntaxKind::INITIALLY_IMMEDIATE_CONSTRAINT_OPTION);
+                }
                 Deferral::NotDeferrable
             },
             not_valid: (checks_rows || is_not_null) && column.is_none() && node.flag(SyntaxKind::NOT_VALID),
@@ -245,7 +266,19 @@ fn foreign_key(node: &Node<'_>, column: Option<&str>) -> Result<ForeignKey, Erro
             actions.push_str(&format!(" ON {event} {action}"));
         }
     }
-    Ok(ForeignKey { columns, parent, parent_columns, is_temporal: lists.first().is_some_and(has_period), actions })
+    let follows = |event| {
+        let action = node.child(event).and_then(|clause| clause.first().ok());
+        action.is_some_and(|action| !matches!(action.kind(), SyntaxKind::NO_ACTION | SyntaxKind::RESTRICT))
+    };
+    Ok(ForeignKey {
+        columns,
+        parent,
+        parent_columns,
+        is_temporal: lists.first().is_some_and(has_period),
+        actions,
+        follows_updates: follows(SyntaxKind::ON_UPDATE_ACTION),
+        follows_deletes: follows(SyntaxKind::ON_DELETE_ACTION),
+    })
 }
 
 /// As the server prints it; `None` for NO ACTION.

@@ -36,7 +36,7 @@ pub use name::{DEFAULT_SCHEMA, NAME_BYTES_MAX, QualifiedName, Role, fold, quote_
 pub use object::{CreateObject, Definition, Domain, DropObjects, ObjectKind, ObjectName, Signature};
 pub use object_change::{AlterObject, DomainChange, ObjectChange};
 pub use privileges::{Grantees, PrivilegeObjects, PrivilegeScope, Privileges};
-pub use rows::{Assignment, Delete, Insert, Query, TargetTable, Update};
+pub use rows::{Assignment, Delete, Insert, Query, TableWrite, TargetTable, Update, WritingQuery};
 pub use sequence::SequenceOption;
 pub use statement::{AlterPublication, AnalyzedTable, CommentTarget, ReindexTarget, Statement};
 pub use table::{BoundValues, CreateTable, CreateTableAs, PartitionBound, Persistence};

@@ -5,7 +5,9 @@ use super::node::Node;
 use crate::{quote, unquoted};
 use lockstep_core::Engine;
 use squawk_syntax::SyntaxKind;
+use std::collections::BTreeSet;
 use std::fmt::{self, Display};
+use std::sync::LazyLock;
 
 /// The longest name, in bytes (NAMEDATALEN - 1).
 pub const NAME_BYTES_MAX: usize = 63;
@@ -32,7 +34,7 @@ pub fn quote_if_needed(name: &str) -> String {
     let mut bytes = name.bytes();
     let is_plain = bytes.next().is_some_and(|byte| byte.is_ascii_lowercase() || byte == b'_')
         && bytes.all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'_');
-    let is_keyword = || KEYWORDS.split_whitespace().any(|keyword| keyword == name);
+    let is_keyword = || KEYWORD_SET.contains(name);
     if is_plain && !is_keyword() { name.to_owned() } else { quote(Engine::Postgres, name) }
 }
 
@@ -100,6 +102,8 @@ impl Role {
         Ok(Self { sql: role.text(), is_current: role.child(SyntaxKind::ROLE_NAME_REF).is_none() })
     }
 }
+
+static KEYWORD_SET: LazyLock<BTreeSet<&str>> = LazyLock::new(|| KEYWORDS.split_whitespace().collect());
 
 /// `SELECT word FROM pg_get_keywords() WHERE catcode <> 'U'`, of 13 to 18.
 const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both \

@@ -181,6 +181,11 @@ impl<'a> Node<'a> {
         tokens.filter(|token| !token.kind().is_trivia())
     }
 
+    /// True when the parser saw other text than the user wrote. See [`masking`].
+    pub(super) fn is_masked(&self) -> bool {
+        self.syntax.text() != &self.source()[self.range()]
+    }
+
     /// The text of the whole statement.
     pub(super) fn source(&self) -> &'a Arc<str> {
         &self.record.source

@@ -4,6 +4,7 @@ use super::Error;
 use super::expression::{Expression, ExpressionKind};
 use super::name::QualifiedName;
 use super::node::Node;
+use crate::Write;
 use squawk_syntax::SyntaxKind;
 
 /// INSERT.
@@ -17,6 +18,8 @@ pub struct Insert {
     pub rows: Option<Vec<Vec<Expression>>>,
     /// True with ON CONFLICT or OVERRIDING USER VALUE: the new rows may be others than those written.
     pub may_differ: bool,
+    /// The insert itself, and the update of `ON CONFLICT DO UPDATE`.
+    pub writes: Vec<TableWrite>,
     /// The statement as written, with a schema before its table.
     pub sql: String,
 }
@@ -79,13 +82,75 @@ pub enum Query {
     /// Any other SELECT, without WITH or INTO.
     Select,
     /// `WITH ... INSERT INTO table`.
-    Insert(QualifiedName),
+    Insert(WritingQuery),
     /// `WITH ... UPDATE table`.
-    Update(QualifiedName),
+    Update(WritingQuery),
     /// `WITH ... DELETE FROM table`.
-    Delete(QualifiedName),
+    Delete(WritingQuery),
     /// `WITH ... SELECT`.
     Other,
+}
+
+/// An INSERT, UPDATE or DELETE behind WITH.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct WritingQuery {
+    /// The table of the main statement.
+    pub table: QualifiedName,
+    /// Those of the main statement, then those within WITH.
+    pub writes: Vec<TableWrite>,
+}
+
+/// A write of a table's rows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TableWrite {
+    /// The table.
+    pub table: QualifiedName,
+    /// What happens to its rows.
+    pub write: Write,
+}
+
+impl TableWrite {
+    /// The writes of a statement that is passed on whole, and of the statements within it.
+    fn read_all(statement: &Node<'_>) -> Result<Vec<Self>, Error> {
+        let mut all = Vec::new();
+        for node in statement.descendants() {
+            let insert = |lists_columns| Write::Insert { lists_columns };
+            let update = |clause: Node<'_>| assigned_columns(&clause).map(|columns| Write::Update { columns });
+            let writes = match node.kind() {
+                SyntaxKind::INSERT => {
+                    let upsert = node.child(SyntaxKind::ON_CONFLICT_CLAUSE).map(update).transpose()?;
+                    let upsert = upsert.filter(|update| *update != Write::Update { columns: Vec::new() });
+                    [insert(node.child(SyntaxKind::COLUMN_TARGET_LIST).is_some())]
+                        .into_iter()
+                        .chain(upsert)
+                        .collect()
+                }
+                SyntaxKind::UPDATE => vec![update(node.need(SyntaxKind::SET_CLAUSE)?)?],
+                SyntaxKind::DELETE => vec![Write::Delete],
+                SyntaxKind::MERGE => vec![insert(false), update(node.clone())?, Write::Delete],
+                _ => continue,
+            };
+            let table = written_table(&node)?;
+            all.extend(writes.into_iter().map(|write| Self { table: table.clone(), write }));
+        }
+        Ok(all)
+    }
+}
+
+/// The table of an INSERT, UPDATE, DELETE or MERGE.
+fn written_table(statement: &Node<'_>) -> Result<QualifiedName, Error> {
+    let is_table =
+        |child: &Node<'_>| matches!(child.kind(), SyntaxKind::RELATION_NAME | SyntaxKind::TABLE_RELATION_NAME);
+    match statement.children().find(is_table) {
+        Some(relation) => Ok(relation.relation()?.0),
+        None => statement.need(SyntaxKind::RELATION_NAME_REF)?.qualified_name(),
+    }
+}
+
+/// The columns that get values anywhere within a clause.
+fn assigned_columns(clause: &Node<'_>) -> Result<Vec<String>, Error> {
+    let targets = clause.descendants().filter(|part| part.kind() == SyntaxKind::COLUMN_TARGET);
+    targets.map(|target| target.first()?.name()).collect()
 }
 
 impl Insert {
@@ -98,6 +163,7 @@ impl Insert {
             columns: node.child(SyntaxKind::COLUMN_TARGET_LIST).map(|list| target_columns(&list)).transpose()?,
             rows: rows.map(|rows| rows.children().map(|row| row.expressions()).collect()),
             may_differ: overrides || node.child(SyntaxKind::ON_CONFLICT_CLAUSE).is_some(),
+            writes: TableWrite::read_all(node)?,
             sql: node.text(),
         })
     }
@@ -108,6 +174,12 @@ fn target_columns(parent: &Node<'_>) -> Result<Vec<String>, Error> {
 }
 
 impl Update {
+    /// The columns that it assigns.
+    #[must_use]
+    pub fn columns(&self) -> Vec<String> {
+        self.assignments.iter().flat_map(|assignment| assignment.columns.clone()).collect()
+    }
+
     pub(super) fn read(node: &Node<'_>) -> Result<Self, Error> {
         let assignments =
             node.keywords("update").need(SyntaxKind::SET_CLAUSE)?.keywords("set").first()?.children();
@@ -168,10 +240,11 @@ fn condition(statement: &Node<'_>) -> Result<Option<Expression>, Error> {
 impl Query {
     pub(super) fn read(node: &Node<'_>) -> Result<Self, Error> {
         node.accept();
+        let writing = || Ok(WritingQuery { table: written_table(node)?, writes: TableWrite::read_all(node)? });
         Ok(match node.kind() {
-            SyntaxKind::INSERT => Self::Insert(node.need(SyntaxKind::RELATION_NAME_REF)?.qualified_name()?),
-            SyntaxKind::UPDATE => Self::Update(TargetTable::read(node)?.name),
-            SyntaxKind::DELETE => Self::Delete(TargetTable::read(node)?.name),
+            SyntaxKind::INSERT => Self::Insert(writing()?),
+            SyntaxKind::UPDATE => Self::Update(writing()?),
+            SyntaxKind::DELETE => Self::Delete(writing()?),
             _ if node.descendants().any(|part| part.kind() == SyntaxKind::SELECT_INTO) => Self::Other,
             _ if node.descendants().any(|part| {
                 part.kind() == SyntaxKind::WITH_CLAUSE && part.range().start == node.range().start

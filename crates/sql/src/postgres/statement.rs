@@ -8,9 +8,10 @@ use super::node::{Node, one_line};
 use super::object::{CreateObject, DropObjects, ObjectKind};
 use super::object_change::AlterObject;
 use super::privileges::{Grantees, Privileges};
-use super::rows::{Delete, Insert, Query, Update};
+use super::rows::{Delete, Insert, Query, TableWrite, Update};
 use super::table::{CreateTable, CreateTableAs};
 use super::table_object::{AlterPolicy, CreatePolicy, CreateTrigger, TableObject};
+use crate::Write;
 use squawk_syntax::SyntaxKind;
 
 /// A statement of PostgreSQL.
@@ -191,8 +192,24 @@ impl Statement {
             Self::Update(update) => Some(&update.table.name),
             Self::Delete(delete) => Some(&delete.table.name),
             Self::Truncate { tables, .. } => tables.first(),
-            Self::Query(Query::Insert(table) | Query::Update(table) | Query::Delete(table)) => Some(table),
+            Self::Query(Query::Insert(query) | Query::Update(query) | Query::Delete(query)) => Some(&query.table),
             _ => None,
+        }
+    }
+
+    /// The writes of rows that it spells out. Functions, triggers and the body of a block may write more.
+    #[must_use]
+    pub fn writes(&self) -> Vec<TableWrite> {
+        let of = |table: &QualifiedName, write| TableWrite { table: table.clone(), write };
+        match self {
+            Self::Insert(insert) => insert.writes.clone(),
+            Self::Update(update) => vec![of(&update.table.name, Write::Update { columns: update.columns() })],
+            Self::Delete(delete) => vec![of(&delete.table.name, Write::Delete)],
+            Self::Truncate { tables, .. } => tables.iter().map(|table| of(table, Write::Truncate)).collect(),
+            Self::Query(Query::Insert(query) | Query::Update(query) | Query::Delete(query)) => {
+                query.writes.clone()
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -1,4 +1,7 @@
-use super::{BaseType, ConstraintRule, Error, Statement, TableAction, fold, parse, parse_expression, parse_type};
+use super::{
+    BaseType, Constraint, ConstraintRule, Definition, Error, Statement, TableAction, fold, parse,
+    parse_expression, parse_type,
+};
 
 #[test]
 fn names_are_folded_and_cut_as_the_server_does_it() {
@@ -82,4 +85,51 @@ fn what_is_masked_is_passed_on() {
     assert_eq!(create.columns[0].name, "exclude");
     let columns = vec![Some("a".to_owned()), None, Some("exclude".to_owned())];
     assert_eq!(create.constraints[0].rule, ConstraintRule::Exclusion { columns, sql: exclusion.to_owned() });
+}
+
+#[test]
+fn a_new_column_keeps_its_storage_clauses() {
+    for (definition, storage) in [
+        ("c text STORAGE EXTERNAL COMPRESSION lz4 COLLATE \"C\" NOT NULL", "STORAGE EXTERNAL, COMPRESSION lz4"),
+        ("COLUMN IF NOT EXISTS c numeric(7, 2)[] storage default DEFAULT NULL", "storage default"),
+        ("compression compression COMPRESSION \"pglz\"", "COMPRESSION \"pglz\""),
+        ("storage app.compression NOT NULL", ""),
+        ("c int REFERENCES compression DEFERRABLE", ""),
+    ] {
+        let Ok(Statement::AlterTable(alter)) = parse(&format!("ALTER TABLE t ADD {definition}")) else {
+            panic!("{definition} is refused")
+        };
+        let [TableAction::AddColumn { column, .. }] = alter.actions.as_slice() else { panic!("{alter:?}") };
+        assert_eq!(column.storage.join(", "), storage);
+    }
+    for misplaced in ["NOT NULL STORAGE MAIN", "COMPRESSION lz4 STORAGE MAIN", "COMPRESSION NOT NULL"] {
+        assert!(parse(&format!("ALTER TABLE t ADD c text {misplaced}")).is_err(), "{misplaced}");
+    }
+}
+
+#[test]
+fn a_check_may_say_that_it_is_not_deferrable() {
+    let constraint = |options| Constraint::parse(&format!("CHECK (a > 0){options}"));
+    assert_eq!(constraint(" NOT DEFERRABLE INITIALLY IMMEDIATE").unwrap(), constraint("").unwrap());
+    assert!(constraint(" DEFERRABLE").is_err());
+}
+
+#[test]
+fn default_privileges_take_schemas_before_roles() {
+    let written = "ALTER DEFAULT PRIVILEGES IN SCHEMA a, b FOR ROLE owner GRANT SELECT ON TABLES TO shop";
+    assert!(matches!(parse(written), Ok(Statement::DefaultPrivileges { sql, .. }) if sql == written));
+}
+
+#[test]
+fn an_extension_takes_its_options_in_any_order() {
+    for options in
+        [" VERSION '1.6' SCHEMA app", " WITH CASCADE SCHEMA app VERSION v2", " SCHEMA app CASCADE VERSION '1'"]
+    {
+        let Ok(Statement::CreateObject(create)) = parse(&format!("CREATE EXTENSION citext{options}")) else {
+            panic!("{options} is refused")
+        };
+        assert_eq!(create.definition, Definition::Extension { schema: Some("app".to_owned()) });
+        assert_eq!(create.definition_sql, options);
+    }
+    assert!(parse("CREATE EXTENSION citext VERSION '1' SCHEMA app FORCE").is_err());
 }
