@@ -1,32 +1,50 @@
 //! What a change writes and reads, so that the cluster knows which changes have nothing to do with each other.
 //!
-//! What is written is the difference between the schema before and after. What is read is whatever the statements mention, those of the
-//! file and those that are run for them. A name that two tables have counts for both: too much is only slower, too little would be wrong.
+//! What is written is the difference between the schema before and after, and the rows in each statement's [`Outline`]. What is read is
+//! whatever the statements mention, those of the file and those that are run for them. A name that two tables have counts for both: too much is only slower, too little would be wrong.
+
+mod words;
 
 use crate::catalog::Catalog;
-use crate::catalog::postgres::outside_quotes;
 use crate::draft::{Draft, Drafts, Role};
-use crate::name::{self, bare, first_word, is_listed};
+use crate::name::{self, bare};
+use crate::rules::outline::{Alteration, KeyOutline, Outline, TableWrite, is_table};
 use crate::script::{Directive, Statement};
-use crate::tokens::{Reader, opened, tokens};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
-use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Schema};
-use lockstep_sql::{Kind, postgres};
+use lockstep_sql::Write;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use words::{NameIndex, Words, prefix};
+
+/// The names of the columns of some tables.
+type Tables = BTreeMap<String, BTreeSet<String>>;
 
 /// The footprint of the change that moves the catalog from `before` to `after`; `None` if it may touch anything.
-/// `created` includes what one of its statements creates and a later one drops.
 pub(crate) fn of(
     engine: Engine,
     drafted: &[(&Statement, Drafts)],
     before: &Catalog,
     after: &Catalog,
-    created: BTreeSet<Object>,
+    Created(created): Created,
 ) -> Option<Footprint> {
     let (definitions, left) = (&before.schema.definitions(), after.schema.definitions());
-    let mut claims = Claims { engine, before, after, definitions, writes: created, reads: BTreeSet::new() };
+    let tables = before.schema.tables.iter().chain(&after.schema.tables);
+    let mut claims = Claims {
+        engine,
+        before,
+        after,
+        definitions,
+        tables: NameIndex::of(tables.map(|(name, table)| (name.as_str(), (name, table)))),
+        objects_before: objects_by_name(&before.schema),
+        objects_after: objects_by_name(&after.schema),
+        foreign_keys: OnceCell::new(),
+        rereads_views_and_triggers: false,
+        writes: created,
+        reads: BTreeSet::new(),
+    };
     claims.write_differences(&left);
     for (statement, drafts) in drafted {
         if claims.writes.len() > CLAIMS_MAX {
@@ -34,6 +52,7 @@ pub(crate) fn of(
         }
         claims.add(statement, drafts)?;
     }
+    claims.read_views_and_triggers();
     claims.read_around_altered_columns();
     claims.widen_to_families();
     claims.add_dependents();
@@ -49,13 +68,26 @@ pub(crate) fn of(
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
 }
 
-/// The tables and other objects that `now` has, and `before` has not.
-pub(crate) fn created(before: &Catalog, now: &Catalog) -> Vec<Object> {
-    let tables = now.schema.tables.keys().chain(now.created_tables());
-    let tables = tables.filter(|name| !before.schema.tables.contains_key(*name));
-    let is_new = |object: &Object| before.object(&object.kind, &object.name).is_none();
-    let objects = others(&now.schema).map(|(object, _)| object).filter(is_new);
-    tables.map(|name| Object::whole("table", name)).chain(objects).collect()
+/// The tables and other objects that a change creates, also those that it drops or renames later.
+#[derive(Default)]
+pub(crate) struct Created(BTreeSet<Object>);
+
+impl Created {
+    /// Notes what `now` has after one more statement, and `before` has not.
+    pub(crate) fn note(&mut self, before: &Catalog, now: &Catalog, drafts: &Drafts) {
+        // A change with more claims has no footprint.
+        if self.0.len() > CLAIMS_MAX {
+            return;
+        }
+        let exists = |name: &&String| now.schema.tables.contains_key(*name) || now.is_created_here(name);
+        let tables = drafts.touches.iter().filter(exists).filter(|name| !before.schema.tables.contains_key(*name));
+        self.0.extend(tables.map(|name| Object::whole("table", name)));
+
+        if drafts.steps.iter().any(|draft| draft.role != Some(Role::RowWrite)) {
+            let objects = others(&now.schema).filter(|(kind, name, _)| before.object(kind, name).is_none());
+            self.0.extend(objects.map(|(kind, name, _)| Object::whole(kind, name)));
+        }
+    }
 }
 
 /// The footprint of what a person says it has to do with.
@@ -77,11 +109,18 @@ struct Claims<'a> {
     after: &'a Catalog,
     /// The definition of each object before the change.
     definitions: &'a BTreeMap<Object, String>,
+    /// Those before the change, and those after it.
+    tables: NameIndex<'a, (&'a String, &'a Table)>,
+    objects_before: NameIndex<'a, (Object, &'a String)>,
+    objects_after: NameIndex<'a, (Object, &'a String)>,
+    /// By the name of their parent in lower case, each with its own table.
+    foreign_keys: OnceCell<BTreeMap<String, Vec<(&'a String, KeyOutline)>>>,
+    rereads_views_and_triggers: bool,
     writes: BTreeSet<Object>,
     reads: BTreeSet<Object>,
 }
 
-impl Claims<'_> {
+impl<'a> Claims<'a> {
     fn write_differences(&mut self, after: &BTreeMap<Object, String>) {
         let before = self.definitions;
         for object in before.keys().chain(after.keys()).filter(|object| before.get(object) != after.get(object)) {
@@ -115,17 +154,20 @@ impl Claims<'_> {
         if statement.says(&Directive::Opaque) || drafts.steps.iter().any(is_opaque) {
             return None;
         }
+        let outline = Outline::of(self.engine, statement);
         let mut words = Words::default();
-        words.add_written(&statement.sql);
+        words.add_written(self.engine, &statement.sql);
+        words.has_star |= outline.copies_columns
+            || outline.writes.iter().any(|written| written.write == Write::Insert { lists_columns: false });
         self.add_directives(statement);
-        let verb = first_word(&statement.sql);
-        if verb == "alter" {
-            self.add_altered(&words)?;
+        let mut altered = BTreeSet::new();
+        for alteration in &outline.alterations {
+            altered.extend(self.add_altered(alteration, &words)?);
         }
-        let writes_rows = is_listed("insert update delete replace truncate with copy", &verb);
+
         let mut makes_table = false;
         for text in drafts.steps.iter().flat_map(texts) {
-            makes_table |= first_word(&text) == "create" && text.to_lowercase().contains("create table");
+            makes_table |= creates_table(self.engine, &text);
             words.add_names(self.engine, &text);
         }
         for draft in &drafts.steps {
@@ -135,52 +177,78 @@ impl Claims<'_> {
         }
         self.name_triggered_tables(&mut words);
         let tables = self.mentioned_tables(&mut words);
-        // A trigger or function needs a table even if it names none of its columns.
-        self.reads.extend(tables.keys().map(|name| Object::side_effect(name)));
         self.add_helpers(&words, tables.keys());
-        // That includes the triggers by which other changes keep their copies in sync.
-        let switches_all_triggers = words.has("trigger") && (words.has("user") || words.has("all"));
-        // A copy holds the columns that the table had when it was planned.
-        let alters_any_column = drafts.steps.iter().any(|draft| draft.role == Some(Role::AnyColumn));
-        let needs_whole = alters_any_column || (verb == "alter" && (makes_table || switches_all_triggers));
-        let subject = subject(statement, &tables);
-        if let Some(table) = subject.as_ref().filter(|_| writes_rows) {
-            self.add_consequences(table, verb == "update" || verb == "insert");
-        }
-        let assigned = assigned(self.engine, statement);
         for (name, columns) in &tables {
-            let is_subject = subject.as_ref() == Some(name);
-            if needs_whole && is_subject {
+            // A trigger or function needs a table even if it names none of its columns.
+            self.reads.insert(Object::side_effect(name));
+            self.reads.extend(words.has_star.then(|| Object::whole("table", name)));
+            let columns = columns.iter().filter(|column| words.has(column));
+            self.reads.extend(columns.map(|column| Object::part("column", name, column)));
+            if outline.adds_foreign_key {
+                self.reads.extend(self.keys(name));
+            }
+        }
+        if !outline.writes.is_empty() {
+            self.add_rows(&outline, &tables, &words);
+        }
+        self.rereads_views_and_triggers |= outline.rereads_views_and_triggers;
+
+        // That includes the triggers by which other changes keep their copies in sync.
+        let switches_all_triggers = outline
+            .alterations
+            .iter()
+            .any(|one| matches!(one, Alteration::Table { switches_all_triggers: true, .. }));
+        let alters_any_column = drafts.steps.iter().any(|draft| draft.role == Some(Role::AnyColumn));
+        for name in altered {
+            // A copy holds the columns that the table had when it was planned.
+            if makes_table || switches_all_triggers || alters_any_column {
                 self.writes.insert(Object::whole("table", name));
             }
-            if words.has_star || makes_table && verb == "create" && words.has("like") {
-                self.reads.insert(Object::whole("table", name));
-            }
-            let columns = columns.iter().filter(|column| words.has(column));
-            self.reads.extend(columns.clone().map(|column| Object::part("column", name, column)));
-            if writes_rows {
-                self.claim(Object::part("rows", name, ""), is_subject && verb != "update");
-                for column in columns {
-                    let is_assigned = assigned.as_ref().is_none_or(|all| all.contains(&column.to_lowercase()));
-                    self.claim(Object::part("data", name, column), is_subject && is_assigned);
-                }
+            // Changes that leave no trace in the schema, such as a new owner, still conflict: the last one wins.
+            if !self.writes.iter().any(|object| object.table.as_ref() == Some(name)) {
+                self.writes.insert(Object::part("options", name, ""));
             }
         }
-        if words.has("references") {
-            let keys = tables.keys().flat_map(|name| self.keys(name)).collect::<Vec<_>>();
-            self.reads.extend(keys);
+        Some(())
+    }
+
+    /// The rows and values that a statement writes and reads in the tables that it mentions.
+    fn add_rows(&mut self, outline: &Outline, tables: &Tables, words: &Words) {
+        let (engine, after) = (self.engine, self.after);
+        // A view passes its rows on to any table, and so does the table through which a file of SQLite rebuilds another.
+        let is_indirect = |written: &TableWrite| {
+            after.object("view", &written.table).is_some()
+                || (engine == Engine::Sqlite && !tables.keys().any(|table| written.is_of(engine, table)))
+        };
+        for (name, columns) in tables {
+            let reaching =
+                outline.writes.iter().filter(|written| written.is_of(engine, name) || is_indirect(written));
+            let writes: Vec<&Write> = reaching.map(|written| &written.write).collect();
+            self.claim(
+                Object::part("rows", name, ""),
+                writes.iter().any(|write| !matches!(write, Write::Update { .. })),
+            );
+            for column in columns.iter().filter(|column| words.has(column)) {
+                let reaches_column = |write: &&Write| match write {
+                    Write::Update { columns } => columns.iter().any(|one| name::is_same(engine, one, column)),
+                    _ => true,
+                };
+                self.claim(Object::part("data", name, column), writes.iter().any(reaches_column));
+            }
+            if !writes.is_empty() {
+                self.add_consequences(
+                    name,
+                    !writes.iter().any(|write| matches!(write, Write::Delete | Write::Truncate)),
+                );
+            }
         }
-        if self.engine == Engine::Sqlite && (words.has("rename") || words.has("drop")) {
-            // SQLite reads all views and triggers when a column or table gets another name, or goes.
+    }
+
+    fn read_views_and_triggers(&mut self) {
+        if self.rereads_views_and_triggers {
             let is_read = |one: &&Object| one.kind == "view" || (one.kind == "trigger" && one.table.is_some());
             self.reads.extend(self.definitions.keys().filter(is_read).cloned());
         }
-        // Changes that leave no trace in the schema, such as a new owner, still conflict: the last one wins.
-        let leaves_trace = |name: &String| self.writes.iter().any(|object| object.table.as_ref() == Some(name));
-        if let Some(name) = subject.filter(|name| verb == "alter" && !leaves_trace(name)) {
-            self.writes.insert(Object::part("options", &name, ""));
-        }
-        Some(())
     }
 
     fn claim(&mut self, object: Object, is_written: bool) {
@@ -205,9 +273,9 @@ impl Claims<'_> {
         for directive in &statement.directives {
             let mut words = Words::default();
             match directive {
-                Directive::Backfill { expression, .. } => words.add_written(expression),
-                Directive::As { using, back, .. } => words.add_written(&format!("{using} {back}")),
-                Directive::Revert { statement } => words.add_written(statement),
+                Directive::Backfill { expression, .. } => words.add_written(self.engine, expression),
+                Directive::As { using, back, .. } => words.add_written(self.engine, &format!("{using} {back}")),
+                Directive::Revert { statement } => words.add_written(self.engine, statement),
                 _ => continue,
             }
             words.add(&statement.sql);
@@ -227,8 +295,11 @@ impl Claims<'_> {
         while let Some(name) = open.pop() {
             let triggers = tables.get(&name).into_iter().flat_map(application_triggers);
             let mut words = Words::of(triggers.map(|(_, definition)| definition));
-            let cascades = |key: &Constraint| cascades_from(&key.definition, &name, keeps_rows && name == table);
-            let children = tables.iter().filter(|(_, known)| known.constraints.values().any(cascades));
+            let deletes = !keeps_rows || name != table;
+            let children = self
+                .keys_to(&name)
+                .iter()
+                .filter(|(_, key)| key.follows_updates || (deletes && key.follows_deletes));
             children.for_each(|(child, _)| words.add(child));
             for (other, columns) in self.mentioned_tables(&mut words) {
                 let columns = columns.iter().filter(|column| other != table || words.has(column));
@@ -241,29 +312,52 @@ impl Claims<'_> {
         }
     }
 
-    /// What an `ALTER` does to types, functions and the like, of which the catalog does not follow every change. `None` if it moves
-    /// objects that it does not name.
-    fn add_altered(&mut self, statement: &Words) -> Option<()> {
-        let words: Vec<&str> = statement.text.split(is_between).filter(|word| !word.is_empty()).collect();
-        let new_name = match words[..] {
-            [_, "schema" | "extension", ..] | [.., "set", "schema", _] => return None,
-            [_, "table" | "index", ..] => return Some(()),
-            [.., "rename", "to", name] => Some(name),
-            _ => None,
-        };
-        for object in statement.objects_of(&self.before.schema).filter(|object| object.kind != "schema") {
-            let renamed = new_name.map(|name| format!("{}{name}", prefix(&object.name)));
-            self.reads.extend(renamed.as_deref().map(Object::side_effect));
-            self.writes.insert(object);
+    /// The foreign keys that point at a table, each with its own table.
+    fn keys_to(&self, parent: &str) -> &[(&'a String, KeyOutline)] {
+        let by_parent = self.foreign_keys.get_or_init(|| {
+            let mut by_parent: BTreeMap<_, Vec<_>> = BTreeMap::new();
+            for (child, table) in &self.before.schema.tables {
+                for key in table.constraints.values().filter_map(|key| KeyOutline::of(self.engine, key)) {
+                    by_parent.entry(key.parent.to_lowercase()).or_default().push((child, key));
+                }
+            }
+            by_parent
+        });
+        by_parent.get(&parent.to_lowercase()).map_or(&[], Vec::as_slice)
+    }
+
+    /// Adds what an `ALTER` does to types, functions and the like, of which the catalog does not follow every change. Returns the
+    /// tables that it is about; `None` if it moves objects that it does not name.
+    fn add_altered(&mut self, alteration: &Alteration, statement: &Words) -> Option<Vec<&'a String>> {
+        let mut tables: Vec<&String> =
+            self.tables.mentioned(statement).into_iter().map(|(name, _)| *name).collect();
+        match alteration {
+            Alteration::Namespace => return None,
+            Alteration::Table { name, .. } => tables.retain(|table| is_table(self.engine, name, table)),
+            Alteration::Object { new_name } => {
+                for object in
+                    self.mentioned_objects(statement).into_iter().filter(|object| object.kind != "schema")
+                {
+                    let renamed = new_name.as_ref().map(|name| format!("{}{name}", prefix(&object.name)));
+                    self.reads.extend(renamed.as_deref().map(Object::side_effect));
+                    self.writes.insert(object);
+                }
+                tables.retain(|table| statement.mentions_table(table));
+            }
         }
-        Some(())
+        Some(tables)
+    }
+
+    /// The views, functions and the like that the words mention, of those before the change.
+    fn mentioned_objects(&self, words: &Words) -> Vec<Object> {
+        self.objects_before.mentioned(words).into_iter().map(|(object, _)| object.clone()).collect()
     }
 
     /// An old column needs its type and the functions of its default until it is dropped.
     fn read_types(&mut self) {
         let columns = self.writes.iter().filter(|object| object.kind == "column");
         let words = Words::of(columns.filter_map(|column| self.definitions.get(column)));
-        self.reads.extend(words.objects_of(&self.before.schema));
+        self.reads.extend(self.mentioned_objects(&words));
     }
 
     /// PostgreSQL creates, alters and drops the sequence of a serial or identity column together with the column.
@@ -281,35 +375,31 @@ impl Claims<'_> {
     }
 
     /// The tables that the words mention, directly or through functions and views, with their columns.
-    fn mentioned_tables(&mut self, words: &mut Words) -> BTreeMap<String, BTreeSet<String>> {
-        let (before, after) = (&self.before.schema, &self.after.schema);
+    fn mentioned_tables(&mut self, words: &mut Words) -> Tables {
         let mut known = BTreeSet::new();
         loop {
-            let is_new = |object: &Object| words.mentions(&object.name) && !known.contains(object);
-            let named: Vec<_> = others(before).chain(others(after)).filter(|(object, _)| is_new(object)).collect();
+            let mut named = [self.objects_before.mentioned(words), self.objects_after.mentioned(words)].concat();
+            named.retain(|(object, _)| !known.contains(object));
             if named.is_empty() {
                 break;
             }
             for (object, definition) in named {
-                known.insert(object);
-                words.add_written(definition);
+                known.insert(object.clone());
+                words.add_written(self.engine, definition);
             }
         }
         self.reads.extend(known);
         // A full-text index of SQLite names its content table in its definition.
-        let indexes = before
-            .tables
-            .iter()
-            .chain(&after.tables)
-            .filter_map(|(name, table)| Some((name, table.options.get("virtual")?)));
-        let definitions = Vec::from_iter(indexes.filter(|(name, _)| words.mentions(name)));
-        definitions.into_iter().for_each(|(_, definition)| words.add(definition));
-        let mut mentioned: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for (_, table) in self.tables.mentioned(words) {
+            table.options.get("virtual").into_iter().for_each(|definition| words.add(definition));
+        }
+
+        let mut mentioned = Tables::new();
         for (name, table) in
-            before.tables.iter().chain(&after.tables).filter(|(name, _)| words.mentions_table(name))
+            self.tables.mentioned(words).into_iter().filter(|(name, _)| words.mentions_table(name))
         {
             let columns = table.columns.iter().map(|column| column.name.clone());
-            mentioned.entry(name.clone()).or_default().extend(columns);
+            mentioned.entry((*name).clone()).or_default().extend(columns);
         }
         for object in &self.before.coming {
             if object.table.is_none() && words.mentions(&object.name) {
@@ -332,7 +422,7 @@ impl Claims<'_> {
             }
             // The planner has checked whether the table's triggers and their functions use the column.
             for (trigger, definition) in application_triggers(table) {
-                self.reads.extend(Words::of([definition]).objects_of(schema));
+                self.reads.extend(self.mentioned_objects(&Words::of([definition])));
                 self.reads.insert(Object::part("trigger", name, trigger));
             }
             // An index or constraint on the column may be rebuilt, which needs its other columns.
@@ -404,12 +494,12 @@ impl Claims<'_> {
     }
 }
 
-/// True for the definition of a foreign key that passes writes to `parent` on. `keeps_rows`: none of them is a delete.
-fn cascades_from(definition: &str, parent: &str, keeps_rows: bool) -> bool {
-    let words = Words::of([definition]);
-    let spaced = name::words_in(&words.text).join(" ");
-    let acts_on = |event| ["cascade", "set"].iter().any(|action| spaced.contains(&format!("on {event} {action}")));
-    words.mentions(parent) && (acts_on("update") || !keeps_rows && acts_on("delete"))
+/// True for a step's CREATE TABLE.
+fn creates_table(engine: Engine, sql: &str) -> bool {
+    let mut tokens = lockstep_sql::tokens(engine, sql);
+    ["create", "table"]
+        .iter()
+        .all(|keyword| tokens.next().is_some_and(|token| token.text.eq_ignore_ascii_case(keyword)))
 }
 
 /// A table's triggers and their definitions, without those of Lockstep.
@@ -417,135 +507,20 @@ fn application_triggers(table: &Table) -> impl Iterator<Item = (&String, &String
     table.triggers.iter().filter(|(trigger, _)| !name::is_helper(trigger))
 }
 
-/// Views, functions and whatever else is no table, with their definitions.
-fn others(schema: &Schema) -> impl Iterator<Item = (Object, &String)> {
-    let objects = schema.objects.iter().flat_map(|(kind, objects)| objects.iter().map(move |one| (kind, one)));
-    let objects = objects.filter(|(_, (name, _))| !name::is_helper(name));
-    objects.map(|(kind, (name, definition))| (Object::whole(kind, name), definition))
+/// Views, functions and whatever else is no table: kind, name and definition.
+fn others(schema: &Schema) -> impl Iterator<Item = (&String, &String, &String)> {
+    let objects = schema
+        .objects
+        .iter()
+        .flat_map(|(kind, objects)| objects.iter().map(move |(name, definition)| (kind, name, definition)));
+    objects.filter(|(_, name, _)| !name::is_helper(name))
 }
 
-/// All words of some statements.
-#[derive(Default)]
-struct Words {
-    words: BTreeSet<String>,
-    text: String,
-    /// Each word with the word before it, where only a dot stands between them, and otherwise with an empty one.
-    qualified: BTreeSet<(String, String)>,
-    /// True when all columns of a table are meant.
-    has_star: bool,
-}
-
-impl Words {
-    fn of(texts: impl IntoIterator<Item: AsRef<str>>) -> Self {
-        let mut words = Self::default();
-        texts.into_iter().for_each(|text| words.add(text.as_ref()));
-        words
-    }
-
-    fn add(&mut self, sql: &str) {
-        let (mut previous, mut gap) = ("", String::new());
-        for piece in sql.split_inclusive(is_between) {
-            let word = piece.trim_end_matches(is_between);
-            if !word.is_empty() {
-                self.add_word(if gap == "." { previous } else { "" }, word);
-                (previous, gap) = (word, String::new());
-            }
-            gap.push_str(piece[word.len()..].trim_matches('"'));
-        }
-        self.text.push_str(&sql.to_lowercase());
-    }
-
-    fn add_word(&mut self, qualifier: &str, word: &str) {
-        // PostgreSQL cuts a long name, and the catalog has what is left.
-        let qualifier = postgres::truncate(qualifier).to_lowercase();
-        for word in [word, postgres::truncate(word)].map(str::to_lowercase) {
-            self.qualified.insert((word.clone(), qualifier.clone()));
-            self.words.insert(word);
-        }
-    }
-
-    /// Adds the names of a statement that Lockstep has written: it quotes them all.
-    fn add_names(&mut self, engine: Engine, sql: &str) {
-        let tokens = opened(engine, sql);
-        for (at, name) in tokens.iter().enumerate().filter(|(_, token)| token.kind == Kind::Name) {
-            let qualifier = match &tokens[..at] {
-                [.., qualifier, dot] if dot.is_symbol(".") && qualifier.is_name() => &qualifier.value,
-                _ => "",
-            };
-            self.add_word(qualifier, &name.value);
-        }
-    }
-
-    /// Adds what a person has written.
-    fn add_written(&mut self, sql: &str) {
-        self.add(sql);
-        // An INSERT without a list of columns.
-        let lower = sql.to_lowercase().replace('(', " ( ");
-        let parts: Vec<&str> = lower.split_whitespace().collect();
-        self.has_star |= parts.windows(3).any(|parts| matches!(parts, ["into", _, "values" | "select"]));
-        self.has_star |= sql.match_indices('*').any(|(at, _)| {
-            let before = sql[..at].trim_end().to_lowercase();
-            before.ends_with(['.', ','])
-                || ["select", "distinct", "all", "returning"].iter().any(|word| before.ends_with(word))
-        });
-    }
-
-    fn has(&self, name: &str) -> bool {
-        let name = name.to_lowercase();
-        if name.contains(is_between) { self.text.contains(&name) } else { self.words.contains(&name) }
-    }
-
-    /// As [`Self::has`], for a name as the catalog has it.
-    fn mentions(&self, name: &str) -> bool {
-        self.has(bare(name))
-    }
-
-    /// As [`Self::mentions`], unless the name always stands behind another schema than the table's.
-    fn mentions_table(&self, table: &str) -> bool {
-        let (schema, name) = (prefix(table).trim_matches(['.', '"']).to_lowercase(), bare(table).to_lowercase());
-        let is_one_word = !table[prefix(table).len()..].trim_matches('"').contains(is_between);
-        if schema.is_empty() || schema.contains(is_between) || !is_one_word {
-            return self.has(&name);
-        }
-        [schema, String::new()].into_iter().any(|qualifier| self.qualified.contains(&(name.clone(), qualifier)))
-    }
-
-    /// The views, functions and the like that are mentioned.
-    fn objects_of(&self, schema: &Schema) -> impl Iterator<Item = Object> {
-        others(schema).map(|(object, _)| object).filter(|object| self.mentions(&object.name))
-    }
-}
-
-/// The table that a statement is about, among those that it mentions. Without a typed form, that is the first one that it names.
-fn subject(statement: &Statement, tables: &BTreeMap<String, BTreeSet<String>>) -> Option<String> {
-    let typed = statement.parsed().and_then(postgres::Statement::table).map(postgres::QualifiedName::printed);
-    let table_named = |word: &str| tables.keys().find(|name| bare(name).to_lowercase() == word);
-    let first = || statement.sql.to_lowercase().split(is_between).find_map(table_named).cloned();
-    typed.filter(|table| tables.contains_key(table)).or_else(first)
-}
-
-/// The columns to which an UPDATE gives values; `None` for another statement.
-fn assigned(engine: Engine, statement: &Statement) -> Option<BTreeSet<String>> {
-    if let Some(postgres::Statement::Update(update)) = statement.parsed() {
-        let columns = update.assignments.iter().flat_map(|assignment| &assignment.columns);
-        return Some(columns.map(|column| column.to_lowercase()).collect());
-    }
-
-    let tokens = tokens(engine, &statement.sql);
-    let mut reader = Reader::new(&tokens).after("update")?;
-    reader.skip_past("set").then_some(())?;
-    let items = reader.take_until(&["where", "returning"]).items().into_iter();
-    let targets = items.flat_map(|item| item.rest.iter().take_while(|token| !token.is_symbol("=")));
-    Some(targets.map(|token| token.value.to_lowercase()).collect())
-}
-
-fn is_between(character: char) -> bool {
-    !(character.is_alphanumeric() || character == '_' || character == '$')
-}
-
-/// The namespace of a name with its dot, if it has one.
-fn prefix(name: &str) -> &str {
-    outside_quotes(name, ".").map_or("", |dot| &name[..=dot])
+/// The same by name.
+fn objects_by_name(schema: &Schema) -> NameIndex<'_, (Object, &String)> {
+    NameIndex::of(
+        others(schema).map(|(kind, name, definition)| (name.as_str(), (Object::whole(kind, name), definition))),
+    )
 }
 
 /// What a step runs, forward and back, as far as it says which columns and tables it needs.

@@ -221,6 +221,13 @@ impl<'a> Reader<'a> {
         items
     }
 
+    /// Of a list of assignments: the names left of each equals sign.
+    pub(crate) fn assigned_names(self) -> Vec<String> {
+        let target = |item: Self| item.rest.iter().take_while(|token| !token.is_symbol("="));
+        let name = |token: &Token| Reader::new(std::slice::from_ref(token)).name();
+        self.items().into_iter().flat_map(target).filter_map(name).collect()
+    }
+
     /// The positions of the tokens after which no bracket is open.
     fn outside_brackets(self) -> impl Iterator<Item = usize> {
         let mut depth = 0_usize;

@@ -257,3 +257,53 @@ fn a_table_is_told_from_its_namesake_in_another_schema() {
         assert!(footprint.claims.iter().all(|claim| claim.object.owner() != "a.c"), "{change}: {footprint:?}");
     }
 }
+
+/// True when the change claims to write the object. The schema also has a table `order items`, and one called `order`.
+fn writes(engine: Engine, change: &str, object: &Object) -> bool {
+    let (target, mut catalog) = catalog(engine);
+    let quoted = |name| lockstep_sql::quote(engine, name);
+    let create = |name| format!("CREATE TABLE {} (id int PRIMARY KEY, amount int);", quoted(name));
+    replay(target, "more.sql", &(create("order") + &create("order items")), &mut catalog).unwrap();
+    applied(target, &mut catalog, change).claims.iter().any(|claim| claim.writes && claim.object == *object)
+}
+
+#[test]
+fn the_statement_says_which_rows_are_written() {
+    let (data, rows) =
+        (|table, column| Object::part("data", table, column), |table| Object::part("rows", table, ""));
+    let moved = "WITH gone AS (DELETE FROM orders RETURNING id) INSERT INTO carts SELECT id FROM gone";
+    let cases = [
+        (Engine::Mariadb, "UPDATE `order items` SET amount = 1", data("order items", "amount"), true),
+        (Engine::Mariadb, "UPDATE `order items` SET amount = 1", data("order", "amount"), false),
+        (
+            Engine::Mariadb,
+            "UPDATE users JOIN orders ON buyer = users.id SET total = 0",
+            data("orders", "total"),
+            true,
+        ),
+        (Engine::Sqlite, "DELETE /* as for orders */ FROM users", rows("users"), true),
+        (Engine::Sqlite, "DELETE /* as for orders */ FROM users", rows("orders"), false),
+        (
+            Engine::Postgres,
+            "DO $$ BEGIN UPDATE orders SET total = 0; END $$",
+            data("public.orders", "total"),
+            true,
+        ),
+        (Engine::Postgres, moved, rows("public.orders"), true),
+    ];
+    for (engine, change, object, is_written) in cases {
+        assert_eq!(writes(engine, change, &object), is_written, "{change}: {object}");
+    }
+}
+
+#[test]
+fn a_statement_that_needs_all_columns_meets_a_new_one() {
+    let added = "ALTER TABLE carts ADD COLUMN size int";
+    let pairs = [
+        ("CREATE UNLOGGED TABLE copies (LIKE carts)", added),
+        ("CREATE VIEW all_carts AS SELECT /* every column */ * FROM carts", added),
+        ("CREATE VIEW all_carts AS TABLE carts", added),
+        ("INSERT INTO carts AS cart VALUES (1)", added),
+    ];
+    check(Engine::Postgres, false, &pairs);
+}

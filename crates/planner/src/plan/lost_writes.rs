@@ -8,21 +8,41 @@ use crate::tokens::plain_words;
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_sql::postgres;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Pairs of a table and a column; an empty column stands for the table itself.
 pub(super) type Names = BTreeSet<(String, String)>;
 
+/// Those of one table.
+pub(super) fn of_table<'a>(names: &'a Names, table: &'a str) -> impl Iterator<Item = &'a (String, String)> {
+    names.range((table.to_owned(), String::new())..).take_while(move |(other, _)| other == table)
+}
+
 /// The statements of a file that have copied rows so far.
 pub(super) struct Copies {
-    pub(super) engine: Engine,
+    engine: Engine,
     /// The line of each, and what it read.
-    pub(super) read: Vec<(usize, Names)>,
+    read: Vec<(usize, Names)>,
+    /// The tables that existed or were touched so far, by the word that names them.
+    tables: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl Copies {
+    pub(super) fn new(engine: Engine, catalog: &Catalog) -> Self {
+        let mut copies = Self { engine, read: Vec::new(), tables: BTreeMap::new() };
+        copies.add_tables(catalog.schema.tables.keys());
+        copies
+    }
+
+    fn add_tables<'a>(&mut self, tables: impl IntoIterator<Item = &'a String>) {
+        for table in tables {
+            self.tables.entry(name::bare(table).to_lowercase()).or_default().insert(table.clone());
+        }
+    }
+
     /// Notes what the statement copies from, if it copies rows of tables in use.
     pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &Drafts) {
+        self.add_tables(&drafts.touches);
         let words = plain_words(self.engine, &statement.sql);
         let says = |word: &str| words.iter().any(|said| said == word);
         let first = words.first().map(String::as_str);
@@ -41,13 +61,16 @@ impl Copies {
             return;
         }
         let written = drafts.subject();
-        let is_read = |(table, column): &&(String, String)| {
-            !catalog.is_created_here(table)
-                && (is_update || Some(table) != written)
-                && says(&name::bare(table).to_lowercase())
-                && (column.is_empty() || says(&column.to_lowercase()) || says("*"))
-        };
-        self.read.push((statement.line, names.iter().filter(is_read).cloned().collect()));
+        let named: BTreeSet<&String> = words.iter().filter_map(|word| self.tables.get(word)).flatten().collect();
+        let sources = named
+            .into_iter()
+            .filter(|table| !catalog.is_created_here(table) && (is_update || Some(*table) != written));
+        let is_read =
+            |(_, column): &&(String, String)| column.is_empty() || says(&column.to_lowercase()) || says("*");
+        let read: Names = sources.flat_map(|table| of_table(names, table)).filter(is_read).cloned().collect();
+        if !read.is_empty() {
+            self.read.push((statement.line, read));
+        }
     }
 
     /// Adds a hazard if the statement drops what an earlier one has copied. `now` has the names of the tables that it touches.

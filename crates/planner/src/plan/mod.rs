@@ -13,12 +13,10 @@ use crate::wording::{Hazard, Notice, Refused, hazard};
 use crate::{footprint, rules};
 use lockstep_core::Engine;
 use lockstep_core::change::{STEPS_MAX, Spec};
-use lockstep_core::footprint::CLAIMS_MAX;
 use lockstep_core::message::Flaw;
 use lockstep_core::step::{Action, Phase};
 use lost_writes::{Copies, Names};
 use serde::Serialize;
-use std::collections::BTreeSet;
 
 /// What a plan is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -199,15 +197,10 @@ pub(crate) fn plan_script(
     }
     let refused = |refused| Error::refused(target, file, refused);
     let before = catalog.clone();
-    let mut created = BTreeSet::new();
+    let mut created = footprint::Created::default();
     let mut statements = statements.clone();
     rules::before_row_security(&mut statements, catalog);
-    let note_created = |now: &Catalog| {
-        // A change with more claims has no footprint.
-        if created.len() <= CLAIMS_MAX {
-            created.extend(footprint::created(&before, now));
-        }
-    };
+    let note_created = |now: &Catalog, drafts: &Drafts| created.note(&before, now, drafts);
     let drafted = draft(target, &statements, catalog, note_created).map_err(refused)?;
     let mut steps = arrange::arrange(&drafted).map_err(refused)?;
     if steps.len() > STEPS_MAX {
@@ -251,23 +244,22 @@ fn draft<'a>(
     target: Target,
     statements: &'a [Statement],
     catalog: &mut Catalog,
-    mut after_each: impl FnMut(&Catalog),
+    mut after_each: impl FnMut(&Catalog, &Drafts),
 ) -> Result<Vec<(&'a Statement, Drafts)>, (usize, Refused)> {
     let mut drafted = Vec::with_capacity(statements.len());
     let mut names = names(catalog, catalog.schema.tables.keys());
-    let mut copies = Copies { engine: target.engine, read: Vec::new() };
+    let mut copies = Copies::new(target.engine, catalog);
     let mut rest = statements;
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
         let mut drafts = drafts.map_err(|refused| (statement.line, refused))?;
-        after_each(catalog);
+        after_each(catalog, &drafts);
         let now = self::names(catalog, &drafts.touches);
         copies.warn(statement, &names, &now, &mut drafts);
         copies.note(statement, &names, catalog, &drafts);
         drafts.makes_names = !now.is_subset(&names);
         for table in &drafts.touches {
-            let of_table = names.range((table.clone(), String::new())..).take_while(|(other, _)| other == table);
-            for name in Vec::from_iter(of_table.cloned()) {
+            for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {
                 names.remove(&name);
             }
         }

@@ -2,10 +2,15 @@
 //! nothing that the statement itself changes elsewhere.
 
 use crate::catalog::trigger::Event;
-use crate::name::is_listed;
+use crate::rules::outline::{KeyOutline, is_table};
 use crate::rules::prelude::*;
 use crate::rules::rule::{Found, Rule};
 use crate::rules::triggers;
+use crate::rules::usage::{self, is_keyword};
+use crate::tokens::Reader;
+use lockstep_core::schema::Constraint;
+use lockstep_sql::Kind;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 /// Keywords whose value is fixed for one statement.
@@ -20,16 +25,37 @@ const PER_STATEMENT: &str =
 const PER_CALL: &str = "clock_timestamp gen_random_bytes gen_random_uuid nextval rand random random_bytes randomblob sys_guid \
     sysdate timeofday uuid uuid_generate_v1 uuid_generate_v4 uuid_short uuidv4 uuidv7";
 
-/// Why the statement must run at once; `None` when batches do the same, or the table has no key for them. `assigned` is empty for a
-/// DELETE.
+/// Functions that give the time of the statement when they have no argument.
+const TIME_WITHOUT_ARGUMENT: &str = "unix_timestamp unixepoch";
+
+/// The clauses of an UPDATE or DELETE, as written.
+#[derive(Clone, Copy)]
+pub(crate) struct RowClauses<'a> {
+    /// The columns that an UPDATE assigns; none for a DELETE.
+    pub(crate) assigned: &'a [String],
+    /// What follows SET.
+    pub(crate) assignments: &'a str,
+    /// The items behind FROM or USING.
+    pub(crate) sources: &'a [String],
+    /// What follows WHERE.
+    pub(crate) condition: Option<&'a str>,
+}
+
+impl<'a> RowClauses<'a> {
+    pub(crate) fn of_delete(sources: &'a [String], condition: Option<&'a str>) -> Self {
+        Self { assigned: &[], assignments: "", sources, condition }
+    }
+}
+
+/// Why the statement must run at once; `None` when batches do the same, or the table has no key for them.
 pub(crate) fn whole_because<D: Dialect>(
     rule: &Rule<'_, D>,
     found: &Found<D>,
-    assigned: &[String],
+    clauses: RowClauses<'_>,
 ) -> Option<String> {
-    let (catalog, statement, table, known) = (&*rule.catalog, rule.statement, &found.to_string(), &found.table);
-    let written = Written { engine: D::ENGINE, catalog, statement, table, known, assigned };
+    let (engine, catalog, table) = (D::ENGINE, &*rule.catalog, &found.to_string());
     let key = found.batch_key().ok()?;
+    let written = Written { engine, catalog, table, known: &found.table, assigned: clauses.assigned };
     let changed = written.changed();
     if let Some(column) = key.iter().find(|key| changed.contains(&key.to_lowercase())) {
         return Some(format!("it changes {column}, by which batches would be cut"));
@@ -37,31 +63,42 @@ pub(crate) fn whole_because<D: Dialect>(
     if let Some(name) = written.checked_at_end(&changed) {
         return Some(format!("{name} may hold only once all rows are changed"));
     }
-    if written.is_undone_by_row() {
+    if rule.statement.reverts().iter().any(|revert| written.is_undone_by_row(revert)) {
         return Some("what undoes it would also change rows that an unfinished run has not reached".into());
     }
-    let words = written.words(&statement.sql);
-    let own = bare(table);
-    if let Some(function) = written.evaluated_once(&words) {
+
+    let sources = joined(clauses.sources, "", |source| format!(", {source}"));
+    let values = written.code(&format!("{}{sources}", clauses.assignments));
+    let expressions =
+        [&values[..], &written.code(&format!("WHERE {}", clauses.condition.unwrap_or_default()))].concat();
+    if let Some(function) = written.evaluated_once(values, usage::subqueries(&expressions)) {
         return Some(format!(
             "each batch would get another value of {function}, unless a literal takes its place"
         ));
     }
-    let called: BTreeSet<String> = written.behind(&words).into_iter().collect();
-    let tables: BTreeSet<String> = catalog.schema.tables.keys().map(|table| bare(table)).collect();
-    let read: BTreeSet<String> =
-        relations(&words).chain(called.iter().cloned()).filter(|word| tables.contains(word)).collect();
-    if called.contains(&own) || (read.contains(&own) && written.reads_what_it_writes(&words)) {
+
+    let relations = usage::relations(&expressions);
+    let called: BTreeSet<String> = usage::names(&written.behind(&expressions)).collect();
+    let is_queried = |table: &str| relations.iter().any(|relation| usage::may_be(engine, relation, table));
+    let own = usage::own_name(engine, table);
+    if called.contains(&own) || (is_queried(table) && written.reads_what_it_writes(&expressions)) {
         return Some(format!("which rows it means, or what they get, depends on other rows of {table}"));
     }
-    let fired: BTreeSet<String> = written.fired(|_| true).into_iter().collect();
-    if fired.contains(&own) || !fired.is_disjoint(&read) {
+
+    let is_read = |table: &&String| is_queried(table) || called.contains(&usage::own_name(engine, table));
+    let reads_tables = !relations.is_empty() || !called.is_empty();
+    let read = LazyCell::new(|| Vec::from_iter(catalog.schema.tables.keys().filter(is_read)));
+    let fired: BTreeSet<String> = usage::names(&written.fired(|_| true)).collect();
+    let is_fired_on = |table: &&String| fired.contains(&usage::own_name(engine, table));
+    if fired.contains(&own) || (reads_tables && !fired.is_empty() && read.iter().any(is_fired_on)) {
         return Some(format!("a trigger of {table} changes what it reads"));
     }
-    let follows = |(other, known): (&String, &Table)| {
-        (other == table || read.contains(&bare(other))) && written.follows(known, other == table)
-    };
-    let deletes_more = assigned.is_empty() && catalog.schema.tables.iter().any(follows);
+
+    // Rows that point at deleted rows of their own table must go before those, whatever their action is.
+    let follows =
+        |other: &&String| written.keys_from(&catalog.schema.tables[*other]).any(|(_, key)| key.follows_deletes);
+    let deletes_more = clauses.assigned.is_empty()
+        && (written.keys_from(&found.table).next().is_some() || (reads_tables && read.iter().any(follows)));
     deletes_more.then(|| format!("a foreign key to {table} changes what it reads"))
 }
 
@@ -69,7 +106,6 @@ pub(crate) fn whole_because<D: Dialect>(
 struct Written<'a> {
     engine: Engine,
     catalog: &'a Catalog,
-    statement: &'a Statement,
     /// As the catalog names it.
     table: &'a str,
     known: &'a Table,
@@ -78,8 +114,8 @@ struct Written<'a> {
 }
 
 impl Written<'_> {
-    fn words(&self, sql: &str) -> Vec<String> {
-        plain_words(self.engine, sql)
+    fn code(&self, sql: &str) -> Vec<Token> {
+        usage::code(self.engine, sql)
     }
 
     /// The columns that an UPDATE changes, in lower case: by itself, by `ON UPDATE`, by a trigger, and those computed from them.
@@ -88,183 +124,141 @@ impl Written<'_> {
         if changed.is_empty() {
             return changed;
         }
-        let triggers = self.fired(|head| head.iter().any(|word| word == "before"));
+        let triggers = self.fired(|head| head.iter().any(|token| token.is_word("before")));
         // A computed column may use those before it.
         let mut columns = Vec::from_iter(&self.known.columns);
         columns.sort_by_key(|column| column.generated.is_some());
         for column in columns {
-            let name = column.name.to_lowercase();
-            let sources = self.words(column.generated.as_deref().unwrap_or_default());
+            let sources = self.code(column.generated.as_deref().unwrap_or_default());
             if Attributes::of(column).on_update.is_some()
-                || sets_in_new_row(&triggers, &name)
-                || sources.iter().any(|word| changed.contains(word))
+                || sets_in_new_row(&triggers, &column.name)
+                || usage::names(&sources).any(|name| changed.contains(&name))
             {
-                changed.insert(name);
+                changed.insert(column.name.to_lowercase());
             }
         }
         changed
     }
 
+    /// The foreign keys of a table that point at the written one, with their names.
+    fn keys_from<'t>(&self, child: &'t Table) -> impl Iterator<Item = (&'t String, KeyOutline)> {
+        let keys =
+            child.constraints.iter().filter_map(|(name, key)| Some((name, KeyOutline::of(self.engine, key)?)));
+        keys.filter(|(_, key)| is_table(self.engine, &key.parent, self.table))
+    }
+
     /// A constraint between rows of the table that is checked after the statement, and not after each row.
     fn checked_at_end(&self, changed: &BTreeSet<String>) -> Option<&String> {
-        self.known.constraints.iter().find_map(|(name, constraint)| {
-            let words = self.words(&constraint.definition);
-            let from = |word: &str| &words[words.iter().position(|one| one == word).unwrap_or(words.len())..];
-            let columns = match constraint.kind {
-                ConstraintKind::ForeignKey if from("references").contains(&bare(self.table)) => from("references"),
-                ConstraintKind::ForeignKey | ConstraintKind::Check => &[],
-                _ if from("deferrable").is_empty() => &[],
-                _ => &words[..],
-            };
-            columns.iter().any(|word| changed.contains(word)).then_some(name)
-        })
+        let is_changed = |column: &String| changed.contains(&column.to_lowercase());
+        let is_deferred = |constraint: &Constraint| {
+            let tokens = self.code(&constraint.definition);
+            !matches!(constraint.kind, ConstraintKind::ForeignKey | ConstraintKind::Check)
+                && tokens.iter().any(|token| token.is_word("deferrable"))
+                && usage::names(&tokens).any(|name| changed.contains(&name))
+        };
+        let own_key = self.keys_from(self.known).find(|(_, key)| key.parent_columns.iter().any(is_changed));
+        let deferred = || self.known.constraints.iter().find(|(_, constraint)| is_deferred(constraint));
+        own_key.map(|(name, _)| name).or_else(|| deferred().map(|(name, _)| name))
     }
 
     /// A function that the whole statement evaluates once, and each batch again. The time in a condition is none: a batch then finds the rows
     /// that the statement would have found a little later.
-    fn evaluated_once(&self, words: &[String]) -> Option<String> {
-        let (mut values, mut subqueries) = values_and_subqueries(words);
+    fn evaluated_once(&self, mut values: Vec<Token>, mut subqueries: Vec<Token>) -> Option<String> {
         if self.assigned.is_empty() {
             values.clear();
         }
-        if values.iter().any(|word| word == "default") {
+        if values.iter().any(|token| token.is_word("default")) {
             let assigned = |column: &&Column| self.assigned.iter().any(|name| same(name, &column.name));
             let defaults = self.known.columns.iter().filter(assigned).flat_map(|column| &column.default);
-            values.extend(defaults.flat_map(|default| self.words(default)));
+            values.extend(defaults.flat_map(|default| self.code(default)));
         }
         values.extend(self.behind(&values));
         subqueries.extend(self.behind(&subqueries));
-        let call = |words: &[String], list: &str| {
-            let found = words.windows(2).find(|pair| is_listed(list, &pair[0]) && pair[1] == "(");
-            found.map(|pair| format!("{}()", pair[0]))
+
+        let is_now = |token: &Token| token.kind == Kind::Text && token.text.eq_ignore_ascii_case("'now'");
+        let time_keyword = values.iter().find(|token| is_keyword(token, TIME_KEYWORDS) || is_now(token));
+        let without_argument = || {
+            let mut calls = values.windows(3).filter(|near| near[2].is_symbol(")"));
+            calls.find_map(|near| usage::call(near, TIME_WITHOUT_ARGUMENT))
         };
-        // Words have no literals.
-        let sql = self.statement.sql.to_lowercase();
-        let spelled = ["'now'", "unix_timestamp()", "unixepoch()"].into_iter().find(|text| {
-            let before = sql.split_once(text).map(|(before, _)| self.words(before));
-            !values.is_empty() && before.is_some_and(|before| !before.iter().any(|word| word == "where"))
-        });
-        (values.iter().find(|word| is_listed(TIME_KEYWORDS, word)).cloned())
-            .or_else(|| call(&values, PER_STATEMENT))
-            .or_else(|| call(&subqueries, PER_CALL))
-            .or_else(|| spelled.map(str::to_owned))
+        let call = || {
+            usage::call(&values, PER_STATEMENT)
+                .or_else(|| usage::call(&subqueries, PER_CALL))
+                .or_else(without_argument)
+        };
+        time_keyword
+            .map(|token| token.text.to_lowercase())
+            .or_else(|| call().map(|function| format!("{function}()")))
     }
 
     /// True when it matters whether a row that is undone was changed: it is for `c = c - 1`, and not for `c = NULL`.
-    fn is_undone_by_row(&self) -> bool {
-        self.statement.reverts().iter().any(|revert| {
-            let words = self.words(revert);
-            let given: Vec<&String> = words.iter().take_while(|word| *word != "where").collect();
-            self.assigned.iter().any(|column| given.iter().filter(|word| same(word, column)).count() > 1)
-        })
+    fn is_undone_by_row(&self, revert: &str) -> bool {
+        let tokens = self.code(revert);
+        self.repeats_assigned_column(Reader::new(&tokens).take_until(&["where"]).rest)
     }
 
-    /// Of an UPDATE: an assigned column stands elsewhere too, or all columns are read.
-    fn reads_what_it_writes(&self, words: &[String]) -> bool {
-        let stands = |column: &String| words.iter().filter(|word| same(word, column)).count();
-        let reads_all = words.windows(2).any(|pair| pair[1] == "*" && ["select", "."].contains(&pair[0].as_str()));
-        self.assigned.is_empty() || reads_all || self.assigned.iter().any(|column| stands(column) > 1)
+    /// True when an assigned column stands elsewhere than in its assignment.
+    fn repeats_assigned_column(&self, tokens: &[Token]) -> bool {
+        self.assigned.iter().any(|column| usage::names(tokens).filter(|name| same(name, column)).count() > 1)
     }
 
-    /// The words of all views and functions that are named, and of those that these name.
-    fn behind(&self, words: &[String]) -> Vec<String> {
+    /// True for a DELETE, and for an UPDATE that reads a column that it assigns.
+    fn reads_what_it_writes(&self, expressions: &[Token]) -> bool {
+        self.assigned.is_empty()
+            || usage::reads_all_columns(expressions)
+            || self.repeats_assigned_column(expressions)
+    }
+
+    /// The code of all views and functions that are named, and of those that these name.
+    fn behind(&self, tokens: &[Token]) -> Vec<Token> {
         let objects = self.catalog.schema.objects.iter().filter(|(kind, _)| *kind != "sequence");
         let mut left: Vec<_> = objects.flat_map(|(_, objects)| objects).collect();
         let mut found = Vec::new();
-        let mut open: BTreeSet<String> = words.iter().cloned().collect();
+        let mut open: BTreeSet<String> = usage::names(tokens).collect();
         while !open.is_empty() {
-            let named = left.extract_if(.., |(object, _)| open.contains(&bare(object)));
-            let next: Vec<String> = named.flat_map(|(_, definition)| self.words(definition)).collect();
-            open = next.iter().cloned().collect();
+            let named = left.extract_if(.., |(object, _)| open.contains(&usage::own_name(self.engine, object)));
+            let next: Vec<Token> = named.flat_map(|(_, definition)| self.code(definition)).collect();
+            open = usage::names(&next).collect();
             found.extend(next);
         }
         found
     }
 
-    /// The words of what its triggers do, for those whose head `is_meant`.
-    fn fired(&self, is_meant: fn(&[String]) -> bool) -> Vec<String> {
+    /// The code that its triggers run, for those whose head `is_meant`.
+    fn fired(&self, is_meant: fn(&[Token]) -> bool) -> Vec<Token> {
         let event = if self.assigned.is_empty() { Event::Delete } else { Event::Update };
         let body = |definition: &String| {
-            let mut head = self.words(definition);
-            let begin = head.iter().position(|word| ["row", "begin", "execute"].contains(&word.as_str()));
+            let mut head = self.code(definition);
+            let begin = head.iter().position(|token| is_keyword(token, "begin execute row"));
             let body = head.split_off(begin.unwrap_or(0));
             if is_meant(&head) { body } else { Vec::new() }
         };
-        let fires = |definition: &&String| triggers::fires(definition, event, &self.statement.sql);
-        let mut words: Vec<String> = self.known.triggers.values().filter(fires).flat_map(body).collect();
-        words.extend(self.behind(&words));
-        words
-    }
-
-    /// True when rows of this table go or change with those that are deleted, or must go before them.
-    fn follows(&self, known: &Table, is_own: bool) -> bool {
-        let foreign = known.constraints.values().filter(|key| key.kind == ConstraintKind::ForeignKey);
-        foreign.map(|constraint| self.words(&constraint.definition)).any(|words| {
-            let changes = |near: &[String]| near[..2] == ["on", "delete"] && is_listed("cascade set", &near[2]);
-            words.contains(&bare(self.table)) && (is_own || words.windows(3).any(changes))
-        })
+        let fires = |definition: &&String| triggers::fires(definition, event, self.assigned);
+        let mut code: Vec<Token> = self.known.triggers.values().filter(fires).flat_map(body).collect();
+        code.extend(self.behind(&code));
+        code
     }
 }
 
 /// True when a trigger may assign the column of `NEW`, or all of `NEW`. A comparison by `=` counts, too.
-fn sets_in_new_row(words: &[String], column: &str) -> bool {
-    (0..words.len()).filter(|at| words[*at] == "new").any(|at| {
-        let next = match &words[at + 1..] {
-            [point, name, ..] if point == "." && name != column => return false,
-            [point, _, rest @ ..] if point == "." => rest,
-            rest => rest,
-        };
+fn sets_in_new_row(code: &[Token], column: &str) -> bool {
+    (0..code.len()).filter(|at| code[*at].is_name() && same(&code[*at].value, "new")).any(|at| {
+        let mut next = Reader::new(&code[at + 1..]);
+        if next.symbol(".") && next.name().is_some_and(|name| !same(&name, column)) {
+            return false;
+        }
+        next.symbol(":");
         // `SELECT ... INTO a, NEW.b`, and the OUT parameters of a procedure.
-        let clauses = [";", "into", "call", "values", "select", "from", "where"];
-        let clause = words[..at].iter().rev().find(|word| clauses.contains(&word.as_str()));
-        matches!(next, [first, second, ..] if first == "=" || (first == ":" && second == "="))
-            || clause.is_some_and(|clause| clause == "into" || clause == "call")
+        let begins_clause =
+            |token: &&Token| token.is_symbol(";") || is_keyword(token, "call from into select values where");
+        next.is_symbol("=")
+            || code[..at].iter().rfind(begins_clause).is_some_and(|clause| is_keyword(clause, "call into"))
     })
-}
-
-/// The words before the statement's own WHERE, and those of its subqueries.
-fn values_and_subqueries(words: &[String]) -> (Vec<String>, Vec<String>) {
-    let (mut end, mut subqueries) = (words.len(), Vec::new());
-    // For each open bracket: whether a query has begun in it, or around it.
-    let mut open: Vec<bool> = Vec::new();
-    for (at, word) in words.iter().enumerate() {
-        let is_in_query = open.last() == Some(&true);
-        match (word.as_str(), open.last_mut()) {
-            ("(", _) => open.push(is_in_query),
-            (")", _) => drop(open.pop()),
-            ("select" | "values", Some(has_begun)) => *has_begun = true,
-            ("where", None) => end = end.min(at),
-            _ => {}
-        }
-        if open.last() == Some(&true) {
-            subqueries.push(word.clone());
-        }
-    }
-    (words[..end].to_vec(), subqueries)
-}
-
-/// The tables that a statement reads, without their schemas; not the one that it writes.
-fn relations(words: &[String]) -> impl Iterator<Item = String> + '_ {
-    let begins = |at: &usize| {
-        let before = words[..*at].iter().rev().find(|word| !["(", "only", "lateral"].contains(&word.as_str()));
-        before.is_some_and(|word| ["from", "join", "straight_join", "using", ","].contains(&word.as_str()))
-    };
-    let name = |at: usize| {
-        let parts = words[at..].chunks(2).take_while(|part| part.len() == 2 && part[1] == ".").count();
-        words.get(at + 2 * parts).filter(|_| words.get(at + 2 * parts + 1).is_none_or(|next| next != "=")).cloned()
-    };
-    let deletes = usize::from(words.first().is_some_and(|word| word == "delete"));
-    (0..words.len()).filter(begins).skip(deletes).filter_map(name)
 }
 
 /// Ignores case even for quoted names. A false match is safe: the statement then runs unbatched.
 fn same(one: &str, other: &str) -> bool {
     one.to_lowercase() == other.to_lowercase()
-}
-
-/// Without its schema, its quotes and its arguments, in lower case.
-fn bare(name: &str) -> String {
-    name::bare(name).to_lowercase()
 }
 
 #[cfg(test)]

@@ -2,9 +2,10 @@
 
 use crate::name::is_listed;
 use crate::rules::prelude::*;
+use crate::rules::usage::own_name;
 use crate::tokens::{opened, plain_words as words};
 use lockstep_sql::postgres::{self, ObjectKind};
-use lockstep_sql::{tokens, unquoted};
+use lockstep_sql::tokens;
 use std::collections::BTreeSet;
 
 /// Words by which the body of a function writes.
@@ -96,8 +97,8 @@ fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<St
         if let Some(function) = called.iter().find(|name| is_listed(OF_THE_SERVER, name)) {
             return Some((*function).clone());
         }
-        let functions = catalog.objects("function").filter(|(key, _)| called.contains(&bare(engine, key)));
-        let views = catalog.objects("view").filter(|(key, _)| said.contains(&bare(engine, key)));
+        let functions = catalog.objects("function").filter(|(key, _)| called.contains(&own_name(engine, key)));
+        let views = catalog.objects("view").filter(|(key, _)| said.contains(&own_name(engine, key)));
         for (key, definition) in functions.chain(views).filter(|(key, _)| seen.insert(*key)) {
             if catalog.object("function", key).is_some() && may_write(engine, definition) {
                 return Some(key.clone());
@@ -135,12 +136,4 @@ fn may_write(engine: Engine, definition: &str) -> bool {
     let words = words(engine, definition);
     let mut body = words.windows(2).skip_while(|pair| pair[0] != "(");
     body.any(|pair| is_listed(WRITES, &pair[0]) && !(is_listed("insert replace", &pair[0]) && pair[1] == "("))
-}
-
-/// The name of a function or view of the catalog, without its schema and parameters.
-fn bare(engine: Engine, key: &str) -> String {
-    let name = tokens(engine, key).take_while(|token| token.text != "(").last();
-    name.filter(|_| engine == Engine::Postgres)
-        .map_or_else(|| key.to_owned(), |name| unquoted(name.text))
-        .to_lowercase()
 }

@@ -5,24 +5,29 @@ mod batchable;
 mod calls;
 mod dialect;
 mod mysql;
+pub(crate) mod outline;
 mod postgres;
 mod prelude;
 mod rule;
 mod sqlite;
 pub(crate) mod strategy;
 mod triggers;
+pub(crate) mod usage;
 
 pub(crate) use postgres::before_row_security;
 
 use crate::draft::EVERYTHING;
+use crate::rules::outline::Outline;
 use crate::rules::prelude::*;
 use crate::tokens::tokens;
+use lockstep_sql::Write;
+use std::collections::BTreeSet;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
-    let first = name::first_word(&rest[0].sql);
-    let writes_rows = ["insert", "update", "delete", "replace", "with"].contains(&first.as_str());
+    let outline = Outline::of(target.engine, &rest[0]);
+    let writes_rows = outline.writes.iter().any(|written| written.write != Write::Truncate);
     if writes_rows && let Some(function) = asks_its_session(target.engine, &rest[0].sql) {
         return (1, Err(refusal!(SessionFunction { function })));
     }
@@ -32,13 +37,19 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
         Engine::Mariadb | Engine::Mysql => (1, mysql::plan(target, rest, catalog)),
     };
     let (taken, mut planned) =
-        if writes_rows || first == "truncate" { catalog.while_writing(by_engine) } else { by_engine(catalog) };
+        if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };
+    if outline.writes.is_empty() || outline.is_block {
+        catalog.sharing_rows = None;
+    }
     if let Ok(drafts) = &mut planned {
         if writes_rows {
             // What it reads must not be moved past it, whatever that is.
-            drafts.touches.extend(reads_more(catalog, &rest[0].sql).then(|| EVERYTHING.to_owned()));
-            triggers::name_fired(catalog, &rest[0].sql, drafts);
-        } else {
+            drafts
+                .touches
+                .extend(reads_more(target.engine, catalog, &outline, &rest[0]).then(|| EVERYTHING.to_owned()));
+            triggers::name_fired(target.engine, catalog, &outline, drafts);
+        }
+        if !writes_rows || outline.is_block {
             triggers::ask_before(target, catalog, drafts);
         }
         calls::ask_before(target.engine, catalog, &rest[..taken], drafts);
@@ -47,14 +58,17 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 }
 
 /// True when a written INSERT, UPDATE or DELETE may look at rows of other tables: by a query, a join or a function of the application.
-fn reads_more(catalog: &Catalog, sql: &str) -> bool {
-    // The FROM of a DELETE names the table itself.
-    let joins = |(at, word): (usize, &str)| {
-        let word = word.to_lowercase();
-        name::is_listed("select using join table", &word) || (word == "from" && at != 1)
+fn reads_more(engine: Engine, catalog: &Catalog, outline: &Outline, statement: &Statement) -> bool {
+    let tokens = usage::code(engine, &statement.sql);
+    let joins = |(at, token): (usize, &Token)| {
+        // The FROM of a DELETE names the table itself.
+        ["select", "using", "join", "table"].iter().any(|word| token.is_word(word))
+            || (token.is_word("from") && at != 1)
     };
-    name::words_in(sql).into_iter().enumerate().any(joins)
-        || catalog.objects("function").any(|(function, _)| name::has_word(sql, name::bare(function)))
+    let names: BTreeSet<String> = usage::names(&tokens).collect();
+    outline.writes.iter().any(|written| written.table != outline.writes[0].table)
+        || tokens.iter().enumerate().any(joins)
+        || catalog.objects("function").any(|(function, _)| names.contains(&usage::own_name(engine, function)))
 }
 
 /// Functions of all engines whose answer depends on what the same session did before.
@@ -66,7 +80,7 @@ fn asks_its_session(engine: Engine, sql: &str) -> Option<String> {
     let tokens = tokens(engine, sql);
     // A table may be called so, and have its columns behind it.
     let is_call = |near: &&[Token]| match near[0].value.to_lowercase().as_str() {
-        "currval" => near[1].is_symbol("(") && !name::has_word(sql, "nextval"),
+        "currval" => near[1].is_symbol("(") && !tokens.iter().any(|token| token.names("nextval")),
         word => name::is_listed(OF_THE_SESSION, word) && near[1].is_symbol("(") && near[2].is_symbol(")"),
     };
     tokens.windows(3).find(is_call).map(|near| near[0].value.to_lowercase())

@@ -1,8 +1,12 @@
 //! Triggers of the application, beside what a plan writes.
 
 use crate::catalog::trigger::{self, Event, State};
+use crate::rules::outline::{Outline, TableWrite};
 use crate::rules::prelude::*;
+use crate::tokens::{Reader, tokens};
 use lockstep_core::step::Backfill;
+use lockstep_sql::Write;
+use std::collections::BTreeSet;
 
 /// Added to messages when rows are only copied: this right keeps the triggers from firing.
 const GRANT: &str = "; to avoid that, run `GRANT SET ON PARAMETER session_replication_role TO lockstep` (the agent's \
@@ -23,7 +27,8 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
         };
         let (forward, revert) = (backfill(&draft.step.forward), draft.step.revert.as_ref().and_then(backfill));
         let Some((set, is_copy)) = forward.clone().or(revert) else { continue };
-        let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &set);
+        let assigned = Reader::new(&tokens(target.engine, &set)).assigned_names();
+        let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &assigned);
         let can_silence = is_copy && !fires_for_replicas(catalog, &draft.step.targets);
         if can_silence && catalog.silences_triggers {
             are_silenced |= !triggers.is_empty();
@@ -75,33 +80,42 @@ fn fires_for_replicas(catalog: &Catalog, tables: &[String]) -> bool {
 }
 
 /// Names the triggers that a written INSERT, UPDATE or DELETE fires. The author may intend that, so it needs no approval.
-pub(super) fn name_fired(catalog: &Catalog, sql: &str, drafts: &mut Drafts) {
-    let words: Vec<String> = name::words_in(sql).into_iter().map(str::to_lowercase).collect();
-    let events = Event::ALL.into_iter().zip(["inserted", "updated", "deleted"]);
-    // Behind WITH, and for REPLACE, which deletes what it meets.
-    let is_verb = |verb: &str| match words.first().map(String::as_str) {
-        Some("with") => words.iter().any(|word| word == verb),
-        Some("replace") => verb != "update",
-        first => first == Some(verb),
-    };
-    let written = drafts.steps.iter().filter(|draft| draft.step.forward != Action::Nothing);
-    let mut tables: Vec<String> = written.flat_map(|draft| draft.step.targets.clone()).collect();
-    tables.dedup();
-    for (event, done) in events.filter(|(event, _)| is_verb(event.keyword())) {
-        let fired = fired_by(catalog, &tables, event, sql);
-        fired.iter().for_each(|trigger| drafts.warn(hazard!(WriteFiresTrigger { trigger, done })));
+pub(super) fn name_fired(engine: Engine, catalog: &Catalog, outline: &Outline, drafts: &mut Drafts) {
+    let steps = drafts.steps.iter().filter(|draft| draft.step.forward != Action::Nothing);
+    let locked: BTreeSet<&String> = steps.flat_map(|draft| &draft.step.targets).collect();
+
+    let mut hazards = Vec::new();
+    for written in &outline.writes {
+        let (event, assigned, done) = match &written.write {
+            Write::Insert { .. } => (Event::Insert, &[][..], "inserted"),
+            Write::Update { columns } => (Event::Update, &columns[..], "updated"),
+            Write::Delete => (Event::Delete, &[][..], "deleted"),
+            Write::Truncate => continue,
+        };
+        let fired = fired_by(catalog, &reached(engine, catalog, written, &locked), event, assigned);
+        add_missing(&mut hazards, fired.iter().map(|trigger| hazard!(WriteFiresTrigger { trigger, done })));
     }
+    hazards.into_iter().for_each(|hazard| drafts.warn(hazard));
+}
+
+/// The tables in use whose rows a write reaches: its own, and those that the steps lock with it, such as its partitions.
+fn reached(engine: Engine, catalog: &Catalog, written: &TableWrite, locked: &BTreeSet<&String>) -> Vec<String> {
+    if locked.iter().any(|table| written.is_of(engine, table)) {
+        let is_heir =
+            |table: &str| catalog.schema.tables.get(table).is_some_and(|known| known.parents().next().is_some());
+        let tables = locked.iter().filter(|table| written.is_of(engine, table) || is_heir(table));
+        return tables.map(ToString::to_string).collect();
+    }
+    Vec::from_iter((!catalog.is_created_here(&written.table) && !locked.is_empty()).then(|| written.table.clone()))
 }
 
 /// `trigger a of b`, for each that fires; PostgreSQL's rules too.
-fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> Vec<String> {
+fn fired_by(catalog: &Catalog, tables: &[String], event: Event, assigned: &[String]) -> Vec<String> {
     let of_table = |table: &String| {
         let known = catalog.schema.tables.get(table).into_iter().flat_map(|known| &known.triggers);
-        let fired = known.filter(|(_, definition)| fires(definition, event, sets));
+        let fired = known.filter(|(_, definition)| fires(definition, event, assigned));
         let is_fired = |(name, definition): &(&String, &String)| {
-            let words = plain_words(Engine::Postgres, definition);
-            name.ends_with(&format!(" of {table}"))
-                && words.windows(3).any(|near| near == ["on", event.keyword(), "to"])
+            name.ends_with(&format!(" of {table}")) && is_rule_for(definition, event)
         };
         let rules = catalog.objects("rule").filter(is_fired).map(|(name, _)| format!("rule {name}"));
         fired.map(|(trigger, _)| format!("trigger {trigger} of {table}")).chain(rules).collect::<Vec<_>>()
@@ -109,17 +123,18 @@ fn fired_by(catalog: &Catalog, tables: &[String], event: Event, sets: &str) -> V
     tables.iter().flat_map(of_table).collect()
 }
 
-/// True when the trigger fires for the event; `sets` has an UPDATE's assignments.
-pub(super) fn fires(definition: &str, event: Event, sets: &str) -> bool {
-    trigger::fires(definition, event, |column| is_set(sets, column))
+/// True for `CREATE RULE name AS ON event ...`.
+fn is_rule_for(definition: &str, event: Event) -> bool {
+    let tokens = tokens(Engine::Postgres, definition);
+    let mut reader = Reader::new(&tokens);
+    reader.skip_past("on") && reader.is_word(event.keyword())
 }
 
-/// True when the column stands left of an equals sign: it errs on the side of yes.
-fn is_set(sets: &str, column: &str) -> bool {
-    let quotes = ['"', '`', '(', ')', ','];
-    let left = sets.split('=').rev().skip(1);
-    left.filter_map(|text| text.rsplit([' ', '.', ',', '\n']).find(|word| !word.is_empty()))
-        .any(|word| word.trim_matches(quotes).to_lowercase() == column.to_lowercase())
+/// True when the trigger fires for the event; `assigned` has the columns of an UPDATE. Their case is ignored, which errs on the side of yes.
+pub(super) fn fires(definition: &str, event: Event, assigned: &[String]) -> bool {
+    trigger::fires(definition, event, |column| {
+        assigned.iter().any(|name| name.to_lowercase() == column.to_lowercase())
+    })
 }
 
 #[cfg(test)]
@@ -133,7 +148,7 @@ mod tests {
 
     #[test]
     fn a_backfill_fires_triggers_of_its_column() {
-        let is_fired = |definition: &str| fires(definition, Event::Update, "\"b\" = 1");
+        let is_fired = |definition: &str| fires(definition, Event::Update, &["b".to_owned()]);
         assert!(is_fired(&trigger("a BEFORE UPDATE")));
         assert!(is_fired("create trigger a after insert or update on t for each row execute function f()"));
         assert!(!is_fired(&trigger("on_update AFTER INSERT OR DELETE")));
@@ -147,9 +162,8 @@ mod tests {
     #[test]
     fn a_written_update_fires_triggers_of_all_its_columns() {
         let definition = &trigger("a BEFORE UPDATE OF c");
-        assert!(fires(definition, Event::Update, "UPDATE t SET b = 1, c = 2"));
-        assert!(fires(definition, Event::Update, "UPDATE t SET \"c\"=b + 1"));
-        assert!(!fires(definition, Event::Update, "UPDATE t SET b = c"));
-        assert!(!fires(definition, Event::Insert, "INSERT INTO t VALUES (1)"));
+        assert!(fires(definition, Event::Update, &["b".to_owned(), "c".to_owned()]));
+        assert!(!fires(definition, Event::Update, &["b".to_owned()]));
+        assert!(!fires(definition, Event::Insert, &[]));
     }
 }

@@ -3,8 +3,8 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
 use crate::name::joined;
-use crate::rules::batchable;
-use crate::rules::mysql::dialect::RuleContext;
+use crate::rules::batchable::{self, RowClauses};
+use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::ROWS;
 use crate::rules::mysql::schema;
 use crate::rules::mysql::syntax::dml::{Insert, RowChange, Tables};
@@ -17,22 +17,26 @@ use lockstep_core::step::{Action, Phase, RowWrite};
 use std::collections::BTreeSet;
 
 pub(crate) fn insert(rule: &RuleContext<'_>, insert: Insert) -> Drafts {
-    let Insert { table, columns, rows, tolerates_duplicates, has_query } = insert;
+    let Insert { table, columns, rows, ignores_duplicates, replaces, has_query, .. } = insert;
     let found = rule.assumed(table);
     // A revert by key would delete rows that existed before.
-    let key = schema::primary_key(&found.table).filter(|_| !tolerates_duplicates);
+    let key = schema::primary_key(&found.table).filter(|_| !ignores_duplicates && !replaces);
     let keys = key.zip(rows.as_ref()).and_then(|(key, rows)| row_writes::Keys::of(&found, key, columns, rows));
     let (sql, count) = (rule.statement.sql.clone(), rows.map_or(0, |rows| rows.len()));
-    let drafts = row_writes::insert(rule, &found, sql, count, keys, cascades(rule, &found.name));
+    let drafts = row_writes::insert(rule, &found, sql, count, keys, cascades(rule, &found));
     drafts.with_hazards(has_query.then_some(Hazard::LongTransaction))
 }
 
-fn cascades(rule: &RuleContext<'_>, parent: &str) -> Vec<row_writes::Cascade> {
+/// The foreign keys through which a revert could reach the applications' rows.
+fn cascades(rule: &RuleContext<'_>, parent: &TableInfo) -> Vec<row_writes::Cascade> {
+    if parent.is_new {
+        return Vec::new();
+    }
     let cascade = |(table, key): (String, ForeignKey)| {
         let (columns, parent_columns) = (quoted_list(&key.columns), quoted_list(&key.target_columns));
         key.on_delete.map(|_| row_writes::Cascade { table: quote(&table), columns, parent_columns })
     };
-    schema::foreign_keys_to(rule.catalog, parent).filter_map(cascade).collect()
+    schema::foreign_keys_to(rule.catalog, &parent.name).filter_map(cascade).collect()
 }
 
 /// An UPDATE or DELETE: in batches where they do the same.
@@ -66,7 +70,9 @@ pub(crate) fn change_rows(rule: &RuleContext<'_>, change: RowChange) -> Planned 
     } else if ignores_errors {
         Some("a batch would fail on a row that IGNORE skips".to_owned())
     } else {
-        batchable::whole_because(rule, &found, assigned)
+        let assignments = assignments.as_ref().map_or("", |set| &set.text);
+        let clauses = RowClauses { assigned, assignments, sources: &[], condition: condition.as_deref() };
+        batchable::whole_because(rule, &found, clauses)
     };
     if let Some(because) = unbatched_because {
         return Ok(whole(rule, verb, &tables, &because, revert));

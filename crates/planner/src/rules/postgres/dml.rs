@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, Drafts, switch, together};
 use crate::name::{joined, quote, quoted_list};
-use crate::rules::batchable;
+use crate::rules::batchable::{self, RowClauses};
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::dialect::{self, Found, Rule, children, clause};
 use crate::rules::postgres::procedural;
@@ -40,15 +40,19 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let key = dialect::primary_key(&found.table).filter(|_| !insert.may_differ);
     let keys =
         key.and_then(|(_, key)| row_writes::Keys::of(&found, &key.columns, insert.columns.clone(), &literals));
-    Ok(row_writes::insert(rule, &found, insert.sql.clone(), rows.len(), keys, cascades(rule, &found.name)))
+    Ok(row_writes::insert(rule, &found, insert.sql.clone(), rows.len(), keys, cascades(rule, &found)))
 }
 
-fn cascades(rule: &Rule<'_>, parent: &Name) -> Vec<row_writes::Cascade> {
+/// The foreign keys through which a revert could reach the applications' rows.
+fn cascades(rule: &Rule<'_>, parent: &Found) -> Vec<row_writes::Cascade> {
+    if parent.is_new {
+        return Vec::new();
+    }
     let cascade = |IncomingKey { of, constraint, .. }| {
         let parent_columns = ForeignKey::of(&constraint).filter(ForeignKey::follows_deletes)?.columns.to_owned();
         Some(row_writes::Cascade { table: of.sql(), columns: quoted_list(&constraint.columns), parent_columns })
     };
-    foreign_key::pointing_at(rule.catalog, parent, |_| true).into_iter().filter_map(cascade).collect()
+    foreign_key::pointing_at(rule.catalog, &parent.name, |_| true).into_iter().filter_map(cascade).collect()
 }
 
 /// Rows that are written in one transaction, at most.
@@ -79,11 +83,11 @@ fn sources(table: &TargetTable, others: &[String]) -> String {
 }
 
 /// Why the statement must run at once; `None` when batches do the same.
-fn whole_because(rule: &Rule<'_>, found: &Found, table: &TargetTable, assigned: &[String]) -> Option<String> {
+fn whole_because(rule: &Rule<'_>, found: &Found, table: &TargetTable, clauses: RowClauses<'_>) -> Option<String> {
     if table.is_only && !children(rule.catalog, &found.name.key()).is_empty() {
         return Some("it says ONLY, and batches would also reach the rows of partitions and heirs".to_owned());
     }
-    batchable::whole_because(rule, found, assigned)
+    batchable::whole_because(rule, found, clauses)
 }
 
 pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
@@ -91,12 +95,18 @@ pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
     if found.is_new {
         return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
     }
-    let columns: Vec<String> =
-        update.assignments.iter().flat_map(|assignment| assignment.columns.clone()).collect();
+    let columns = update.columns();
     let is_of_the_change =
         columns.iter().all(|column| rule.catalog.is_column_created_here(&found.name.key(), column));
     let revert = row_writes::revert(rule, is_of_the_change);
-    let because = whole_because(rule, &found, &update.table, &columns);
+    let (assignments, condition) = (assignments(update), update.condition.as_ref().map(ToString::to_string));
+    let clauses = RowClauses {
+        assigned: &columns,
+        assignments: &assignments,
+        sources: &update.from,
+        condition: condition.as_deref(),
+    };
+    let because = whole_because(rule, &found, &update.table, clauses);
     let mut drafts = match in_batches(&found, update).filter(|_| because.is_none()) {
         Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
         None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
@@ -108,6 +118,11 @@ pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
         drafts.steps.insert(0, told);
     }
     Ok(drafts)
+}
+
+/// What follows SET, as written.
+fn assignments(update: &Update) -> String {
+    joined(&update.assignments, ", ", |assignment| assignment.sql.clone())
 }
 
 fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
@@ -124,7 +139,7 @@ fn in_batches(found: &Found, update: &Update) -> Option<(String, Option<String>)
     let only_where = batch_condition(&update.table, &update.from, update.condition.as_ref());
     let sources = sources(&update.table, &update.from);
     if sources.is_empty() {
-        return Some((joined(&update.assignments, ", ", |assignment| assignment.sql.clone()), only_where));
+        return Some((assignments(update), only_where));
     }
 
     let plain = |assignment: &Assignment| {
@@ -159,7 +174,9 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
     if let Some(refusal) = found.batch_key().err().or(returning) {
         return as_it_stands(rule, &found, "delete from", revert).ok_or(refusal);
     }
-    if let Some(because) = whole_because(rule, &found, &delete.table, &[]) {
+    let condition = delete.condition.as_ref().map(ToString::to_string);
+    let clauses = RowClauses::of_delete(&delete.using, condition.as_deref());
+    if let Some(because) = whole_because(rule, &found, &delete.table, clauses) {
         // In one transaction: only rows that go are locked.
         let step = found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.sql()));
         let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
@@ -193,14 +210,14 @@ pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
             _ => procedural::query(rule),
         },
         Query::Select => procedural::query(rule),
-        Query::Insert(table) => {
+        Query::Insert(query) => {
             // Its other parts may write elsewhere: emptying a new table would not revert it.
-            let found = Found::unknown(Name::of(table));
+            let found = Found::unknown(Name::of(&query.table));
             let steps = row_writes::insert(rule, &found, rule.sql(), 0, None, Vec::new()).steps;
             Ok(anywhere(steps).with_hazard(Hazard::LongTransaction))
         }
-        Query::Update(table) => small(table, "update"),
-        Query::Delete(table) => small(table, "delete from"),
+        Query::Update(query) => small(&query.table, "update"),
+        Query::Delete(query) => small(&query.table, "delete from"),
         Query::Other => Err(Unreadable),
     }
 }

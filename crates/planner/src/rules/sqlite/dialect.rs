@@ -11,7 +11,7 @@ use crate::script::{self, Directive};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -94,7 +94,23 @@ impl RuleContext<'_> {
 
 /// The entry of this name: SQLite compares names without regard to the case of ASCII letters.
 pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
-    all.get_key_value(name).or_else(|| all.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)))
+    all.get_key_value(name).or_else(|| in_any_case(all, name))
+}
+
+/// Tries both cases of each letter, as long as some key begins so.
+fn in_any_case<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
+    let begins_key =
+        |start: &String| all.range::<String, _>(start..).next().is_some_and(|(key, _)| key.starts_with(start));
+    let mut starts = BTreeSet::from([String::new()]);
+    for letter in name.chars() {
+        let cases = [letter.to_ascii_lowercase(), letter.to_ascii_uppercase()];
+        let longer = starts.iter().flat_map(|start| cases.map(|case| format!("{start}{case}")));
+        starts = longer.filter(begins_key).collect();
+        if starts.is_empty() {
+            return None;
+        }
+    }
+    starts.iter().find_map(|key| all.get_key_value(key))
 }
 
 /// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.

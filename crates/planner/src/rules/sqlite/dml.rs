@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, Drafts, assertion, together};
 use crate::name::{joined, quote, quoted_list};
-use crate::rules::batchable;
+use crate::rules::batchable::{self, RowClauses};
 use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
 use crate::rules::sqlite::syntax;
@@ -18,7 +18,7 @@ use lockstep_core::schema::Constraint;
 use lockstep_core::step::{Assertion, Phase, RowWrite};
 
 /// In batches where they do the same, and else as written.
-pub(crate) fn plan(rule: &RuleContext<'_>, WriteRows { table, has_query, action }: WriteRows) -> Planned {
+pub(crate) fn plan(rule: &RuleContext<'_>, WriteRows { table, has_query, action, .. }: WriteRows) -> Planned {
     let found = &rule.table(&table)?;
     let planned = |verb, simple: Option<Drafts>| simple.unwrap_or_else(|| whole(rule, found, verb, has_query));
     let drafts = match action {
@@ -29,14 +29,16 @@ pub(crate) fn plan(rule: &RuleContext<'_>, WriteRows { table, has_query, action 
         Write::Update(update) => {
             // A second run on the same row must not give something else.
             let update =
-                update.filter(|update| !update.reads_own_columns && is_row_by_row(rule, found, &update.columns));
+                update.filter(|update| !update.reads_own_columns && is_row_by_row(rule, found, clauses(update)));
             planned("update", update.map(|update| update_in_batches(rule, found, update)).transpose()?)
         }
         Write::Delete(delete) => {
             // Of a statement with more than a WHERE, any row may be deleted.
             let condition = delete.as_ref().and_then(|delete| delete.condition.as_deref()).unwrap_or("1");
             let checks = if found.is_new { Vec::new() } else { no_orphans(rule, found, condition) };
-            let delete = delete.filter(|_| is_row_by_row(rule, found, &[]));
+            let delete = delete.filter(|delete| {
+                is_row_by_row(rule, found, RowClauses::of_delete(&[], delete.condition.as_deref()))
+            });
             let mut drafts =
                 planned("delete from", delete.map(|delete| delete_in_batches(rule, found, delete)).transpose()?);
             drafts.steps[0].require(checks);
@@ -64,9 +66,13 @@ fn delete_in_batches(rule: &RuleContext<'_>, found: &TableInfo, Delete { conditi
     Ok(drafts)
 }
 
-/// True when batches are needed and do the same; `assigned` is empty for a DELETE.
-fn is_row_by_row(rule: &RuleContext<'_>, found: &TableInfo, assigned: &[String]) -> bool {
-    !found.is_new && found.batch_key().is_ok() && batchable::whole_because(rule, found, assigned).is_none()
+fn clauses(Update { columns, assignments, condition, .. }: &Update) -> RowClauses<'_> {
+    RowClauses { assigned: columns, assignments, sources: &[], condition: condition.as_deref() }
+}
+
+/// True when batches are needed and do the same.
+fn is_row_by_row(rule: &RuleContext<'_>, found: &TableInfo, clauses: RowClauses<'_>) -> bool {
+    !found.is_new && found.batch_key().is_ok() && batchable::whole_because(rule, found, clauses).is_none()
 }
 
 /// The statement as written, in one transaction.

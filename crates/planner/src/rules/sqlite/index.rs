@@ -4,7 +4,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, assertion};
 use crate::name::joined;
 use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
 use crate::rules::sqlite::object::{drop_steps, drop_unknown, name_taken};
 use crate::rules::sqlite::syntax::object::{CreateIndex, IndexKey, Object};
 use crate::rules::sqlite::syntax::text::{self, render};
@@ -63,6 +63,8 @@ fn no_duplicates(found: &TableInfo, key: &IndexKey) -> Assertion {
 
 /// The table of an index, its name, and the index.
 fn find<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
-    let mut tables = catalog.schema.tables.iter();
-    tables.find_map(|(table, known)| named(&known.indexes, name).map(|(name, index)| (table, name, index)))
+    let tables = catalog.schema.tables.iter();
+    let mut all =
+        tables.flat_map(|(table, known)| known.indexes.iter().map(move |(name, index)| (table, name, index)));
+    all.find(|(_, known, _)| known.eq_ignore_ascii_case(name))
 }

@@ -9,6 +9,7 @@ mod dml;
 mod full_text;
 mod index;
 mod object;
+pub(super) mod outline;
 mod refused;
 mod syntax;
 mod table;

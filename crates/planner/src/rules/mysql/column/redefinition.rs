@@ -4,8 +4,11 @@ use crate::catalog::table::Options;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::clause::Clause;
 use crate::rules::mysql::syntax::column::NewColumn;
-use lockstep_core::schema::Column;
+use crate::rules::mysql::syntax::key::KeyKind;
+use crate::rules::mysql::syntax::text::includes;
+use lockstep_core::schema::{Column, Table};
 
 /// A column, and what it is to be.
 pub(crate) struct Redefinition<'a> {
@@ -41,5 +44,26 @@ impl<'a> Redefinition<'a> {
     pub(crate) fn in_old_charset(&self) -> Option<String> {
         let ([before, after], old) = (self.collations().map(column::charset_of), &self.there.data_type);
         (types::is_text(old) && before != after).then(|| format!("{old} in {before}"))
+    }
+}
+
+/// Gives NOT NULL to the columns that the clauses define, and that are in the primary key afterwards. The server does the same, but
+/// MySQL rejects the NULL that a step would spell out.
+pub(crate) fn forbid_null_in_primary_key(table: &Table, clauses: &mut [Clause]) {
+    let keeps_key = !clauses.contains(&Clause::DropPrimaryKey);
+    let columns_of_new_key = |clause: &Clause| match clause {
+        Clause::AddKey(key) if key.kind == KeyKind::Primary => key.columns(),
+        _ => Vec::new(),
+    };
+    let new_key: Vec<String> = clauses.iter().flat_map(columns_of_new_key).collect();
+
+    for clause in clauses {
+        match clause {
+            Clause::Change { from, new, .. } => {
+                new.not_null |= includes(&new_key, &new.name) || (keeps_key && schema::is_of_key(table, from));
+            }
+            Clause::AddColumn { new, .. } => new.not_null |= includes(&new_key, &new.name),
+            _ => {}
+        }
     }
 }

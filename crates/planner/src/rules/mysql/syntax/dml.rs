@@ -8,7 +8,7 @@ use crate::tokens::Reader;
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
 
-/// `INSERT` or `REPLACE`. It always runs as written, so only what a revert needs is kept.
+/// `INSERT` or `REPLACE`. It always runs as written, so only what it writes and what a revert needs are kept.
 #[derive(Debug)]
 pub(crate) struct Insert {
     pub(crate) table: String,
@@ -16,8 +16,12 @@ pub(crate) struct Insert {
     pub(crate) columns: Option<Vec<String>>,
     /// The rows, if `VALUES` and rows are all that follows. A value is `None` unless it is stored as written.
     pub(crate) rows: Option<Vec<Vec<Option<String>>>>,
-    /// It has `IGNORE`, or is a `REPLACE`.
-    pub(crate) tolerates_duplicates: bool,
+    /// It has `IGNORE`.
+    pub(crate) ignores_duplicates: bool,
+    /// It is a `REPLACE`, which deletes the rows that it meets.
+    pub(crate) replaces: bool,
+    /// The columns behind `ON DUPLICATE KEY UPDATE`.
+    pub(crate) updated_columns: Vec<String>,
     pub(crate) has_query: bool,
 }
 
@@ -25,7 +29,7 @@ impl Insert {
     /// Reads what follows the verb.
     pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
         reader.one_of(&["low_priority", "delayed", "high_priority"]);
-        let tolerates_duplicates = reader.word("ignore");
+        let ignores_duplicates = reader.word("ignore");
         reader.word("into");
         let table = read_name(reader)?;
 
@@ -33,7 +37,10 @@ impl Insert {
         let has_query = source.rest.iter().any(|token| token.is_word("select"));
         let begins_with_query = source.clone().group().is_some_and(|group| group.is_word("select"));
         let columns = if begins_with_query { None } else { read_column_list(&mut source) };
-        Ok(Self { table, columns, rows: read_rows(source), tolerates_duplicates, has_query })
+        let rows = read_rows(source);
+        source.skip_past("on duplicate key update");
+        let updated_columns = source.assigned_names();
+        Ok(Self { table, columns, rows, ignores_duplicates, replaces: false, updated_columns, has_query })
     }
 }
 

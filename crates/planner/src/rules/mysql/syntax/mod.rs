@@ -102,7 +102,7 @@ fn read_statement(engine: Engine, reader: &mut Reader<'_>) -> Result<Statement, 
             Ok(Statement::Truncate { table })
         }
         "insert" => Insert::read(reader).map(Statement::Insert),
-        "replace" => Ok(Statement::Insert(Insert { tolerates_duplicates: true, ..Insert::read(reader)? })),
+        "replace" => Ok(Statement::Insert(Insert { replaces: true, ..Insert::read(reader)? })),
         "update" => RowChange::read_update(engine, reader).map(Statement::ChangeRows),
         "delete" => RowChange::read_delete(engine, reader).map(Statement::ChangeRows),
         _ => Ok(Statement::Unsupported(UnsupportedStatement::Other { first_words: first_words.to_vec() })),

@@ -2,7 +2,7 @@
 
 use crate::catalog::column::generated_clause;
 use crate::draft::{Draft, Impact, Sql, switch};
-use crate::name::quote;
+use crate::name::{joined, quote};
 use crate::rules::postgres::column::{
     self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
 };
@@ -182,9 +182,14 @@ fn expand(found: &Found, new: &NewColumn, forward: impl Sql) -> Draft {
 
 /// ADD COLUMN, with `rest` at its end.
 fn add(found: &Found, new: &NewColumn, rest: &str) -> String {
+    let storage = joined(&new.storage, "", |clause| format!(" {clause}"));
     let collation = clause("COLLATE", new.collation.as_ref());
     let generated = new.generated.clone().map(|from| format!(" {}", generated_clause(from))).unwrap_or_default();
-    found.name.alter(format!("ADD COLUMN {} {}{collation}{generated}{rest}", quote(&new.name), new.data_type))
+    found.name.alter(format!(
+        "ADD COLUMN {} {}{storage}{collation}{generated}{rest}",
+        quote(&new.name),
+        new.data_type
+    ))
 }
 
 /// ADD COLUMN with its default and NOT NULL.

@@ -9,6 +9,8 @@ use lockstep_sql::Kind;
 /// A statement that writes rows.
 pub(crate) struct WriteRows {
     pub(crate) table: String,
+    /// What happens to the rows of the table, in any form of the statement.
+    pub(crate) effects: Vec<lockstep_sql::Write>,
     pub(crate) has_query: bool,
     pub(crate) action: Write,
 }
@@ -57,6 +59,7 @@ impl WriteRows {
 
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let verb = reader.one_of(&["insert", "replace", "update", "delete from"])?;
+        let replaces = verb == "replace" || reader.is_word("or replace");
         let has_conflict_clause = verb == "replace" || (verb != "delete from" && read_conflict_clause(reader)?);
         if matches!(verb, "insert" | "replace") {
             reader.word("into").then_some(())?;
@@ -71,8 +74,33 @@ impl WriteRows {
             "delete from" => Write::Delete(simple.and_then(Delete::of)),
             _ => Write::Insert(simple.and_then(Insert::of)),
         };
-        Some(Self { table, has_query, action })
+        let mut effects = match action {
+            Write::Insert(_) => vec![lockstep_sql::Write::Insert { lists_columns: lists_columns(rest) }],
+            Write::Update(_) => Vec::new(),
+            Write::Delete(_) => vec![lockstep_sql::Write::Delete],
+        };
+        effects.extend(updates(rest));
+        effects.extend(replaces.then_some(lockstep_sql::Write::Delete));
+        Some(Self { table, effects, has_query, action })
     }
+}
+
+/// `rest` is what follows the table of an `INSERT`.
+fn lists_columns(mut rest: Reader<'_>) -> bool {
+    if rest.word("as") {
+        rest.name();
+    }
+    rest.is_symbol("(")
+}
+
+/// The `SET` of an `UPDATE`, or those of an upsert.
+fn updates(mut rest: Reader<'_>) -> impl Iterator<Item = lockstep_sql::Write> {
+    std::iter::from_fn(move || {
+        let assignments = rest
+            .skip_past("set")
+            .then(|| rest.take_until(&["from", "where", "on conflict", "order by", "returning"]))?;
+        Some(lockstep_sql::Write::Update { columns: assignments.assigned_names() })
+    })
 }
 
 /// Takes `OR IGNORE` or the like, and returns whether there is one.

@@ -9,8 +9,9 @@ pub(crate) struct References {
     pub(crate) parent: String,
     /// None for the parent's primary key.
     pub(crate) columns: Vec<String>,
-    /// What follows `on update`.
-    pub(crate) actions: String,
+    /// In lower case, e.g. `set null`.
+    pub(crate) on_update: String,
+    pub(crate) on_delete: String,
 }
 
 impl References {
@@ -27,19 +28,36 @@ impl References {
                 _ => drop(reader.name()?),
             }
         }
-        Some(Self { parent, columns, actions: format!("{update} on delete {delete} match none") })
+        Some(Self { parent, columns, on_update: update.to_owned(), on_delete: delete.to_owned() })
     }
 
     /// As the catalog has it.
     pub(crate) fn definition(&self) -> String {
-        format!("references {} ({}) on update {}", self.parent, self.columns.join(", "), self.actions)
+        let Self { parent, columns, on_update, on_delete } = self;
+        format!(
+            "references {parent} ({}) on update {on_update} on delete {on_delete} match none",
+            columns.join(", ")
+        )
     }
 
-    /// `None` for a constraint of another kind.
+    /// `None` for a constraint of another kind. The catalog has the names without quotes, so this reads from the end, where only
+    /// keywords stand.
     pub(crate) fn of(constraint: &Constraint) -> Option<Self> {
         let (head, actions) = constraint.definition.strip_prefix("references ")?.rsplit_once(") on update ")?;
-        let (parent, columns) = head.rsplit_once(" (")?;
-        let columns = columns.split(", ").filter(|column| !column.is_empty()).map(str::to_owned).collect();
-        Some(Self { parent: parent.to_owned(), columns, actions: actions.to_owned() })
+        let (on_update, on_delete) = actions.rsplit_once(" match ")?.0.split_once(" on delete ")?;
+
+        // The name of a column may have brackets of its own, and so may that of the parent.
+        let is_balanced =
+            |(at, _): &(usize, &str)| head[at + 2..].matches('(').count() == head[at + 2..].matches(')').count();
+        let at = head.rmatch_indices(" (").find(is_balanced).map(|(at, _)| at).or_else(|| head.rfind(" ("))?;
+        let (parent, columns) = (&head[..at], &head[at + 2..]);
+        // Both sides have the same number of columns.
+        let columns = columns.splitn(constraint.columns.len(), ", ").filter(|column| !column.is_empty());
+        Some(Self {
+            parent: parent.to_owned(),
+            columns: columns.map(str::to_owned).collect(),
+            on_update: on_update.to_owned(),
+            on_delete: on_delete.to_owned(),
+        })
     }
 }

@@ -141,8 +141,8 @@ impl References {
 fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable { what: constraint.definition }))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
-    let actions = key.actions.split(" match ").next().unwrap_or_default().to_uppercase();
-    Ok(format!("REFERENCES {}{columns} ON UPDATE {actions}", quote(&key.parent)))
+    let (on_update, on_delete) = (key.on_update.to_uppercase(), key.on_delete.to_uppercase());
+    Ok(format!("REFERENCES {}{columns} ON UPDATE {on_update} ON DELETE {on_delete}", quote(&key.parent)))
 }
 
 /// What a column converts values to. SQLite's manual has the rules under "type affinity".

@@ -1,0 +1,5 @@
+-- since: 16
+CREATE TABLE notes (id int PRIMARY KEY);
+INSERT INTO notes VALUES (1);
+-- change
+ALTER TABLE notes ADD COLUMN body text STORAGE EXTERNAL COMPRESSION pglz;
