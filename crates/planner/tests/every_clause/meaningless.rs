@@ -4,6 +4,7 @@ use super::mutation::Mutation;
 use Place::{After, Anywhere, Before, In};
 use lockstep_core::Engine;
 use lockstep_planner::script::{Directive, Statement};
+use lockstep_sql::postgres::{self, ColumnChange, Expression, ExpressionKind, TableAction};
 
 /// Stands for any one name.
 const NAME: &str = "NAME";
@@ -33,6 +34,8 @@ const MYSQL: &[Entry] = &[
     // Defaults, spelled out. To InnoDB, RESTRICT and NO ACTION are the same.
     (&["NULL", "DEFAULT", "VIRTUAL"], Anywhere),
     (&["NOT NULL"], Before("PRIMARY KEY")),
+    // In the goldens that is the primary key, whose columns reject NULL anyway.
+    (&["NOT NULL"], After(&["MODIFY ID BIGINT"])),
     (&["ON DELETE RESTRICT", "ON UPDATE NO ACTION"], Anywhere),
     // Each step says itself how it is run, and takes the weakest lock.
     (&["ONLINE", ", ALGORITHM = COPY", "LOCK = NONE"], Anywhere),
@@ -62,8 +65,6 @@ const POSTGRES: &[Entry] = &[
     (&["DEFAULT"], Before("NULL")),
     (&["( ID )", "( TENANT , ID )"], In("REFERENCES", "")),
     (&["NOT NULL"], After(&["IDENTITY", "SERIAL", "SERIAL PRIMARY KEY"])),
-    // These count only where a table has heirs, or an object has dependents. Goldens with those show it.
-    (&["ONLY", "CASCADE"], Anywhere),
     // A function is found without the names of its arguments, and without their types if it has no namesake.
     (&[NAME], In("FUNCTION", "(")),
     (&["( )", "( INTEGER )"], In("FUNCTION", "")),
@@ -75,8 +76,11 @@ const POSTGRES: &[Entry] = &[
 /// True when the variant means the same as its golden.
 pub(super) fn covers(engine: Engine, statement: &Statement, mutation: &Mutation) -> bool {
     let Mutation { before, removed, added, after, .. } = mutation;
-    // The directive replaces USING.
-    if statement.directives.iter().any(|one| matches!(one, Directive::As { .. })) && before.contains(" USING") {
+    // The directive says in full what a mere cast leaves open. Any other expression after USING is refused.
+    if statement.directives.iter().any(|one| matches!(one, Directive::As { .. }))
+        && before.contains(" USING")
+        && only_casts(&mutation.sql)
+    {
         return true;
     }
     let entries = match engine {
@@ -94,5 +98,19 @@ pub(super) fn covers(engine: Engine, statement: &Statement, mutation: &Mutation)
             In(earlier, phrase) => before.contains(earlier) && before.ends_with(phrase),
         };
         is_in_place && is_listed(removed) && is_listed(added)
+    })
+}
+
+/// True for an ALTER TABLE of PostgreSQL with a USING that only casts a column.
+fn only_casts(sql: &str) -> bool {
+    fn is_cast(expression: &Expression) -> bool {
+        match &expression.kind {
+            ExpressionKind::Parenthesized(operand) | ExpressionKind::Cast { operand, .. } => is_cast(operand),
+            kind => matches!(kind, ExpressionKind::Name(_)),
+        }
+    }
+    let Ok(postgres::Statement::AlterTable(alter)) = postgres::parse(sql) else { return false };
+    alter.actions.iter().any(|action| {
+        matches!(action, TableAction::AlterColumn { change: ColumnChange::SetType { using: Some(using), .. }, .. } if is_cast(using))
     })
 }

@@ -1,10 +1,12 @@
 //! No clause is lost: adding, removing or replacing one in the change of a golden changes the plan, or gets a refusal.
 //!
 //! [`mutation`] makes the variants of a statement, from its own tokens and from the engine's [`vocabulary`]. A variant need not be
-//! valid SQL: then it must be refused, or reach the server as written. Clauses that mean nothing are listed in [`meaningless`].
+//! valid SQL: then it must be refused, or reach the server as written. Clauses that mean nothing are listed in [`meaningless`];
+//! [`reach`] says where PostgreSQL's `ONLY` and `CASCADE` do.
 
 mod meaningless;
 mod mutation;
+mod reach;
 mod vocabulary;
 
 use crate::golden::{before_change, goldens, parts};
@@ -14,6 +16,7 @@ use lockstep_planner::plan::Message;
 use lockstep_planner::script::{self, LeftOut, Statement};
 use lockstep_planner::{Catalog, Plan, Target, plan};
 use mutation::Mutation;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 /// All of a plan that does not merely quote the file.
@@ -54,19 +57,30 @@ impl Findings {
             let from = searched_to.max(line_start);
             // One with executable comments does not stand in the file as it is read.
             let Some(start) = change[from..].find(&statement.sql).map(|at| from + at) else { continue };
+            let earlier = &change[..searched_to];
             searched_to = start + statement.sql.len();
             if is_skipped(&original, &statement) {
                 continue;
             }
 
+            let catalog_at_its_turn = LazyCell::new(|| {
+                let mut catalog = catalog.clone();
+                // Without the later statements the earlier ones may be refused: those before the refusal count.
+                _ = plan(target, "earlier.sql", stem, earlier, &mut catalog);
+                catalog
+            });
             for (situation, mutation) in variants(&original, &statement) {
-                if !self.tried.insert(situation) {
+                let word = reach::Word::of(target.engine, &mutation);
+                let must_count = word.map(|word| word.counts(&statement, &catalog_at_its_turn));
+                if !self.tried.insert(situation) && must_count != Some(true) {
                     continue;
                 }
                 let variant = [&change[..start], &mutation.sql, &change[searched_to..]].concat();
                 let Some(plan) = planned(&variant) else { continue };
                 self.planned += 1;
-                if Outcome::of(plan) == expected && !meaningless::covers(target.engine, &statement, &mutation) {
+                let must_count =
+                    must_count.unwrap_or_else(|| !meaningless::covers(target.engine, &statement, &mutation));
+                if must_count && Outcome::of(plan) == expected {
                     self.lost.push(format!("{stem}: {mutation}"));
                 }
             }
@@ -114,6 +128,10 @@ fn check(engine: Engine, version: u32) {
     for (stem, text) in &goldens {
         let (target, catalog) = before_change(Target { engine, version }, stem, text);
         findings.add_golden(target, stem, parts(stem, text).1, &catalog);
+    }
+    if engine == Engine::Postgres {
+        let (target, catalog) = before_change(Target { engine, version }, "reach", reach::SCHEMA);
+        reach::CHANGES.iter().for_each(|change| findings.add_golden(target, "reach", change, &catalog));
     }
     let Findings { lost, planned, tried } = findings;
     println!("{engine}: {} variants, of which {planned} were planned", tried.len());

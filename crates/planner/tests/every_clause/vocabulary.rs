@@ -95,7 +95,11 @@ const SQLITE: &[Family] = &[
 const POSTGRES: &[Family] = &[
     family(ALTER, After(&["ALTER TABLE"]), &["ONLY"]),
     family(ALTER, COLUMN, &["NOT NULL", "DEFAULT 7", "UNIQUE", "CHECK ( 7 > 0 )", "REFERENCES users ( id )"]),
-    family(ALTER, COLUMN, &["COLLATE \"C\"", "COMPRESSION pglz", "GENERATED ALWAYS AS ( 7 ) STORED"]),
+    family(
+        ALTER,
+        COLUMN,
+        &["COLLATE \"C\"", "COMPRESSION pglz", "STORAGE MAIN", "GENERATED ALWAYS AS ( 7 ) STORED"],
+    ),
     family(ALTER, EndOf(&["TYPE"]), &["COLLATE \"C\"", "USING 7"]),
     family(ALTER, After(&["UNIQUE"]), &["NULLS NOT DISTINCT"]),
     family(
