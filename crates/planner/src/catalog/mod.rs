@@ -41,6 +41,8 @@ pub struct Catalog {
     created_columns: BTreeSet<(String, String)>,
     /// Objects that are no tables and that this change makes, by kind and name: no client uses them yet.
     created_objects: BTreeSet<(String, String)>,
+    /// The new tables that share rows with tables in use. `None`: not worked out since the schema last changed.
+    pub(crate) sharing_rows: Option<Vec<String>>,
     /// Tables that exist, but whose columns are unknown.
     formless: BTreeSet<String>,
     /// Keys that this change has dropped and that stay until their replacement is ready, with their tables.
@@ -123,13 +125,17 @@ impl Catalog {
     /// Plans a write of rows. Meanwhile, a new table counts as in use if clients write it through a parent, or if a
     /// foreign key passes the write on to a table in use.
     pub(crate) fn while_writing<T>(&mut self, plan: impl FnOnce(&mut Self) -> T) -> T {
-        let mut shared = Vec::new();
-        while let Some(name) = self.table_that_shares_rows() {
-            self.created.remove(&name);
-            shared.push(name);
-        }
+        let shared = match self.sharing_rows.take() {
+            Some(shared) => shared,
+            None => {
+                std::iter::from_fn(|| self.table_that_shares_rows().inspect(|name| _ = self.created.remove(name)))
+                    .collect()
+            }
+        };
+        shared.iter().for_each(|name| _ = self.created.remove(name));
         let planned = plan(self);
-        self.created.extend(shared);
+        self.created.extend(shared.iter().cloned());
+        self.sharing_rows = Some(shared);
         planned
     }
 
@@ -230,6 +236,7 @@ impl Catalog {
     /// A new change begins: what the one before made is in use now.
     pub(crate) fn end_change(&mut self) {
         self.created.clear();
+        self.sharing_rows = None;
         self.created_columns.clear();
         self.created_objects.clear();
         self.dropped.clear();

@@ -254,6 +254,9 @@ messages! {
     TriggerWritesWholeRows { table, name }:
         "a trigger of {table} calls {name}, which writes whole rows: one more column does not fit",
         "name the columns in the function, in a change before";
+    TwoConversions { column, name, written, directed }:
+        "the statement converts {column} with `{written}`, but its directive with `{directed}`",
+        "write the same expression after USING and after `-- lockstep: as {name} using`, or leave USING out";
     UnclearCondition: "the condition of this block seems false, but its statements would change the schema",
         "write the statements without the condition, or accept the block {AS_OPAQUE}";
     UnknownParentKey { target, table, foreign_table }: "the key of {target} that {table} points at is not known",

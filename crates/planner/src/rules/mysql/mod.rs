@@ -14,6 +14,7 @@ mod dml;
 mod index;
 mod lock;
 mod object;
+pub(super) mod outline;
 mod refused;
 mod revert_clause;
 pub(crate) mod schema;

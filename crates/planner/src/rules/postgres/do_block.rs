@@ -95,6 +95,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, body: &str) -> Planned {
     inner.into_iter().map(together).collect()
 }
 
+/// The statements that a block wraps; none if it is more than a wrapping.
+pub(super) fn wrapped(body: &str) -> Vec<Statement> {
+    let texts = statements(body).into_iter().flatten().flat_map(|(group, _)| group);
+    texts.filter_map(|text| syntax::statement(&text)).collect()
+}
+
 /// The statements between BEGIN and END, in groups that run or are passed over together. `None` when it is more than a wrapping.
 fn statements(body: &str) -> Option<Vec<(Vec<String>, Guard)>> {
     let tokens = lex(body);

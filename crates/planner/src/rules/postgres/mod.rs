@@ -9,6 +9,7 @@ mod do_block;
 mod index;
 mod kept;
 mod object;
+pub(super) mod outline;
 mod procedural;
 pub(crate) mod references;
 pub(crate) mod sync;

@@ -2,7 +2,7 @@
 
 use crate::catalog::Known;
 use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
-use crate::rules::mysql::column::redefinition::Redefinition;
+use crate::rules::mysql::column::redefinition::{Redefinition, forbid_null_in_primary_key};
 use crate::rules::mysql::column::{add_column, change_column, drop_column, rename_column, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming};
 use crate::rules::mysql::syntax::clause::{self, Clause};
@@ -24,6 +24,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
         return Ok(nothing(name, notice!(Absent { kind: "table", name })));
     }
     let found = rule.assumed(name.clone());
+    forbid_null_in_primary_key(&found.table, &mut clauses);
 
     let mut notices = Vec::new();
     clauses.retain(|clause| match clause {

@@ -1,6 +1,7 @@
 //! ALTER COLUMN TYPE: in place where the server only changes its catalog; otherwise by [`replace_column`].
 
 use crate::catalog::Catalog;
+use crate::catalog::postgres::is_same_sql;
 use crate::draft::{Draft, Drafts};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
@@ -208,6 +209,17 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
 /// The name that the new column keeps, and how values are converted.
 fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
     let Retyping { found, existing, to, using, .. } = change;
+    if let Some((column, directed, _)) = rule.statement.conversion()
+        && let Some(written) =
+            using.filter(|using| !is_cast(existing, using) && !is_same_expression(using, directed))
+    {
+        return Err(refusal!(TwoConversions {
+            column: found.shown(&existing.name),
+            name: column,
+            written,
+            directed
+        }));
+    }
     if let Some((column, using, back)) = rule.statement.conversion() {
         if syntax::expression(using).is_some_and(|using| is_cast(existing, &using)) {
             conversion::check(rule.catalog, found, existing, to)?;
@@ -248,6 +260,18 @@ pub(crate) fn only_widens(
 ) -> bool {
     using.is_none_or(|using| is_cast(existing, using))
         && conversion::widens_within_family(&existing.data_type, &types::printed(catalog, to))
+}
+
+/// True when a directive repeats an expression, with or without brackets around it.
+fn is_same_expression(written: &Expression, directed: &str) -> bool {
+    fn unbracketed(expression: &Expression) -> String {
+        match &expression.kind {
+            ExpressionKind::Parenthesized(inner) => unbracketed(inner),
+            _ => expression.to_string(),
+        }
+    }
+    syntax::expression(directed)
+        .is_some_and(|directed| is_same_sql(&unbracketed(written), &unbracketed(&directed)))
 }
 
 /// True for the column itself, and for casts of it.

@@ -46,6 +46,8 @@ pub(crate) struct NewColumn {
     pub(crate) generated: Option<(String, bool)>,
     pub(crate) identity: Option<Identity>,
     pub(crate) is_serial: bool,
+    /// STORAGE and COMPRESSION, as written.
+    pub(crate) storage: Vec<String>,
     /// As written.
     pub(crate) collation: Option<String>,
     /// The name of its NOT NULL constraint, where the server keeps one.
@@ -134,6 +136,7 @@ pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDefinition
             .map(|generated| (generated.expression.to_string(), generated.is_stored)),
         identity: written.identity.as_ref().map(Identity::of),
         is_serial: types::is_serial(data_type),
+        storage: written.storage.clone(),
         collation: written.collation.clone(),
         not_null_name: written.not_null_name.clone().filter(|_| target.version >= not_null_constraint::SINCE),
         constraints: written.constraints.clone(),

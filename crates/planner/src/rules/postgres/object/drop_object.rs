@@ -3,7 +3,7 @@
 use crate::draft::{Drafts, step};
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::index;
-use crate::rules::postgres::object::{self, Object, function, statistics, view};
+use crate::rules::postgres::object::{self, Object, cascade, function, statistics, view};
 use crate::rules::postgres::table::drop_table;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
@@ -19,6 +19,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, drop: &DropObjects) -> Planned {
     let cascade = drop.cascade;
     if all.iter().any(Object::is_view) {
         return view::drop(rule, &all, cascade);
+    }
+    if cascade {
+        cascade::refuse_needed(rule, &all)?;
     }
     let together: Vec<Name> = all.iter().map(|old| old.name.clone()).collect();
     let one = |old: &Object| match old.kind {

@@ -1,6 +1,7 @@
 //! What is common to objects that are no tables: views, functions, types, sequences, schemas, extensions.
 
 pub(crate) mod alter_object;
+mod cascade;
 pub(crate) mod comment;
 pub(crate) mod create_object;
 pub(crate) mod drop_object;

@@ -11,6 +11,7 @@ use crate::rules::postgres::table::{partition, rename_table, row_security, table
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::wording::{Refused, notice, refusal};
+use lockstep_core::schema::ConstraintKind;
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
@@ -134,14 +135,31 @@ fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(
         return Err(refusal!(OnlyOnPartitioned { name: found }));
     }
 
-    let reaches_heirs = matches!(
-        action,
-        TableAction::AlterColumn { .. } | TableAction::DropColumn { .. } | TableAction::DropConstraint { .. }
-    );
-    if reaches_heirs && !found.is_new && !children(rule.catalog, &found.name.key()).is_empty() {
+    if reaches_heirs(found, action) && !found.is_new && !children(rule.catalog, &found.name.key()).is_empty() {
         return Err(refusal!(OnlyWithHeirs { table: found }));
     }
     Ok(())
+}
+
+/// Heirs share the columns and the checks of their parent, and so the NOT NULL that a primary key brings.
+fn reaches_heirs(found: &Found, action: &TableAction) -> bool {
+    let is_nullable = |column: &String| found.column(column).is_ok_and(|known| known.nullable);
+    match action {
+        TableAction::AddConstraint(constraint) => match &constraint.rule {
+            ConstraintRule::Check { no_inherit, .. } => !no_inherit,
+            ConstraintRule::Key(key) => key.is_primary && key.columns.iter().any(is_nullable),
+            rule => matches!(rule, ConstraintRule::NotNull { .. }),
+        },
+        TableAction::ValidateConstraint(name) | TableAction::RenameConstraint { from: name, .. } => {
+            found.constraint(name).is_ok_and(|known| known.kind == ConstraintKind::Check)
+        }
+        TableAction::AddColumn { .. }
+        | TableAction::AlterColumn { .. }
+        | TableAction::DropColumn { .. }
+        | TableAction::DropConstraint { .. }
+        | TableAction::RenameColumn { .. } => true,
+        _ => false,
+    }
 }
 
 /// A second column would need a twin of the key, which cannot be built online.
