@@ -18,6 +18,7 @@ pub mod connection;
 pub mod drift;
 pub mod engine;
 pub mod event;
+pub mod facts;
 pub mod footprint;
 pub mod gate;
 pub mod ids;

@@ -15,6 +15,7 @@ use crate::sizes::Sizes;
 use crate::statistics::Statement;
 use crate::volume::Volume;
 use crate::{mysql, postgres, sqlite};
+use lockstep_core::facts::Facts;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -90,6 +91,15 @@ pub trait Database: Debug + Send + Sync {
     ///
     /// [`Error::Unreachable`], [`Error::ConnectionLost`] (both retryable), [`Error::NoPermission`].
     async fn schema(&self) -> Result<Schema, Error>;
+
+    /// The schema with its facts, from one snapshot. For planning: comparing schemas needs no facts.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
+        Ok((self.schema().await?, Facts::default()))
+    }
 
     /// Everything but the rows, without Lockstep's own objects: to make an empty copy of it, and to compare two databases by. Takes no
     /// lock that an application could wait for.

@@ -2,6 +2,7 @@
 
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
+use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
 use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::in_flight::{
     Failure, InFlight, Measurement, Obstacle, ObstacleKind, Preparation, RevertReason, Stage,
@@ -550,10 +551,30 @@ fn catalogs() {
         sizes: [("public.users".into(), size(Some(8))), ("public.other".into(), size(None))].into(),
         silences_triggers: true,
         ignored: vec!["events_p*".into()],
+        facts: facts(),
     };
     check::<_, v1::Catalog>(catalog.clone());
+    let of_older_agent = v1::Catalog { facts: None, ..catalog.clone().into() };
+    assert_eq!(view::Catalog::try_from(of_older_agent).unwrap().facts, Facts::default());
     refuse::<view::Catalog, _>(v1::Catalog { schema: None, ..catalog.clone().into() }, "schema");
     refuse::<view::Catalog, _>(v1::Catalog { engine: 0, ..catalog.into() }, "engine");
+}
+
+fn facts() -> Facts {
+    let column = ObjectRef::part(ObjectKind::Column, "public.users", "id");
+    let uses = [column, ObjectRef::whole(ObjectKind::Function, "public.f()")].into();
+    let domain = Domain { base: "text".into(), not_null: true, checks: vec!["c".into()], has_default: false };
+    Facts {
+        dependents: vec![Dependent { object: ObjectRef::whole(ObjectKind::Relation, "v"), uses }],
+        domains: [("public.d".into(), domain)].into(),
+    }
+}
+
+#[test]
+fn a_dependent_that_uses_an_unknown_kind_of_object_is_unknown() {
+    let mut of_newer_agent = v1::Facts::from(facts());
+    of_newer_agent.dependents[0].uses[1].kind = 99;
+    assert_eq!(Facts::from(of_newer_agent), Facts { dependents: Vec::new(), ..facts() });
 }
 
 #[test]

@@ -12,7 +12,7 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let _turn = context.catalog.lock().await;
     let (node_name, database) = context.planning_node();
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
-    let schema = database.schema().await.map_err(|error| status_of(&error))?;
+    let (schema, facts) = database.schema_with_facts().await.map_err(|error| status_of(&error))?;
     let sizes = database.sizes().await.map_err(|error| status_of(&error))?;
     Ok(Catalog {
         node_name: node_name.clone(),
@@ -23,12 +23,18 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
         sizes: sizes.tables,
         silences_triggers: sizes.silences_triggers,
         ignored: context.own.ignored.clone(),
+        facts,
     })
 }
 
-/// As a message, if it is not too large for one.
+/// As a message, if it is not too large for one. Facts that do not fit are left out: the planner can derive them.
 pub(super) fn response(catalog: Catalog) -> Result<v1::GetCatalogResponse, Status> {
-    let response = v1::GetCatalogResponse { catalog: Some(catalog.into()) };
+    let mut response = v1::GetCatalogResponse { catalog: Some(catalog.into()) };
+    if limits::bytes(&response) > RESPONSE_BYTES_MAX
+        && let Some(catalog) = &mut response.catalog
+    {
+        catalog.facts = None;
+    }
     let bytes = limits::bytes(&response);
     if bytes > RESPONSE_BYTES_MAX {
         return Err(status::too_large(&format!(
@@ -46,30 +52,39 @@ fn status_of(error: &Error) -> Status {
 #[cfg(test)]
 mod tests {
     use super::response;
+    use lockstep_core::facts::{Domain, Facts};
     use lockstep_core::{Engine, Schema, Version};
     use lockstep_proto::limits::RESPONSE_BYTES_MAX;
     use lockstep_proto::view::Catalog;
 
+    /// With a view and a domain of these sizes.
+    fn catalog(view_bytes: usize, domain_bytes: usize) -> Catalog {
+        let views = [("v".to_owned(), "x".repeat(view_bytes))].into();
+        let domain = Domain { base: "x".repeat(domain_bytes), ..Domain::default() };
+        Catalog {
+            node_name: "shard-1".to_owned(),
+            engine: Engine::Postgres,
+            engine_version: 15,
+            version: Version(7),
+            schema: Schema { objects: [("view".to_owned(), views)].into(), ..Schema::default() },
+            sizes: [].into(),
+            silences_triggers: false,
+            ignored: Vec::new(),
+            facts: Facts { domains: [("d".to_owned(), domain)].into(), ..Facts::default() },
+        }
+    }
+
     #[test]
     fn a_schema_that_does_not_fit_into_a_response_is_refused() {
-        let of = |bytes: usize| {
-            let views = [("v".to_owned(), "x".repeat(bytes))].into();
-            let schema = Schema { objects: [("view".to_owned(), views)].into(), ..Schema::default() };
-            let node_name = "shard-1".to_owned();
-            let (engine, engine_version, version) = (Engine::Sqlite, 3, Version(7));
-            response(Catalog {
-                node_name,
-                engine,
-                engine_version,
-                version,
-                schema,
-                sizes: [].into(),
-                silences_triggers: false,
-                ignored: Vec::new(),
-            })
-        };
-        assert!(of(1_000).is_ok());
-        let refused = of(RESPONSE_BYTES_MAX).unwrap_err();
+        assert!(response(catalog(1_000, 0)).is_ok());
+        let refused = response(catalog(RESPONSE_BYTES_MAX, 0)).unwrap_err();
         assert!(refused.message().contains("plan against a file"), "{refused}");
+    }
+
+    #[test]
+    fn facts_that_do_not_fit_into_a_response_are_left_out() {
+        let has_facts = |bytes| response(catalog(1_000, bytes)).unwrap().catalog.unwrap().facts.is_some();
+        assert!(has_facts(1_000));
+        assert!(!has_facts(RESPONSE_BYTES_MAX));
     }
 }

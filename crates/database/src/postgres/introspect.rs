@@ -1,9 +1,11 @@
 //! The schema of a database, read from the system catalogues as the server itself prints it.
 
 use super::connect::{Server, meaning};
+use super::facts;
 use super::printed::{in_order, settled};
 use crate::error::Error;
 use crate::spare::Spare;
+use lockstep_core::facts::Facts;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
 use std::collections::HashMap;
 use tokio_postgres::{Client, IsolationLevel, Row, Statement, Transaction};
@@ -15,7 +17,7 @@ pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeou
 const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'";
 
 /// What is left out of `pg_class`: the system's, Lockstep's, sessions' own, and what extensions made.
-const OURS: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
+pub(super) const OURS: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
     AND n.nspname NOT LIKE 'pg\\_temp\\_%' AND n.nspname NOT LIKE 'pg\\_toast\\_temp\\_%'";
 
 /// A connection with its prepared queries. Connecting and planning cost several times more than reading a small schema.
@@ -25,14 +27,29 @@ pub(super) struct Session {
 }
 
 pub(super) async fn schema(server: &Server, spare: &Spare<Session>) -> Result<Schema, Error> {
+    Ok(introspect(server, spare, Extent::Schema).await?.0)
+}
+
+pub(super) async fn schema_with_facts(server: &Server, spare: &Spare<Session>) -> Result<(Schema, Facts), Error> {
+    introspect(server, spare, Extent::SchemaAndFacts).await
+}
+
+/// How much is read.
+#[derive(Clone, Copy)]
+enum Extent {
+    Schema,
+    SchemaAndFacts,
+}
+
+async fn introspect(server: &Server, spare: &Spare<Session>, extent: Extent) -> Result<(Schema, Facts), Error> {
     crate::retry::introspection(|| async {
         let mut session = match spare.take() {
             Some(session) if session.client.check_connection().await.is_ok() => session,
             _ => Session { client: server.connect().await?, prepared: HashMap::new() },
         };
-        let schema = read(server, &mut session).await?;
+        let found = read(server, &mut session, extent).await?;
         spare.keep(session);
-        Ok(schema)
+        Ok(found)
     })
     .await
 }
@@ -42,7 +59,11 @@ fn printed(row: &Row, column: usize) -> String {
     row.get::<_, Option<&str>>(column).map(settled).unwrap_or_default()
 }
 
-async fn read(server: &Server, Session { client, prepared }: &mut Session) -> Result<Schema, Error> {
+async fn read(
+    server: &Server,
+    Session { client, prepared }: &mut Session,
+    extent: Extent,
+) -> Result<(Schema, Facts), Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
     let snapshot = client
         .build_transaction()
@@ -63,21 +84,26 @@ async fn read(server: &Server, Session { client, prepared }: &mut Session) -> Re
     for (kind, sql) in objects() {
         catalogue.objects(&mut schema, kind, &sql).await?;
     }
+    let facts = match extent {
+        Extent::Schema => Facts::default(),
+        Extent::SchemaAndFacts => facts::read(&mut catalogue).await?,
+    };
     catalogue.snapshot.rollback().await.map_err(failed)?;
     // What was dropped meanwhile has only its number left.
     schema.tables.retain(|name, _| name.parse::<u32>().is_err());
     schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
-    Ok(schema)
+    Ok((schema, facts))
 }
 
-struct Catalogue<'a> {
+/// The system catalogues, within one snapshot.
+pub(super) struct Catalogue<'a> {
     place: &'a str,
     snapshot: Transaction<'a>,
     prepared: &'a mut HashMap<String, Statement>,
 }
 
 impl Catalogue<'_> {
-    async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
+    pub(super) async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
         let failed = |error| meaning(self.place, sql, &error);
         if !self.prepared.contains_key(sql) {
             self.prepared.insert(sql.to_owned(), self.snapshot.prepare(sql).await.map_err(failed)?);
@@ -244,7 +270,7 @@ pub(super) fn classes(joined: &str) -> String {
     )
 }
 
-fn not_of_extension(class: &str, id: &str) -> String {
+pub(super) fn not_of_extension(class: &str, id: &str) -> String {
     format!(
         "NOT EXISTS (SELECT FROM pg_depend e
             WHERE e.classid = '{class}'::regclass AND e.objid = {id} AND e.deptype = 'e')"

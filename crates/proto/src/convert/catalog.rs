@@ -19,6 +19,7 @@ impl From<view::Catalog> for v1::Catalog {
             sizes: unmap(catalog.sizes, |name| name),
             silences_triggers: catalog.silences_triggers,
             ignored: catalog.ignored,
+            facts: Some(catalog.facts.into()),
         }
     }
 }
@@ -36,6 +37,7 @@ impl TryFrom<v1::Catalog> for view::Catalog {
             sizes: message.sizes.into_iter().map(|(name, size)| (name, size.into())).collect(),
             silences_triggers: message.silences_triggers,
             ignored: message.ignored,
+            facts: message.facts.map(Into::into).unwrap_or_default(),
         })
     }
 }

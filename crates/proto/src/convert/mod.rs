@@ -5,6 +5,7 @@ mod access;
 mod catalog;
 mod change;
 mod cluster;
+mod facts;
 mod gate;
 mod in_flight;
 mod limits;

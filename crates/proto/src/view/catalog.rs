@@ -1,5 +1,6 @@
 //! The view of a database's schema.
 
+use lockstep_core::facts::Facts;
 use lockstep_core::schema::{Schema, Size};
 use lockstep_core::{Engine, Version};
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,10 @@ pub struct Catalog {
     pub silences_triggers: bool,
     /// The patterns of `drift.ignore`. `schema` includes such objects, but other nodes need not have them.
     pub ignored: Vec<String>,
+    /// Read together with `schema`. Empty on other engines than PostgreSQL, from an older agent, and when the response would be
+    /// too large with them.
+    #[serde(default)]
+    pub facts: Facts,
 }
 
 impl Catalog {

@@ -1,0 +1,97 @@
+//! What a server's own catalog says about a [`Schema`](crate::Schema), as types. PostgreSQL only: the other engines record no
+//! dependencies.
+//!
+//! Facts travel beside the schema that they were read with. They are never hashed, stored or compared between nodes.
+
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The facts of one schema. An object that is not listed is unknown, not independent.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Facts {
+    /// One entry for each object that uses others.
+    pub dependents: Vec<Dependent>,
+    /// By name, as in the schema.
+    pub domains: BTreeMap<String, Domain>,
+}
+
+/// An object, and all that it uses directly. Built-in types and functions are left out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Dependent {
+    /// The object.
+    pub object: ObjectRef,
+    /// Relations, columns, functions and types. A column also stands for its relation.
+    pub uses: BTreeSet<ObjectRef>,
+}
+
+/// Identifies an object of a schema. Names are those of the schema: `public.users`, `email`, `public.total(integer)`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct ObjectRef {
+    /// What it is.
+    pub kind: ObjectKind,
+    /// The table or view that it is a part of.
+    pub relation: Option<String>,
+    /// Its own name. A default has that of its column.
+    pub name: String,
+}
+
+/// A kind of object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ObjectKind {
+    /// A table, a view or a materialized view.
+    Relation,
+    /// A column. It uses its type.
+    Column,
+    /// The default of a column, or the expression of a generated column.
+    Default,
+    /// A constraint of a table.
+    Constraint,
+    /// An index.
+    Index,
+    /// A trigger.
+    Trigger,
+    /// A policy of row security.
+    Policy,
+    /// A rewrite rule.
+    Rule,
+    /// Extended statistics.
+    Statistics,
+    /// A function or a procedure. Its body counts only in standard SQL (`BEGIN ATOMIC`, `RETURN`), not as a string.
+    Function,
+    /// A type or a domain. An array counts as the type of its elements.
+    Type,
+}
+
+impl ObjectRef {
+    /// An object that is no part of a relation.
+    #[must_use]
+    pub fn whole(kind: ObjectKind, name: &str) -> Self {
+        Self { kind, relation: None, name: name.to_owned() }
+    }
+
+    /// A part of a table or a view.
+    #[must_use]
+    pub fn part(kind: ObjectKind, relation: &str, name: &str) -> Self {
+        Self { kind, relation: Some(relation.to_owned()), name: name.to_owned() }
+    }
+
+    /// True for `other` itself, and for its parts.
+    #[must_use]
+    pub fn is_within(&self, other: &Self) -> bool {
+        self == other || (other.kind == ObjectKind::Relation && self.relation.as_ref() == Some(&other.name))
+    }
+}
+
+/// What a domain adds to its base type.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Domain {
+    /// The base type, as the server prints it.
+    pub base: String,
+    /// True with `NOT NULL`. A check may reject NULL, too.
+    pub not_null: bool,
+    /// The conditions of its checks.
+    pub checks: Vec<String>,
+    /// True when it has a default.
+    pub has_default: bool,
+}

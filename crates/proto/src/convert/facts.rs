@@ -1,0 +1,74 @@
+//! The facts beside a schema.
+
+use super::{enumeration, same_variants, unmap};
+use crate::v1;
+use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
+
+same_variants!(
+    v1::ObjectKind,
+    ObjectKind,
+    Relation,
+    Column,
+    Default,
+    Constraint,
+    Index,
+    Trigger,
+    Policy,
+    Rule,
+    Statistics,
+    Function,
+    Type
+);
+
+impl From<Facts> for v1::Facts {
+    fn from(facts: Facts) -> Self {
+        Self {
+            dependents: facts.dependents.into_iter().map(Into::into).collect(),
+            domains: unmap(facts.domains, |name| name),
+        }
+    }
+}
+
+/// A newer agent may know more kinds of objects. An entry that has one is left out whole: a part of it would pass for all.
+impl From<v1::Facts> for Facts {
+    fn from(message: v1::Facts) -> Self {
+        Self {
+            dependents: message.dependents.into_iter().filter_map(dependent).collect(),
+            domains: message.domains.into_iter().map(|(name, domain)| (name, domain.into())).collect(),
+        }
+    }
+}
+
+impl From<Dependent> for v1::Dependent {
+    fn from(dependent: Dependent) -> Self {
+        Self { object: Some(dependent.object.into()), uses: dependent.uses.into_iter().map(Into::into).collect() }
+    }
+}
+
+fn dependent(message: v1::Dependent) -> Option<Dependent> {
+    let uses = message.uses.into_iter().map(object).collect::<Option<_>>()?;
+    Some(Dependent { object: object(message.object?)?, uses })
+}
+
+impl From<ObjectRef> for v1::ObjectRef {
+    fn from(object: ObjectRef) -> Self {
+        Self { kind: v1::ObjectKind::from(object.kind).into(), relation: object.relation, name: object.name }
+    }
+}
+
+fn object(message: v1::ObjectRef) -> Option<ObjectRef> {
+    let kind = enumeration::<v1::ObjectKind, _>("kind", message.kind).ok()?;
+    Some(ObjectRef { kind, relation: message.relation, name: message.name })
+}
+
+impl From<Domain> for v1::Domain {
+    fn from(Domain { base, not_null, checks, has_default }: Domain) -> Self {
+        Self { base, not_null, checks, has_default }
+    }
+}
+
+impl From<v1::Domain> for Domain {
+    fn from(v1::Domain { base, not_null, checks, has_default }: v1::Domain) -> Self {
+        Self { base, not_null, checks, has_default }
+    }
+}
