@@ -206,9 +206,14 @@ impl Golden {
         let stand = ground.stand(database).await?;
         stand.prepare(&self.before).await.context("the part before the change")?;
         stand.claim().await?;
-        let mut catalog = Catalog::of(stand.look().await?.0, self.sizes.clone());
-        let plan = self.plan(ground.target, &mut catalog)?;
+        let plan = self.plan(ground.target, &mut self.introspected(&stand).await?)?;
         Ok((stand, plan))
+    }
+
+    /// The catalog as an agent reports it, with the server's facts.
+    async fn introspected(&self, stand: &Stand) -> Result<Catalog> {
+        let (schema, facts) = stand.database.schema_with_facts().await?;
+        Ok(Catalog::of(schema, self.sizes.clone()).with_facts(facts))
     }
 
     /// True when the server can do what it is about.
@@ -247,15 +252,11 @@ impl Golden {
         stand.claim().await?;
         let before = stand.look().await?;
 
-        let by_look = self.plan(target, &mut Catalog::of(before.0.clone(), self.sizes.clone()));
-        let plan = match (by_text, by_look) {
-            (Ok(by_text), Ok(by_look)) => {
-                same_steps(&by_text, &by_look)?;
-                by_look
-            }
-            (Err(one), Err(other)) if one.to_string() == other.to_string() => return Ok(None),
-            (one, other) => bail!("by text: {one:#?}\nby introspection: {other:#?}"),
-        };
+        let without_facts = self.plan(target, &mut Catalog::of(before.0.clone(), self.sizes.clone()));
+        let by_look = self.plan(target, &mut self.introspected(&stand).await?);
+        agree(&by_text, &by_look)?;
+        agree(&without_facts, &by_look).context("by the text of introspected definitions, without facts")?;
+        let Ok(plan) = by_look else { return Ok(None) };
 
         if let Some(blocked) = &self.blocked {
             let obstacles = stand.database.preflight(&plan.change.steps[0], &Limits::default()).await;
@@ -359,6 +360,15 @@ fn sizes(text: &str) -> BTreeMap<String, Size> {
         Some((table.to_owned(), Size { rows: rows.parse().ok()?, bytes: None }))
     };
     text.lines().filter_map(size).collect()
+}
+
+/// Both are the same refusal, or plans with the same steps.
+fn agree(by_text: &Result<Plan, plan::Error>, by_look: &Result<Plan, plan::Error>) -> Result<()> {
+    match (by_text, by_look) {
+        (Ok(by_text), Ok(by_look)) => same_steps(by_text, by_look),
+        (Err(one), Err(other)) if one.to_string() == other.to_string() => Ok(()),
+        (one, other) => bail!("by text: {one:#?}\nby introspection: {other:#?}"),
+    }
 }
 
 /// Texts that the server prints in its own way may differ; what is done, and in which order, may not.

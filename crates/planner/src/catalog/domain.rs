@@ -1,14 +1,14 @@
-//! PostgreSQL's domains, which introspection writes as `domain TYPE [not null] [default VALUE] [NAME CHECK (...)]...`.
+//! PostgreSQL's domains.
 
 use crate::catalog::Catalog;
-use crate::catalog::postgres::outside_quotes;
 use crate::tokens::{Reader, tokens};
 use lockstep_core::Engine;
-use lockstep_sql::postgres::{Expression, ExpressionKind, Literal, parse_expression};
+use lockstep_core::facts;
+use lockstep_sql::postgres::{Expression, ExpressionKind, Literal, parse_expression, parse_type};
 
-/// What a domain adds to its base type.
-pub(crate) struct Domain<'a> {
-    pub(crate) base: &'a str,
+/// What a domain means for a column.
+pub(crate) struct Domain {
+    pub(crate) base: String,
     /// True when it rejects NULL, by NOT NULL or by a check.
     pub(crate) not_null: bool,
     /// True when it has NOT NULL or any check.
@@ -18,24 +18,40 @@ pub(crate) struct Domain<'a> {
 
 impl Catalog {
     /// `None` for any other type.
-    pub(crate) fn domain(&self, name: &str) -> Option<Domain<'_>> {
-        let text = self.object("type", name)?.strip_prefix("domain ")?;
-        let base = &text[..outside_quotes(text, " ").unwrap_or(text.len())];
-        let tokens = tokens(Engine::Postgres, text);
-        let mut rest = Reader::new(&tokens);
-
-        rest.take_until(&["not null", "default", "check"]);
-        let (says_not_null, has_default) = (rest.word("not null"), rest.word("default"));
-        let mut checks = Vec::new();
-        while rest.skip_past("check") {
-            checks.extend(rest.group().map(Reader::text));
-        }
-
+    pub(crate) fn domain(&self, name: &str) -> Option<Domain> {
+        let facts::Domain { base, not_null, checks, has_default } = self.domain_facts(name)?;
         let rejects_null =
             |check: &String| parse_expression(check).ok().is_none_or(|check| for_null(&check) == Value::False);
-        let not_null = says_not_null || checks.iter().any(rejects_null);
-        Some(Domain { base, not_null, is_checked: says_not_null || !checks.is_empty(), has_default })
+        let is_checked = not_null || !checks.is_empty();
+        Some(Domain { base, not_null: not_null || checks.iter().any(rejects_null), is_checked, has_default })
     }
+
+    /// As the server has reported it, or else from its definition.
+    pub(super) fn domain_facts(&self, name: &str) -> Option<facts::Domain> {
+        let definition = self.object("type", name)?;
+        match self.domains.get(name).filter(|bound| bound.definition == *definition) {
+            Some(bound) => Some(bound.facts.clone()),
+            None => definition.strip_prefix("domain ").map(read),
+        }
+    }
+}
+
+/// Reads `TYPE [not null] [default VALUE] [[NAME] CHECK (...)]...`.
+fn read(definition: &str) -> facts::Domain {
+    let tokens = tokens(Engine::Postgres, definition);
+    let mut rest = Reader::new(&tokens);
+
+    let head = rest.take_until(&["not null", "default", "check"]);
+    // The name of a check may follow the type.
+    let mut starts = (1..=head.rest.len()).rev().map(|length| Reader::new(&head.rest[..length]).text());
+    let base = starts.find(|start| parse_type(start).is_ok()).unwrap_or_else(|| head.text());
+    let (not_null, has_default) = (rest.word("not null"), rest.word("default"));
+
+    let mut checks = Vec::new();
+    while rest.skip_past("check") {
+        checks.extend(rest.group().map(Reader::text));
+    }
+    facts::Domain { base, not_null, checks, has_default }
 }
 
 /// The value of an expression, as far as SQL's three-valued logic needs it. AND takes the lower of two, OR the higher.

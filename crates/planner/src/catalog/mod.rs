@@ -3,16 +3,22 @@
 //! A plan is made without touching a database. The catalog starts as what was introspected (or as nothing, offline) and is then
 //! moved on, statement by statement, by the file itself.
 //!
-//! A schema keeps definitions as text, because fingerprints are taken of it. The modules below read that text into types.
+//! A schema keeps definitions as text, because fingerprints are taken of it. The modules below read that text into types,
+//! unless the server has reported the same as [`Facts`].
 
 pub(crate) mod column;
+pub(crate) mod dependencies;
+pub(crate) mod derive;
 mod domain;
+pub(crate) mod policy;
 pub(crate) mod postgres;
 pub(crate) mod table;
 pub(crate) mod trigger;
 
+use crate::catalog::dependencies::{Binding, Uses};
 use crate::name::{bare, has_word, is_helper};
 use lockstep_core::Schema;
+use lockstep_core::facts::{Domain, Facts, ObjectRef};
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
@@ -53,6 +59,10 @@ pub struct Catalog {
     pub(crate) dropped: BTreeSet<String>,
     /// The columns of PostgreSQL's NOT NULL constraints, by table and name, as far as statements have named them. A schema has no such names.
     pub(crate) not_null_names: BTreeMap<(String, String), String>,
+    /// What objects use; see [`dependencies`].
+    bindings: BTreeMap<ObjectRef, Binding<Uses>>,
+    /// Domains as the server has reported them.
+    domains: BTreeMap<String, Binding<Domain>>,
 }
 
 /// What is known of a table.
@@ -71,6 +81,18 @@ impl Catalog {
     #[must_use]
     pub fn of(schema: Schema, sizes: BTreeMap<String, Size>) -> Self {
         Self { schema, sizes, is_complete: true, ..Self::default() }
+    }
+
+    /// With the facts that were read together with its schema.
+    #[must_use]
+    pub fn with_facts(mut self, Facts { dependents, domains }: Facts) -> Self {
+        for (name, facts) in domains {
+            if let Some(definition) = self.object("type", &name).cloned() {
+                self.domains.insert(name, Binding { definition, facts });
+            }
+        }
+        dependents.into_iter().for_each(|dependent| self.bind_recorded(dependent));
+        self
     }
 
     /// Of a database that nobody looked at.

@@ -3,8 +3,10 @@
 use crate::catalog::Catalog;
 use crate::tokens::tokens;
 use lockstep_core::Engine;
-use lockstep_core::schema::Index;
-use lockstep_sql::postgres::{BaseType, Deferral, SequenceOption};
+use lockstep_core::schema::{Constraint, Index};
+use lockstep_sql::postgres::{
+    self as sql, BaseType, ConstraintRule, Deferral, Key, SequenceOption, Statement, TableAction,
+};
 use std::fmt::{self, Display};
 
 /// Where a text begins that is no part of a quoted name.
@@ -92,6 +94,16 @@ impl<'a> Checking<'a> {
         let deferral = deferrals.into_iter().find(|deferral| enforced.ends_with(deferral));
         let bare = &enforced[..enforced.len() - deferral.map_or(0, str::len)];
         Self { validated, bare, is_valid: enforced == definition, is_enforced: enforced == validated, deferral }
+    }
+}
+
+/// A primary key or a unique constraint as a statement has it; `None` for another constraint.
+pub(crate) fn typed_key(constraint: &Constraint) -> Option<Key> {
+    let statement = sql::parse(&format!("ALTER TABLE t ADD {}", constraint.definition));
+    let Ok(Statement::AlterTable(mut alter)) = statement else { return None };
+    match alter.actions.pop()? {
+        TableAction::AddConstraint(sql::Constraint { rule: ConstraintRule::Key(key), .. }) => Some(key),
+        _ => None,
     }
 }
 

@@ -158,7 +158,7 @@ impl Ground {
         let coming = before.iter().filter_map(|before| before.footprint.as_ref()).flat_map(Footprint::written);
         let coming: Vec<Object> = coming.cloned().collect();
         let common = found.common_schema();
-        let mut catalog = Catalog::of(found.schema, found.sizes);
+        let mut catalog = Catalog::of(found.schema, found.sizes).with_facts(found.facts);
         if is_known {
             catalog = catalog.without_helpers();
         }
@@ -326,6 +326,7 @@ mod tests {
             sizes: [("users".to_owned(), size(5)), ("empty".to_owned(), size(0))].into(),
             silences_triggers: false,
             ignored: Vec::new(),
+            facts: Default::default(),
         }
     }
 

@@ -9,10 +9,11 @@ use crate::rules::postgres::dialect::{Found, Rule, literal};
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{references, sync};
+use crate::rules::postgres::{body, references, sync};
 use crate::script::Directive;
 use crate::tokens::{Reader, Token};
 use crate::wording::{Hazard, Refused, hazard, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion};
 use lockstep_sql::postgres::quote_if_needed;
@@ -76,23 +77,18 @@ pub(crate) fn relying_on_values(rule: &Rule<'_>, found: &Found, column: &str) ->
     comparing(&found.table, column).or(key.map(|name| format!("foreign key {name}")))
 }
 
-/// A trigger that uses the column: by its name, or as a function finds it that gets the name as an argument.
-pub(crate) fn trigger_using<'a>(table: &'a Table, column: &str) -> Option<&'a str> {
-    let is_argument =
-        |text: &str| text.rsplit_once(" EXECUTE ").is_some_and(|(_, call)| call.contains(&literal(column)));
-    let uses = |text: &str| references::mentions(text, column) || is_argument(text);
-    table.triggers.iter().find(|(_, text)| uses(text)).map(|(name, _)| name.as_str())
-}
-
 /// The functions that a table's triggers call, with their text.
-fn trigger_functions<'a>(rule: &'a Rule<'_>, table: &'a Table) -> impl Iterator<Item = (&'a String, &'a String)> {
-    rule.catalog.objects("function").filter(|(function, _)| triggers_call(table, function))
-}
-
-/// True when a trigger of the table calls the function of this signature.
-fn triggers_call(table: &Table, function: &str) -> bool {
-    let name = function.split('(').next().and_then(Name::from_key);
-    name.is_some_and(|name| table.triggers.values().any(|trigger| references::calls(trigger, &name)))
+fn trigger_functions<'a>(
+    rule: &'a Rule<'_>,
+    found: &Found,
+) -> impl Iterator<Item = (&'a String, &'a String)> + use<'a> {
+    let table = found.name.key();
+    let mut called = BTreeSet::new();
+    for trigger in found.table.triggers.keys() {
+        let uses = rule.catalog.uses(&ObjectRef::part(ObjectKind::Trigger, &table, trigger));
+        called.extend(uses.iter().filter(|used| used.kind == ObjectKind::Function).map(|used| used.name.clone()));
+    }
+    rule.catalog.objects("function").filter(move |(function, _)| called.contains(*function))
 }
 
 /// Functions that take a row of the table, and that its triggers call, directly or through each other.
@@ -100,9 +96,9 @@ fn row_helpers<'a>(rule: &'a Rule<'_>, found: &'a Found) -> Vec<(&'a String, &'a
     let is_called = |key: &str, caller: &str| {
         let Some((name, arguments)) = key.split_once('(') else { return false };
         [&found.name.name, "record", "anyelement"].iter().any(|row| references::mentions_type(arguments, row))
-            && Name::from_key(name).is_some_and(|name| references::mentions_type(body(caller), &name.name))
+            && Name::from_key(name).is_some_and(|name| references::mentions_type(body::text(caller), &name.name))
     };
-    let (mut callers, mut helpers) = (Vec::from_iter(trigger_functions(rule, &found.table)), Vec::new());
+    let (mut callers, mut helpers) = (Vec::from_iter(trigger_functions(rule, found)), Vec::new());
     while let Some((_, caller)) = callers.pop() {
         let is_new = |one: &(&'a String, &'a String)| !helpers.contains(one) && is_called(one.0, caller);
         let called: Vec<_> = rule.catalog.objects("function").filter(is_new).collect();
@@ -163,24 +159,19 @@ pub(crate) fn default_converts(
     Ok(Some(catalog_assertion(format!("the default of {} is converted", found.shown(&there.name)), query)))
 }
 
-/// What stands between the quotes around a function's body.
-fn body(function: &str) -> &str {
-    let quoted = |tag: &str| Some(function.split_once(tag)?.1.rsplit_once(tag)?.0);
-    quoted("$function$").or_else(|| quoted("$$")).unwrap_or(function)
-}
-
 /// Refuses another column where a trigger writes whole rows into another table: it would not fit there.
 pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
-    let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body(text).to_lowercase().contains(row));
-    let writer = trigger_functions(rule, &found.table).find(|(_, text)| writes_rows(text));
+    let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body::code(text).contains(row));
+    let writer = trigger_functions(rule, found).find(|(_, text)| writes_rows(text));
     writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows { table: found, name })))
 }
 
 /// Triggers and views that have a column's name in quotes, and so may leave it out of a whole row, or compare all others.
 pub(crate) fn taking_from_rows(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
-    let views = rule.catalog.objects("view").filter(|(_, text)| references::mentions_relation(text, &found.name));
-    let users =
-        trigger_functions(rule, &found.table).chain(views).filter(|(_, text)| text.contains(&literal(column)));
+    let views =
+        rule.catalog.users(&[ObjectKind::Relation], &ObjectRef::whole(ObjectKind::Relation, &found.name.key()));
+    let views = views.iter().filter_map(|view| Some((&view.name, rule.catalog.object("view", &view.name)?)));
+    let users = trigger_functions(rule, found).chain(views).filter(|(_, text)| text.contains(&literal(column)));
     users.map(|(user, _)| hazard!(RowShowsBothColumns { user, column: found.shown(column) })).collect()
 }
 
@@ -231,15 +222,14 @@ pub(crate) fn functions_that_say(
     column: &str,
     to: Option<&str>,
 ) -> Result<Outdated, Refused> {
-    let says =
-        |text: &str, word: &str| name::words_in(&body(text).to_lowercase()).contains(&&*word.to_lowercase());
+    let says = |text: &str, word: &str| name::words_in(&body::code(text)).contains(&&*word.to_lowercase());
     // Of a column that goes, others may have the name.
     let uses = |text: &str| match to {
-        Some(_) => references::mentions(body(text), column),
-        None => is_of_row(body(text), column) || (says(text, column) && says(text, &found.name.name)),
+        Some(_) => references::mentions(body::text(text), column),
+        None => is_of_row(body::text(text), column) || (says(text, column) && says(text, &found.name.name)),
     };
     let helper = || row_helpers(rule, found).into_iter().find(|(_, text)| says(text, column));
-    if let Some((name, _)) = trigger_functions(rule, &found.table).find(|(_, text)| uses(text)).or_else(helper) {
+    if let Some((name, _)) = trigger_functions(rule, found).find(|(_, text)| uses(text)).or_else(helper) {
         return Err(match to {
             Some(to) => refusal!(TriggerNeedsName {
                 table: found,
@@ -260,7 +250,7 @@ pub(crate) fn functions_that_say(
                 && Name::from_key(key).is_some_and(|name| says(text, &name.name))
         };
         has_table(text, &found.name)
-            && references::mentions(body(text), column)
+            && references::mentions(body::text(text), column)
             && !references::mentions(head, column)
             && !to.is_some_and(|to| says(text, to))
             && rule.catalog.schema.tables.iter().filter(is_source).count() == 1
@@ -294,19 +284,21 @@ pub(crate) const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "t
 /// The functions that use a table that is dropped, among others that are `going`. The server lets the name go, and they fail.
 /// Refused if a trigger of a table that stays calls one.
 pub(crate) fn functions_on(rule: &Rule<'_>, table: &Name, going: &[Name]) -> Result<Vec<Hazard>, Refused> {
-    let staying =
-        rule.catalog.schema.tables.iter().filter(|(key, _)| going.iter().all(|name| name.key() != **key));
-    let checked =
-        |(function, _): (&String, _)| match staying.clone().find(|(_, known)| triggers_call(known, function)) {
-            Some((caller, _)) => Err(refusal!(TriggerNeedsTable { other: caller, function, name: table })),
+    let stays = |relation: &String| going.iter().all(|name| name.key() != *relation);
+    let checked = |(function, _): (&String, _)| {
+        let triggers =
+            rule.catalog.users(&[ObjectKind::Trigger], &ObjectRef::whole(ObjectKind::Function, function));
+        match triggers.into_iter().filter_map(|trigger| trigger.relation).find(stays) {
+            Some(caller) => Err(refusal!(TriggerNeedsTable { other: caller, function, name: table })),
             None => Ok(hazard!(FunctionLosesTable { function, name: table })),
-        };
+        }
+    };
     rule.catalog.objects("function").filter(|(_, text)| has_table(text, table)).map(checked).collect()
 }
 
 /// True when a statement of the function's body names the table.
 fn has_table(function: &str, table: &Name) -> bool {
-    let text = body(function).to_lowercase();
+    let text = body::code(function);
     let words = name::words_in(&text);
     let before = |at: usize| at.checked_sub(1).map_or("", |at| words[at]);
     (0..words.len()).filter(|at| words[*at] == table.name.to_lowercase()).any(|at| {
@@ -424,7 +416,7 @@ pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
 /// A session remembers the types of a row's columns for the functions of triggers, and these fail when a type changes. Altering a function, even to
 /// the cost that it has, makes every session load it again.
 pub(crate) fn reload_functions(rule: &Rule<'_>, found: &Found) -> Option<String> {
-    trigger_functions(rule, &found.table).next()?;
+    trigger_functions(rule, found).next()?;
     let body = format!(
         "\nDECLARE\n  one record;\nBEGIN\n  FOR one IN\n    SELECT DISTINCT called.oid::pg_catalog.regprocedure AS name, called.procost AS cost\n    \
          FROM pg_catalog.pg_trigger AS known JOIN pg_catalog.pg_proc AS called ON called.oid = known.tgfoid\n    \

@@ -1,5 +1,6 @@
 //! PostgreSQL 13 to 18.
 
+mod body;
 mod column;
 mod constraint;
 mod dependents;
@@ -16,6 +17,7 @@ pub(crate) mod syntax;
 mod table;
 mod table_name;
 mod undo_log;
+mod users;
 mod volatility;
 
 pub(crate) use table::row_security::move_behind_policies as before_row_security;

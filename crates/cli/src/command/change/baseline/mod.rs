@@ -161,6 +161,7 @@ mod tests {
             schema: catalog.schema,
             sizes: Default::default(),
             silences_triggers: false,
+            facts: Default::default(),
             ignored: Vec::new(),
         }
     }

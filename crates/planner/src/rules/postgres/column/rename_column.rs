@@ -12,10 +12,11 @@ use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule, is_key};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{dependents, references, sync};
+use crate::rules::postgres::{dependents, references, sync, users};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::Phase;
 
@@ -95,7 +96,7 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> 
     if there.generated.is_some() {
         return Err(refusal!(RenameComputed { column: shown }));
     }
-    if let Some(name) = dependents::trigger_using(&found.table, &there.name) {
+    if let Some(name) = users::trigger_on(rule.catalog, found, &there.name) {
         return Err(refusal!(TriggerMissesNewName { name, column: shown }));
     }
     shadow::refuse_within_partitions(rule, found, &there.name)?;
@@ -138,6 +139,11 @@ fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Vec<S
 
 /// The new name everywhere in the catalog.
 pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
+    let [old, new] = [from, to].map(|column| ObjectRef::part(ObjectKind::Column, &table.key(), column));
+    catalog.renaming(&old, &new, |catalog| rename_in_schema(catalog, table, from, to));
+}
+
+fn rename_in_schema(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
     if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
         rename_in_table(known, from, to);
     }

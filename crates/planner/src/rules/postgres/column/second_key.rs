@@ -4,7 +4,7 @@
 //! has nothing but NULL. No such way exists for upserts: `ON CONFLICT` waits for a concurrent insert on the index that it names, and
 //! fails on the other one. Where writes can fail, an operator decides when the index is built.
 
-use crate::catalog::postgres::Checking;
+use crate::catalog::postgres::{Checking, typed_key};
 use crate::draft::{Draft, statements_of};
 use crate::name::joined;
 use crate::rules::postgres::column::conversion::is_citext;
@@ -14,13 +14,14 @@ use crate::rules::postgres::references;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::{Column, Constraint};
+use lockstep_sql::postgres::{self as sql, Deferral, Statement};
 
 /// True for a deferrable key that can be built on the empty column `new`: no two NULLs collide in it. Under `citext` other values
 /// are equal, so that key must wait for older releases to leave.
 pub(crate) fn comes_first(key: &Constraint, new: &Column) -> bool {
     is_deferrable(key)
         && key.columns.contains(&new.name)
-        && !key.definition.starts_with("UNIQUE NULLS NOT DISTINCT")
+        && typed_key(key).is_some_and(|key| key.nulls_distinct)
         && !is_citext(&new.data_type)
 }
 
@@ -44,7 +45,7 @@ pub(crate) fn undeferred(found: &Found, column: &str, wanted: &Column) -> Vec<Ha
     for (name, key) in &found.table.constraints {
         if is_deferrable(key) && references::mentions(&key.definition, column) {
             hazards.extend((!comes_first(key, &new)).then(|| hazard!(KeyNotDeferred { name })));
-            let is_immediate = Checking::of(&key.definition).deferral == Some(" DEFERRABLE");
+            let is_immediate = Checking::of(&key.definition).deferral == Some(Deferral::InitiallyImmediate.sql());
             hazards.extend(is_immediate.then(|| hazard!(TwinNotDeferred { name })));
         }
     }
@@ -55,11 +56,19 @@ pub(crate) fn undeferred(found: &Found, column: &str, wanted: &Column) -> Vec<Ha
 pub(crate) fn await_decision(built: &mut ShadowColumn, hazards: impl IntoIterator<Item = Hazard>) {
     let reason = joined(hazards, "; ", |hazard| hazard.to_string());
     let builds_one = |draft: &&mut Draft| {
-        statements_of(&draft.step.forward).iter().any(|statement| statement.starts_with("CREATE UNIQUE INDEX "))
+        statements_of(&draft.step.forward).iter().any(|statement| may_build_unique_index(statement))
     };
     let first = std::iter::once(&mut built.add).chain(&mut built.attach).find(builds_one);
     if let Some(draft) = first.filter(|_| !reason.is_empty()) {
         *draft = draft.clone().awaits_approval(reason);
+    }
+}
+
+fn may_build_unique_index(statement: &str) -> bool {
+    match sql::parse(statement) {
+        Ok(Statement::CreateIndex(create)) => create.is_unique,
+        Ok(_) => false,
+        Err(_) => true,
     }
 }
 

@@ -1,5 +1,6 @@
 //! ALTER of what is no table: owners, new names and schemas, and the rules for each kind.
 
+use crate::catalog::Catalog;
 use crate::draft::{Drafts, step, switch};
 use crate::name::quote;
 use crate::rules::postgres::dialect::Rule;
@@ -95,19 +96,26 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
 
 /// Columns follow a type to its new name, and defaults follow a type or a sequence.
 fn rename_in_catalog(rule: &mut Rule<'_>, old: &Object, new: &Object) {
-    let (from, to) = (&old.key(), &new.key());
     if old.is_table() {
         return rename_table::rename_in_catalog(rule, &old.name, &new.name);
     }
     if old.is_new(rule) {
-        rule.catalog.create_object(old.catalog_kind(), to);
+        rule.catalog.create_object(old.catalog_kind(), &new.key());
     }
-    if let Some(definition) = rule.catalog.drop_object(old.catalog_kind(), from) {
-        rule.catalog.put_object(old.catalog_kind(), to, definition);
+    match old.reference().zip(new.reference()) {
+        Some((from, to)) => rule.catalog.renaming(&from, &to, |catalog| rename_in_schema(catalog, old, new)),
+        None => rename_in_schema(rule.catalog, old, new),
+    }
+}
+
+fn rename_in_schema(catalog: &mut Catalog, old: &Object, new: &Object) {
+    let (from, to) = (&old.key(), &new.key());
+    if let Some(definition) = catalog.drop_object(old.catalog_kind(), from) {
+        catalog.put_object(old.catalog_kind(), to, definition);
     }
     let said =
         |key: &str| if old.catalog_kind() == "type" { format!("::{key}") } else { format!("nextval('{key}'::") };
-    for column in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.columns) {
+    for column in catalog.schema.tables.values_mut().flat_map(|table| &mut table.columns) {
         if old.catalog_kind() == "type" && column.data_type.trim_end_matches("[]") == from {
             column.data_type = column.data_type.replacen(from, to, 1);
         }

@@ -3,10 +3,11 @@
 use crate::draft::{Drafts, Sql};
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, Object, expand, trigger};
-use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::users;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::refusal;
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_sql::postgres::CreateObject;
 
 pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject) -> Planned {
@@ -16,23 +17,25 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject) -
 
     let again = if replaces { sql.clone() } else { format!("CREATE OR REPLACE{}", &sql["CREATE".len()..]) };
     object::put(rule, "function", &new.key(), again);
+    rule.catalog.bind(ObjectRef::whole(ObjectKind::Function, &new.key()));
     let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";
     Ok(anywhere(vec![new.made_by(expand(new, sql, revert, why))]))
 }
 
 pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {
     let (key, mut all) = (old.key(), Drafts::default());
-    // A function with arguments is no trigger's.
-    let tables =
-        rule.catalog.schema.tables.iter().filter(|(_, table)| key.ends_with("()") && !table.triggers.is_empty());
-    for table in tables.filter_map(|(table, _)| Name::from_key(table)).collect::<Vec<_>>() {
+    for user in rule.catalog.users(&[ObjectKind::Trigger], &ObjectRef::whole(ObjectKind::Function, &key)) {
+        let Some(table) = user.relation.as_deref().and_then(Name::from_key) else { continue };
         let found = rule.assumed(table);
-        for (name, _) in found.table.triggers.iter().filter(|(_, known)| references::calls(known, &old.name)) {
-            if !cascade {
-                return Err(refusal!(FunctionOfTrigger { trigger: name, table: found, name: key }));
-            }
-            all.append(trigger::without(rule, &found, name));
+        if !cascade {
+            return Err(refusal!(FunctionOfTrigger { trigger: user.name, table: found, name: key }));
+        } else if found.is_known {
+            all.append(trigger::without(rule, &found, &user.name));
         }
+    }
+    // In a history that is replayed, all functions are new, and CASCADE may have dropped their users unseen.
+    if let Some(user) = users::of_function(rule.catalog, &key).filter(|_| !old.is_new(rule)) {
+        return Err(refusal!(DropUsed { user, name: key }));
     }
     let back = old.definition(rule).map(Sql::statements);
     all.append(object::dropping(rule, old, old.drop(), back).drop_object("function", &key, None));

@@ -27,6 +27,7 @@ use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, Refused, notice, refusal};
+use lockstep_core::facts::{self, ObjectRef};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{ObjectKind, ObjectName, Signature, quote_if_needed};
@@ -105,6 +106,20 @@ impl Object {
             ObjectKind::Schema => quote_if_needed(&self.name.name),
             _ => self.name.key() + &self.arguments,
         }
+    }
+
+    /// As dependencies name it; `None` for a kind that they do not cover.
+    pub(crate) fn reference(&self) -> Option<ObjectRef> {
+        let kind = match self.kind {
+            ObjectKind::ForeignTable | ObjectKind::MaterializedView | ObjectKind::Table | ObjectKind::View => {
+                facts::ObjectKind::Relation
+            }
+            ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine => facts::ObjectKind::Function,
+            ObjectKind::Domain | ObjectKind::Type => facts::ObjectKind::Type,
+            ObjectKind::Statistics => facts::ObjectKind::Statistics,
+            _ => return None,
+        };
+        Some(ObjectRef::whole(kind, &self.key()))
     }
 
     /// Its kind and its name, as a statement writes them.

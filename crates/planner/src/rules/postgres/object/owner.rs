@@ -7,11 +7,10 @@ use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, literal};
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, undo_log};
+use crate::rules::postgres::{body, column, undo_log};
 use crate::rules::rule::{anywhere, on};
 use crate::script::Statement;
-use crate::tokens::plain_words;
-use lockstep_core::Engine;
+use crate::tokens::Reader;
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{
     self as sql, AlterObject, Definition, ObjectChange, ObjectKind, ObjectName, TableAction,
@@ -123,14 +122,15 @@ fn without_data(statement: &sql::Statement) -> Option<String> {
     Some(format!("{sql_without_data_clause}\nWITH NO DATA"))
 }
 
-/// True when the statement may enable row security. A block, or one that could not be read, is judged by its words.
+/// True when the statement may enable row security. A block, or one that could not be read, is judged by its tokens.
 fn enables_row_security(statement: &Statement) -> bool {
     match statement.parsed() {
         Some(sql::Statement::AlterTable(alter)) => {
             alter.actions.contains(&TableAction::RowSecurity(sql::RowSecurity::Enable))
         }
         Some(sql::Statement::Do { .. }) | None => {
-            plain_words(Engine::Postgres, &statement.sql).join(" ").contains("enable row level security")
+            let tokens = body::tokens(&statement.sql);
+            (0..tokens.len()).any(|at| Reader::new(&tokens[at..]).is_word("ENABLE ROW LEVEL SECURITY"))
         }
         Some(_) => false,
     }
@@ -169,5 +169,24 @@ fn as_invoker(Object { kind, name, .. }: &Object) -> String {
             "SELECT FROM pg_catalog.pg_proc WHERE pronamespace = {schema} AND proname = {name} AND proowner = pg_roles.oid \
              AND NOT prosecdef"
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::enables_row_security;
+    use crate::rules::postgres::syntax;
+
+    #[test]
+    fn a_block_enables_row_security_by_what_it_runs() {
+        for (body, enables) in [
+            ("ALTER TABLE t ENABLE ROW LEVEL SECURITY", true),
+            ("EXECUTE format('ALTER TABLE %I ENABLE ROW LEVEL SECURITY', 't')", true),
+            ("RAISE NOTICE 'please enable row level security'", false),
+            ("PERFORM 1 AS \"enable row level security\"", false),
+        ] {
+            let block = syntax::statement(&format!("DO $$ BEGIN {body}; END $$")).unwrap();
+            assert_eq!(enables_row_security(&block), enables, "{body}");
+        }
     }
 }

@@ -4,6 +4,7 @@ use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{notice, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::TableObject;
 
@@ -13,6 +14,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, created: &TableObject) -> Planned {
         return Err(refusal!(RuleOnUsedTable { name, table: found }));
     }
     object::put(rule, "rule", &format!("{name} of {found}"), rule.sql());
+    rule.catalog.bind(ObjectRef::part(ObjectKind::Rule, &found.name.key(), name));
     let drop = found.name.on_table("DROP RULE", name);
     let step = found.ddl(format!("rule {name} of {found}"), Phase::Expand, rule.sql(), drop);
     Ok(anywhere(vec![step.why("The table is new: nobody waits for it.")]))

@@ -10,6 +10,7 @@ use crate::rules::postgres::{references, sync, undo_log};
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::tokens::Reader;
 use crate::wording::{Refused, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AnalyzedTable, QualifiedName};
 
@@ -58,10 +59,10 @@ pub(crate) fn of(
     column: &str,
     [new, old]: [&str; 2],
 ) -> Result<Vec<[Statistics; 2]>, Refused> {
-    let known = rule.catalog.objects("statistics");
-    let uses = |text: &str| references::mentions(text, column) && references::mentions(text, &found.name.name);
+    let used = ObjectRef::part(ObjectKind::Column, &found.name.key(), column);
     let mut all = Vec::new();
-    for (key, text) in known.filter(|(_, text)| uses(text)) {
+    for ObjectRef { name: key, .. } in &rule.catalog.users(&[ObjectKind::Statistics], &used) {
+        let Some(text) = rule.catalog.object("statistics", key) else { continue };
         let (name, tokens) =
             (Name::from_key(key).ok_or_else(|| refusal!(UnreadableDefinition { what: key }))?, lex(text));
         let mut words = Reader::new(&tokens);

@@ -7,8 +7,13 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_E
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::{hazard, notice, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{CreateTrigger, TableObject, quote_if_needed};
+
+fn reference(found: &Found, trigger: &str) -> ObjectRef {
+    ObjectRef::part(ObjectKind::Trigger, &found.name.key(), trigger)
+}
 
 pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
     let (trigger, found) = (&create.trigger.name, rule.table_of(&create.trigger)?);
@@ -22,6 +27,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
     };
 
     rule.table_mut(&found).triggers.insert(trigger.clone(), create.definition.clone());
+    rule.catalog.bind(reference(&found, trigger));
     let why = "From here on it fires for every client, whatever release it is of.";
     let step = expand(format!("trigger {trigger} of {found}"), create.sql.clone(), revert, why)
         .holds(&found, SHARE_ROW_EXCLUSIVE);
@@ -60,11 +66,13 @@ pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Draf
 /// No client says a trigger's name.
 pub(crate) fn rename(rule: &mut Rule<'_>, renamed: &TableObject, to: &str) -> Planned {
     let (from, found) = (&renamed.name, rule.table_of(renamed)?);
-    let triggers = &mut rule.table_mut(&found).triggers;
-    if let Some(definition) = triggers.remove(from) {
-        let head = |name: &str| format!("TRIGGER {} ", quote_if_needed(name));
-        triggers.insert(to.to_owned(), definition.replacen(&head(from), &head(to), 1));
-    }
+    rule.catalog.renaming(&reference(&found, from), &reference(&found, to), |catalog| {
+        let triggers = &mut catalog.schema.tables.entry(found.name.key()).or_default().triggers;
+        if let Some(definition) = triggers.remove(from) {
+            let head = |name: &str| format!("TRIGGER {} ", quote_if_needed(name));
+            triggers.insert(to.to_owned(), definition.replacen(&head(from), &head(to), 1));
+        }
+    });
     let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &quote(to);
     let why = "No client says a trigger's name. Triggers fire in the order of their names.";
     let step = expand(format!("rename trigger {from} of {found}"), rename(from, to), rename(to, from), why);

@@ -5,12 +5,12 @@ use crate::draft::{Draft, step, together};
 use crate::name::quote;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::{self, NOTED, Object, one_step};
-use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::{removal, shadow_column};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{hazard, notice, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{DomainChange, ObjectChange};
 
@@ -19,11 +19,12 @@ fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused
     if !rule.catalog.is_complete {
         return Err(refusal!(UnknownTypeUsers { name }));
     }
-    let uses = |text: &str| references::mentions_type(text, &name.name);
-    let table =
-        rule.catalog.schema.tables.iter().find(|(_, table)| table.columns.iter().any(|one| uses(&one.data_type)));
-    let other = rule.catalog.objects("type").find(|(key, text)| **key != name.key() && uses(text));
-    let user = table.map(|(key, _)| format!("table {key}")).or(other.map(|(key, _)| format!("type {key}")));
+    let used = ObjectRef::whole(ObjectKind::Type, &name.key());
+    let user = rule.catalog.users(&[ObjectKind::Column, ObjectKind::Type], &used).into_iter().next();
+    let user = user.map(|user| match user.relation {
+        Some(table) => format!("table {table}"),
+        None => format!("type {}", user.name),
+    });
     user.map(refusal).map_or(Ok(()), Err)
 }
 

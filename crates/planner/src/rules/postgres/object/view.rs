@@ -5,12 +5,13 @@ use crate::draft::{Draft, Drafts, Role, catalog_assertion};
 use crate::rules::postgres::dialect::{Rule, literal};
 use crate::rules::postgres::object::{self, Object, expand};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{references, undo_log};
+use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::{Hazard, hazard, refusal};
-use lockstep_core::schema::Schema;
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::{Action, Assertion, Phase};
 use lockstep_sql::postgres::{CreateObject, QualifiedName};
+use std::collections::BTreeSet;
 
 pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
     let (key, old) = (new.key(), new.replaced(rule, create.or_replace)?);
@@ -27,6 +28,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, q
     let revert =
         if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, create.or_replace)? };
     object::put(rule, "view", &key, query.to_owned());
+    rule.catalog.bind(reference(&new.name));
     forward.push(create.sql.clone());
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     let mut made = new.made_by(expand(new, forward, revert, why));
@@ -55,6 +57,7 @@ fn attached(rule: &Rule<'_>, view: &Name) -> Vec<(&'static str, String, String)>
 
 pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
     object::put_table(rule, new, query.to_owned());
+    rule.catalog.bind(reference(&new.name));
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
     let made = new.made_by(expand(new, create.sql.clone(), new.drop(), why));
     let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait { view: new.name }));
@@ -87,30 +90,24 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
     Ok(all)
 }
 
-/// All views, plain and materialised: what kind each is, its name and its query.
-pub(crate) fn all(schema: &Schema) -> impl Iterator<Item = (&'static str, &str, &str)> {
-    let views = schema.objects.get("view").into_iter().flatten();
-    let materialized = schema.tables.iter().filter_map(|(key, table)| Some((key, Options::of(table).query?)));
-    views
-        .map(|(key, text)| ("view", key.as_str(), text.as_str()))
-        .chain(materialized.map(|(key, text)| ("materialized view", key.as_str(), text)))
-}
-
 /// A view, those that read it, and those that read these: each after those that it reads.
 fn with_users(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
-    let all: Vec<(Name, &str)> =
-        all(&rule.catalog.schema).filter_map(|(_, key, text)| Some((Name::from_key(key)?, text))).collect();
+    let readers = |read: &Name| rule.catalog.users(&[ObjectKind::Relation], &reference(read));
     let (mut found, mut level) = (vec![name.clone()], vec![name.clone()]);
-    // No chain is longer than that, unless it is a cycle.
-    for _ in 0..all.len() {
-        let reads = |(user, text): &&(Name, &str)| {
-            user != name && level.iter().any(|read| read != user && references::mentions_relation(text, read))
-        };
-        level = all.iter().filter(reads).map(|(user, _)| user.clone()).collect();
+    let mut depth = 0;
+    // No chain is longer than the number of its views, unless it is a cycle.
+    while !level.is_empty() && depth < found.len() {
+        let users = level.iter().flat_map(readers).filter_map(|user| Name::from_key(&user.name));
+        level = Vec::from_iter(BTreeSet::from_iter(users.filter(|user| user != name)));
         found.retain(|known| !level.contains(known));
         found.extend(level.clone());
+        depth += 1;
     }
     found
+}
+
+fn reference(view: &Name) -> ObjectRef {
+    ObjectRef::whole(ObjectKind::Relation, &view.key())
 }
 
 /// The statement that drops a view, and those that create it again if it is known. The catalog may not know that it is `materialized`.

@@ -3,12 +3,11 @@
 use crate::catalog::Known;
 
 use crate::name;
-use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::Rule;
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{dependents, users};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, notice, refusal};
@@ -44,8 +43,8 @@ fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: b
             statement: key.of.drop_constraint(&key.name)
         }));
     }
-    if let Some(view) = shadow::view_on(rule, name, None) {
-        return Err(refusal!(DropUsed { user: view, name }));
+    if let Some(user) = users::of_relation(rule.catalog, name, together) {
+        return Err(refusal!(DropUsed { user, name }));
     }
     if cascade && !rule.catalog.is_complete {
         return Err(refusal!(Cascade { name }));

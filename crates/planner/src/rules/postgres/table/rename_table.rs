@@ -1,6 +1,7 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
+use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::Options;
 use crate::draft::{Drafts, catalog_assertion, step, switch};
@@ -12,6 +13,7 @@ use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, refusal};
+use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
@@ -109,8 +111,13 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
 }
 
 pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
+    let [old, new] = [from, to].map(|table| ObjectRef::whole(ObjectKind::Relation, &table.key()));
+    rule.catalog.renaming(&old, &new, |catalog| rename_in_schema(catalog, from, to));
+}
+
+fn rename_in_schema(catalog: &mut Catalog, from: &Name, to: &Name) {
     let (old, new) = (from.key(), to.key());
-    let Some(table) = rule.catalog.rename_table(&old, &new) else { return };
+    let Some(table) = catalog.rename_table(&old, &new) else { return };
     for index in table.indexes.values_mut() {
         *index = IndexDefinition::edited(index, |index| {
             if !index.is_only {
@@ -121,7 +128,7 @@ pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
     for trigger in table.triggers.values_mut() {
         *trigger = trigger.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
     }
-    for constraint in rule.catalog.schema.tables.values_mut().flat_map(|table| table.constraints.values_mut()) {
+    for constraint in catalog.schema.tables.values_mut().flat_map(|table| table.constraints.values_mut()) {
         if let Some(key) = ForeignKey::of(constraint).filter(|key| key.target == old) {
             constraint.definition = ForeignKey { target: &new, ..key }.definition();
         }

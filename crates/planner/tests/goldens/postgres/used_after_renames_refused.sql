@@ -1,0 +1,9 @@
+CREATE TABLE teams (id int PRIMARY KEY, name text, open boolean);
+CREATE TABLE users (id int PRIMARY KEY, team int, name text, age int);
+INSERT INTO teams VALUES (1, 'red', true);
+INSERT INTO users VALUES (1, 1, 'Ann', 30);
+CREATE VIEW ages AS SELECT age FROM users;
+-- change
+ALTER TABLE users RENAME TO people;
+ALTER VIEW ages RENAME TO years;
+ALTER TABLE people DROP COLUMN age;
