@@ -84,7 +84,8 @@ impl Case {
         let write = async |text| run(&stand, &application, text).await;
         let before = stand.look().await?;
         let ignored = Ignored { patterns: self.expected("ignored").map(str::to_owned).collect() };
-        let mut catalog = Catalog::of(ignored.strip(before.0.clone()), golden.sizes.clone());
+        let (schema, facts) = stand.database.schema_with_facts().await?;
+        let mut catalog = Catalog::of(ignored.strip(schema), golden.sizes.clone()).with_facts(facts);
         catalog.silences_triggers = stand.database.sizes().await?.silences_triggers;
         let plan = golden.plan(ground.target, &mut catalog);
         if let Some(refused) = self.expected("refused").next() {

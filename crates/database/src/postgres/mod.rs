@@ -15,6 +15,7 @@ mod commits;
 mod connect;
 mod doubt;
 mod execute;
+mod facts;
 mod health;
 mod introspect;
 mod ledger;
@@ -55,6 +56,7 @@ pub use clients::Pooler;
 use connect::APPLICATION_NAME;
 pub use connect::ignored_libpq_variables;
 pub(crate) use connect::{Server, meaning};
+use lockstep_core::facts::Facts;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -135,6 +137,10 @@ impl Database for Postgres {
 
     async fn schema(&self) -> Result<Schema, Error> {
         introspect::schema(&self.server, &self.introspection).await
+    }
+
+    async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
+        introspect::schema_with_facts(&self.server, &self.introspection).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

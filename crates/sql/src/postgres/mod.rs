@@ -25,6 +25,7 @@ mod table;
 mod table_object;
 #[cfg(test)]
 mod tests;
+mod uses;
 
 pub use alter_table::{AlterTable, ColumnChange, ReplicaIdentity, RowSecurity, TableAction, TriggerState};
 pub use column::{ColumnDefinition, Generated, Identity};
@@ -41,6 +42,7 @@ pub use sequence::SequenceOption;
 pub use statement::{AlterPublication, AnalyzedTable, CommentTarget, ReindexTarget, Statement};
 pub use table::{BoundValues, CreateTable, CreateTableAs, PartitionBound, Persistence};
 pub use table_object::{AlterPolicy, CreatePolicy, CreateTrigger, TableObject};
+pub use uses::{Uses, uses};
 
 use squawk_syntax::SyntaxKind;
 

@@ -9,7 +9,7 @@ use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dialect::{Found, Rule, children};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{dependents, references};
+use crate::rules::postgres::{dependents, references, users};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
@@ -82,7 +82,7 @@ fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bo
     if let Some(key) = foreign_key::pointing_at_column(rule.catalog, &found.name, &known.name).first() {
         return Err(refusal!(DropReferenced { key: key.name, child: key.of, column: shown }));
     }
-    if let Some(what) = shadow::mentioned_elsewhere(rule, found, &known.name) {
+    if let Some(what) = users::of_column(rule.catalog, found, &known.name) {
         return Err(refusal!(DropUsed { user: what, name: shown }));
     }
     if cascade && !rule.catalog.is_complete {
@@ -102,7 +102,7 @@ fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bo
 /// True for a domain without a default that rejects NULL, itself or by its base type.
 fn domain_needs_value(rule: &Rule<'_>, data_type: &str) -> bool {
     let domain = rule.catalog.domain(data_type);
-    domain.is_some_and(|domain| !domain.has_default && (domain.not_null || domain_needs_value(rule, domain.base)))
+    domain.is_some_and(|domain| !domain.has_default && (domain.not_null || domain_needs_value(rule, &domain.base)))
 }
 
 /// Partitions and heirs, at any depth, that need a value in the column although their parent does not.

@@ -2,7 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
-use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
+use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, one_by_one, step, together};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::kind;
@@ -14,17 +14,15 @@ use crate::rules::postgres::dialect::{
 };
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
-use crate::rules::postgres::object::view;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{dependents, references};
+use crate::rules::postgres::{dependents, references, users};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::rules::strategy::{backfill, guard, removal};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, Phase, RowWrite};
-use std::collections::BTreeSet;
 
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {
@@ -186,16 +184,16 @@ fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: 
 /// Refuses a column that something else is made of.
 pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
     let shown = found.shown(column);
-    if let Some(computed) = computed_from(found, column) {
-        let (table, name) = (found.sql(), quote(&computed.name));
+    if let Some(computed) = users::generated_from(rule.catalog, found, column) {
+        let (table, name) = (found.sql(), quote(&computed));
         return Err(refusal!(SourceOfComputed {
-            computed: found.shown(&computed.name),
+            computed: found.shown(&computed),
             column: shown,
             table_sql: table,
             computed_sql: name
         }));
     }
-    mentioned_elsewhere(rule, found, column)
+    users::of_column(rule.catalog, found, column)
         .map_or(Ok(()), |what| Err(refusal!(ChangeUsed { user: what, name: shown })))
 }
 
@@ -218,34 +216,6 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
         return Err(refusal!(ColumnHasHeirs { column: shown }));
     }
     Ok(())
-}
-
-fn computed_from<'a>(found: &'a Found, column: &str) -> Option<&'a Column> {
-    let mentions = |text: &str| references::mentions(text, column);
-    found.table.columns.iter().find(|known| known.generated.as_deref().is_some_and(mentions))
-}
-
-/// A view, trigger, policy or computed column that uses the column.
-pub(crate) fn mentioned_elsewhere(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
-    let uses = |(name, text): &(&String, &String)| *name != REPLICA_IDENTITY && references::mentions(text, column);
-    computed_from(found, column)
-        .map(|known| found.shown(&known.name))
-        .or_else(|| dependents::trigger_using(&found.table, column).map(|name| format!("trigger {name}")))
-        .or_else(|| found.table.options.iter().find(uses).map(|(name, _)| name.clone()))
-        .or_else(|| view_on(rule, &found.name, Some(column)))
-}
-
-/// A view that uses the table, and the column of it.
-pub(crate) fn view_on(rule: &Rule<'_>, table: &Name, column: Option<&str>) -> Option<String> {
-    let schema = &rule.catalog.schema;
-    let keys = schema.tables.keys().chain(schema.objects.get("view").into_iter().flat_map(|views| views.keys()));
-    let relations: BTreeSet<String> = keys.filter_map(|key| Some(Name::from_key(key)?.name)).collect();
-    let reads = |text: &str, column: &str| {
-        references::may_read(text, &table.name, column, &|name| relations.contains(name))
-    };
-    let uses =
-        |text: &str| references::mentions_relation(text, table) && column.is_none_or(|column| reads(text, column));
-    view::all(schema).find(|(_, _, text)| uses(text)).map(|(kind, name, _)| format!("{kind} {name}"))
 }
 
 /// The steps that add the second column, fill it, and build everything on it. `shown` stands for it in messages.
