@@ -231,7 +231,7 @@ impl<'a> Run<'a> {
         cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, query).await
     }
 
-    /// Fails when a [guard](crate::guard) finds a problem.
+    /// Fails when a [guard](lockstep_sql::guard) finds a problem.
     pub(super) async fn pass(&mut self, guard: &str) -> Result<(), Error> {
         let texts = |row: mysql_async::Row| {
             let text = |column| row.get_opt(column).and_then(Result::ok).unwrap_or_default();

@@ -8,14 +8,15 @@ use super::watchdog::{Alarm, Watchdog};
 use crate::batches::Around;
 use crate::control::Control;
 use crate::error::Error;
-use crate::guard;
 use crate::holders;
 use crate::job::Job;
 use crate::ledger_update::LedgerUpdate;
 use crate::retry::{Attempts, milliseconds};
+use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_sql::guard::Form;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
@@ -125,7 +126,7 @@ impl<'a> Run<'a> {
             silence_triggers(&client, &server.place, table).await?;
         }
         if let Action::Statements { statements, .. } = &job.action
-            && statements.iter().any(|sql| sql.contains(guard::SQLSTATE))
+            && statements.iter().any(|sql| Form::of(Engine::Postgres, sql) == Some(Form::Block))
         {
             let set = client.batch_execute(SEE_LATEST_COMMITS).await;
             set.map_err(|error| meaning(&server.place, "SET", &error))?;

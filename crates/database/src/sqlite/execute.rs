@@ -16,6 +16,7 @@ use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Assertion};
+use lockstep_sql::guard::Form;
 use rusqlite::OptionalExtension as _;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -164,7 +165,7 @@ fn is_undone(statement: &str, message: &str) -> bool {
 
 /// Runs one statement to its end; the number of rows that it changed.
 pub(super) fn run_one(here: &Here<'_>, statement: &str) -> Result<u64, Error> {
-    if guard::is_query(Engine::Sqlite, statement) {
+    if Form::of(Engine::Sqlite, statement) == Some(Form::Query) {
         let row = here.connection.query_row(statement, (), |row| Ok((row.get(0)?, row.get(1)?))).optional();
         return guard::verdict(here.place, row.map_err(|error| here.meaning(statement, &error))?).map(|()| 0);
     }

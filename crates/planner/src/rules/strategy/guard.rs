@@ -1,27 +1,26 @@
-//! Guards: preconditions that a step checks again among its own statements, because the database can change after preflight.
-//!
-//! A guard that finds a problem makes the step wait on that node. The query of a guard is an ordinary precondition whose first column
-//! is called [`PROBLEM`], and whose rows are reported. On MariaDB, MySQL and SQLite the agent knows a guard by that name. On PostgreSQL, where the agent sends
-//! `COMMIT` before it reads any answer, a block around the query raises an error of its own.
+//! Puts [guards](lockstep_sql::guard) among the statements of a step, or of its revert.
 
 use crate::draft::Draft;
 use crate::rules::dialect::Dialect;
 use crate::rules::postgres::sync::do_block;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion};
+use lockstep_sql::guard::block_body;
 
-/// The name of the first column of a guard's query. The second one is `remedy`.
-pub(crate) const PROBLEM: &str = "lockstep_problem";
-
-/// The SQLSTATE that a guard raises on PostgreSQL.
-const BLOCKED: &str = "LS001";
-
-/// Makes the check a precondition of the step, and its first statement. That statement holds the table's lock, except on MariaDB and
-/// MySQL: no lock lasts from one DDL statement to the next there, so the agent runs the guard before each attempt at the next one.
+/// Makes the check a precondition of the step, and its first statement.
 pub(crate) fn protect<D: Dialect>(draft: &mut Draft, table: &D::Name, check: Assertion) {
-    let lock = format!("  LOCK TABLE {} IN ACCESS EXCLUSIVE MODE;\n", D::table_sql(table));
-    prepend(draft, vec![spelled::<D>(&check, &lock)]);
+    prepend(draft, vec![under_lock::<D>(table, &check)]);
     draft.require([check]);
+}
+
+/// Begins the revert with a guard from [`under_lock`]. Where each statement commits by itself, the last one gets the guard too.
+pub(crate) fn protect_revert(draft: &mut Draft, guard: String) {
+    if let Some(Action::Statements { statements, transactional }) = &mut draft.step.revert {
+        if !*transactional && statements.len() > 1 {
+            statements.insert(statements.len() - 1, guard.clone());
+        }
+        statements.insert(0, guard);
+    }
 }
 
 /// Runs the check again before the step's last statement. For MariaDB and MySQL, where a guard covers only the statement after it.
@@ -33,7 +32,12 @@ pub(crate) fn repeat_before_last<D: Dialect>(draft: &mut Draft, check: &Assertio
 
 /// The check as a statement that takes no lock.
 pub(crate) fn statement<D: Dialect>(check: &Assertion) -> String {
-    spelled::<D>(check, "")
+    spelled::<D>(check, None)
+}
+
+/// The check as a statement that runs while the table is locked. On the other engines than PostgreSQL, the agent takes that lock.
+pub(crate) fn under_lock<D: Dialect>(table: &D::Name, check: &Assertion) -> String {
+    spelled::<D>(check, Some(&D::table_sql(table)))
 }
 
 /// Puts statements before those of the step.
@@ -43,20 +47,9 @@ pub(crate) fn prepend(draft: &mut Draft, first: Vec<String>) {
     }
 }
 
-/// True for a statement that is, or contains, a guard.
-pub(crate) fn is_in(statement: &str) -> bool {
-    statement.contains(&format!(" AS {PROBLEM}, "))
-}
-
-fn spelled<D: Dialect>(check: &Assertion, postgres_lock: &str) -> String {
-    let query = &check.violations_query;
-    if D::ENGINE != Engine::Postgres {
-        return query.clone();
+fn spelled<D: Dialect>(check: &Assertion, locked_table: Option<&str>) -> String {
+    match D::ENGINE {
+        Engine::Postgres => do_block(&block_body(&check.violations_query, locked_table)),
+        Engine::Mariadb | Engine::Mysql | Engine::Sqlite => check.violations_query.clone(),
     }
-    do_block(&format!(
-        "\n#variable_conflict use_column\nDECLARE\n  lockstep_found record;\nBEGIN\n{postgres_lock}  \
-         FOR lockstep_found IN ({query}) LOOP\n    \
-         RAISE USING ERRCODE = '{BLOCKED}', MESSAGE = lockstep_found.{PROBLEM}, HINT = lockstep_found.remedy;\n  \
-         END LOOP;\nEND "
-    ))
 }

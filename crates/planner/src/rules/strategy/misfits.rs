@@ -8,10 +8,10 @@ use crate::draft::assertion;
 use crate::name::{first_word, is_listed, joined};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::Found;
-use crate::rules::strategy::guard::PROBLEM;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Assertion;
+use lockstep_sql::guard::Query;
 
 /// Keys of these types are reported. Others, such as an e-mail address, are the application's data and stay in the database.
 const SURROGATE_TYPES: &str = "tinyint smallint mediumint int integer bigint uuid";
@@ -32,7 +32,7 @@ pub(crate) fn none<D: Dialect>(found: &Found<D>, [old, new]: [&Column; 2], is_mi
     let remedy = literal(&format!("correct the rows that this query finds there: SELECT * {rows}"));
     assertion(
         format!("every value of {shown} is one of {}", new.data_type),
-        format!("SELECT {problem} AS {PROBLEM}, {remedy} AS remedy {rows}"),
+        Query { problem: &problem, remedy: &remedy, rows: &rows }.to_string(),
     )
 }
 
