@@ -7,6 +7,8 @@
 //! a comment, a column's place) or refused ([`super::statement::check`]). A [`Section`] counts as one statement, and finds out by itself what is
 //! left of it. Guards count as a part of the statement that follows them.
 
+mod guarded;
+
 use super::definer;
 use super::doubt;
 use super::gap;
@@ -21,6 +23,7 @@ use crate::error::Error;
 use crate::job::Kind;
 use crate::ledger::{Reached, Row, State};
 use crate::ledger_update::{ClaimRow, Confirm};
+use guarded::Snapshot;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use mysql_async::prelude::Queryable as _;
@@ -161,11 +164,7 @@ async fn run_one(
     let sql = &definer::put_in(run.server, &mut run.connection, sql).await?;
     loop {
         run.wait_for_holders().await?;
-        if let Some(guard) = guard {
-            run.pass(guard).await?;
-        }
-        run.attempts.begin();
-        match attempt(run, sql).await {
+        match attempt(run, sql, guard).await {
             Err(Error::Busy { .. }) => run.pause().await?,
             Err(error) if undoes_unfinished_work && doubt::is_undone(sql, &error) => {
                 tracing::info!(database = run.server.place, statement = sql, "nothing to undo");
@@ -176,16 +175,37 @@ async fn run_one(
     }
 }
 
-async fn attempt(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
+async fn attempt(run: &mut Run<'_>, sql: &str, guard: Option<&String>) -> Result<u64, Error> {
+    let mut checked = None;
+    if let Some(guard) = guard {
+        if let Some(table) = guarded::lockable_table(sql) {
+            checked = Some(Snapshot::take(run, table).await?);
+        }
+        run.pass(guard).await?;
+    }
+    run.attempts.begin();
     if run.server.engine == Engine::Mysql
         && let Some(mode) = zero_dates::mode_for(sql)
     {
         run.alone(&format!("SET @lockstep_dates = @@sql_mode, SESSION sql_mode = {mode}")).await?;
-        let result = run.alone(sql).await;
+        let result = send(run, sql, checked).await;
         // When that fails, the connection is gone, and so is the mode.
         let _ = run.connection.query_drop("SET SESSION sql_mode = @lockstep_dates").await;
         return result;
     }
+    send(run, sql, checked).await
+}
+
+/// `checked` is the statement's table as its guard saw it.
+async fn send(run: &mut Run<'_>, sql: &str, checked: Option<Snapshot<'_>>) -> Result<u64, Error> {
+    match checked {
+        Some(table) => table.alter_if_unchanged(run, sql).await,
+        None => run_or_queue(run, sql).await,
+    }
+}
+
+/// Takes the statement's locks in a [gap] between transactions where that is possible, and otherwise queues for them.
+async fn run_or_queue(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
     if run.server.engine == Engine::Mariadb
         && let Some(rows) = gap::run(run, sql).await?
     {

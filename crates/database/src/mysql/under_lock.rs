@@ -23,7 +23,7 @@ use tokio::task::JoinHandle;
 const MARK: &str = "lockstep.under_lock.";
 
 /// Changes nothing, but waits for a running backup, as any DDL statement does. `LOCK TABLES` does not, and clients would wait with the agent.
-const AFTER_BACKUP: &str = "DROP TABLE IF EXISTS lockstep_no_such_table";
+pub(super) const AFTER_BACKUP: &str = "DROP TABLE IF EXISTS lockstep_no_such_table";
 
 /// An interruption that was meant for the wait can arrive after it.
 const TRIES: u32 = 3;
@@ -72,7 +72,7 @@ impl<'a> Section<'a> {
             run.wait_for_holders().await?;
             run.attempts.begin();
             let result = self.attempt(run, &with_definers, &mut is_repeated).await;
-            let released = release(run).await;
+            let released = release(run, &unlock()).await;
             match result {
                 Err(Error::Busy { .. }) => released?,
                 result => return result.and(released),
@@ -144,16 +144,8 @@ impl<'a> Section<'a> {
         Ok(())
     }
 
-    fn triggers_query(&self) -> String {
-        format!(
-            "SELECT TRIGGER_NAME FROM information_schema.TRIGGERS
-             WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND EVENT_OBJECT_TABLE = _utf8mb4{}",
-            literal(&self.table)
-        )
-    }
-
     async fn triggers(&self, run: &mut Run<'_>) -> Result<BTreeSet<String>, Error> {
-        let sql = self.triggers_query();
+        let sql = triggers_query("TRIGGER_NAME", &self.table);
         let names: Vec<String> =
             run.connection.query(&sql).await.map_err(|error| meaning(&run.server.place, &sql, &error))?;
         Ok(names.into_iter().collect())
@@ -175,7 +167,7 @@ impl Deputy {
         let only_if_created = format!(
             "SET @lockstep_created = (SELECT 1 UNION ALL SELECT 2 FROM DUAL WHERE {} NOT IN ({}))",
             literal(&created),
-            section.triggers_query()
+            triggers_query("TRIGGER_NAME", &section.table)
         );
         let mut all = vec!["SET SESSION wait_timeout = 1, lock_wait_timeout = 10", section.lock, &only_if_created];
         all.push("SET SESSION lock_wait_timeout = 1");
@@ -219,6 +211,15 @@ fn is_left(sql: &str, existing: &mut BTreeSet<String>) -> bool {
     }
 }
 
+/// Selects `columns` for each trigger of a table.
+pub(super) fn triggers_query(columns: &str, table: &str) -> String {
+    format!(
+        "SELECT {columns} FROM information_schema.TRIGGERS
+         WHERE EVENT_OBJECT_SCHEMA = DATABASE() AND EVENT_OBJECT_TABLE = _utf8mb4{}",
+        literal(table)
+    )
+}
+
 fn unlock() -> String {
     format!(
         "UNLOCK TABLES; DO RELEASE_LOCK(CONCAT('{MARK}', CONNECTION_ID())); {};
@@ -227,11 +228,11 @@ fn unlock() -> String {
     )
 }
 
-/// After a statement that fails, the server skips the rest and keeps the lock.
-async fn release(run: &mut Run<'_>) -> Result<(), Error> {
+/// Runs the statements `unlock`. After a statement that fails, the server skips the rest and keeps the lock.
+pub(super) async fn release(run: &mut Run<'_>, unlock: &str) -> Result<(), Error> {
     let mut tries = 1;
     loop {
-        match transaction::run(&run.server.place, &mut run.connection, &unlock()).await {
+        match transaction::run(&run.server.place, &mut run.connection, unlock).await {
             Err(Error::Cancelled { .. }) if tries < TRIES => tries += 1,
             result => return result.map(drop),
         }
