@@ -1,6 +1,6 @@
 //! A value that the new column cannot hold is never lost, whenever it is written.
 
-use super::{execute, ground, position};
+use super::{assert_blocked, execute, ground, position, revert};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
 use lockstep_database::local_mysql::chosen;
@@ -118,4 +118,45 @@ async fn a_misfit_that_looks_like_null_is_rejected() {
     misfit_equals_back_of_null(Engine::Postgres, Golden::of("null", PARTS, &change), "'XL'").await;
     let change = MYSQL_RENAMED.replace("back mm + 0", "back coalesce(mm, 999)");
     misfit_equals_back_of_null(chosen(), Golden::of("null", MYSQL_PARTS, &change), "999").await;
+}
+
+/// A rollback has compared the two columns, and is about to swap them back. A value that the old one would lose must not get in.
+#[tokio::test(flavor = "multi_thread")]
+async fn mariadb_or_mysql_loses_no_value_that_is_written_before_the_swap_of_a_rollback() {
+    let ground = ground(chosen()).await;
+    for (name, wider, misfit) in [("too_large", "bigint", "5000000000"), ("rounded", "decimal(12,2)", "1.5")] {
+        let golden = Golden::of(name, MYSQL_PARTS, &format!("ALTER TABLE parts MODIFY size {wider}"));
+        let (mut stand, plan) = golden.stand(&ground, name).await.unwrap();
+        let (steps, client) = (&plan.change.steps, stand.application().await.unwrap());
+        let (before, after) = steps.split_at(position(steps, "swap the forms") + 1);
+        execute(&mut stand, steps).await;
+        revert(&mut stand, after).await;
+        for write in ["INSERT INTO parts (id, size) VALUES (2, {})", "UPDATE parts SET size = {} WHERE id = 1"] {
+            assert!(client.batch(&write.replace("{}", misfit)).await.is_err(), "{name}: {write} is accepted");
+        }
+        client.batch("INSERT INTO parts (id, size) VALUES (3, 8), (4, NULL)").await.unwrap();
+        revert(&mut stand, before).await;
+        assert_eq!(number(&client, "SELECT size FROM parts WHERE id = 3").await, Some(8));
+
+        execute(&mut stand, &steps[..position(steps, "drop the old form")]).await;
+        client.batch(&format!("UPDATE parts SET size = {misfit} WHERE id = 1")).await.unwrap();
+    }
+}
+
+/// `OR IGNORE` holds in the triggers too, so a row that the new definition rejects is missing from the copy.
+#[tokio::test(flavor = "multi_thread")]
+async fn sqlite_waits_for_a_row_that_is_missing_from_the_copy() {
+    const REBUILD: &str = "CREATE TABLE new_parts (id int PRIMARY KEY, size text NOT NULL, note text);
+        INSERT INTO new_parts SELECT * FROM parts; DROP TABLE parts; ALTER TABLE new_parts RENAME TO parts;";
+    let ground = ground(Engine::Sqlite).await;
+    let (mut stand, plan) = Golden::of("count", PARTS, REBUILD).stand(&ground, "count").await.unwrap();
+    let (before, rest) = plan.change.steps.split_at(position(&plan.change.steps, "give parts its new"));
+    execute(&mut stand, before).await;
+    let client = stand.application().await.unwrap();
+    client.batch("INSERT OR IGNORE INTO parts (id) VALUES (77)").await.unwrap();
+    assert_blocked(stand.execute(&rest[0].name, &rest[0].forward).await, "different numbers of rows", "swap");
+
+    client.batch("UPDATE parts SET size = '52' WHERE id = 77").await.unwrap();
+    execute(&mut stand, rest).await;
+    assert_eq!(number(&client, "SELECT id FROM parts WHERE size = '52'").await, Some(77));
 }

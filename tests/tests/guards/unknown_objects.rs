@@ -1,9 +1,9 @@
 //! A step that would take along an object that its plan did not know is blocked, and names it.
 
-use super::{execute, ground, position};
+use super::{assert_blocked, execute, ground, position, until_session};
 use lockstep_core::Engine;
+use lockstep_database::Limits;
 use lockstep_database::local_mysql::chosen;
-use lockstep_database::{Error, Limits};
 use lockstep_tests::golden::{Golden, Ground};
 use lockstep_tests::wait::until;
 
@@ -56,10 +56,7 @@ async fn check(ground: &Ground, engine: Engine, cases: &[Case]) {
             person.batch(&create).await.unwrap();
             stand.execute(&step.name, &step.forward).await
         };
-        let error = ended.err().unwrap_or_else(|| panic!("`{}` runs after {create}", step.name));
-        let names_it =
-            matches!(error.downcast_ref(), Some(Error::Blocked { problem, .. }) if problem.contains("try_it"));
-        assert!(names_it, "{create}: {error:#}");
+        assert_blocked(ended, "try_it", &create);
         let obstacles = stand.database().preflight(step, &Limits::default()).await;
         assert!(format!("{obstacles:?}").contains("try_it"), "{create}: {obstacles:?}");
 
@@ -104,7 +101,23 @@ async fn mariadb_or_mysql() {
     const COPY: &str = "ALTER TABLE users MODIFY id bigint NOT NULL";
     let index = |change, step, create| Case { change, step, create, drop: "DROP INDEX try_it ON users" };
     let trigger = |change, step, create| Case { change, step, create, drop: "DROP TRIGGER try_it" };
+    let view = |change, step, create| Case { change, step, create, drop: "DROP VIEW try_it" };
+    let constraint =
+        |change, step, create| Case { change, step, create, drop: "ALTER TABLE users DROP CONSTRAINT try_it" };
     let cases = [
+        view(DROP_COLUMN, "hide", "CREATE VIEW try_it AS SELECT * FROM users"),
+        view(RENAME, "drop users.badge", "CREATE VIEW try_it AS SELECT one.badge FROM users AS one"),
+        view(DROP_TABLE, "drop users", "CREATE VIEW try_it AS SELECT id FROM {hidden}"),
+        constraint(
+            DROP_COLUMN,
+            "drop users.badge",
+            "ALTER TABLE users ADD CONSTRAINT try_it CHECK ({hidden} > 0)",
+        ),
+        constraint(
+            COPY,
+            "a copy of users takes the name",
+            "ALTER TABLE users ADD CONSTRAINT try_it CHECK (team > 0)",
+        ),
         index(DROP_COLUMN, "drop users.badge", "CREATE UNIQUE INDEX try_it ON users (team, {hidden})"),
         index(RENAME, "drop users.badge", "CREATE INDEX try_it ON users (badge, team)"),
         index(
@@ -121,6 +134,46 @@ async fn mariadb_or_mysql() {
         trigger(DROP_TABLE, "drop users", "CREATE TRIGGER try_it BEFORE INSERT ON {hidden} FOR EACH ROW DO 0"),
     ];
     check(&ground(chosen()).await, chosen(), &cases).await;
+}
+
+/// The guard has found nothing when the statement begins to wait for its lock.
+#[tokio::test(flavor = "multi_thread")]
+async fn mariadb_or_mysql_sees_what_is_created_during_the_lock_wait() {
+    let ground = ground(chosen()).await;
+    for (name, step, create) in [
+        ("index", "drop users.badge", "CREATE UNIQUE INDEX try_it ON users (team, {hidden})"),
+        ("trig", "hide", "CREATE TRIGGER try_it BEFORE INSERT ON users FOR EACH ROW SET NEW.badge = 1"),
+    ] {
+        let name = format!("late_{name}");
+        let (mut stand, plan) = Golden::of(&name, USERS, DROP_COLUMN).stand(&ground, &name).await.unwrap();
+        let at = position(&plan.change.steps, step);
+        execute(&mut stand, &plan.change.steps[..at]).await;
+        let step = &plan.change.steps[at];
+        let create = create.replace("{hidden}", hidden_name(&format!("{:?}", step.forward)));
+        let (person, watcher) = (stand.agent().await.unwrap(), stand.agent().await.unwrap());
+        person.batch("LOCK TABLES users WRITE").await.unwrap();
+        let finish = async {
+            until_session(&watcher, "Waiting for table metadata lock").await;
+            person.batch(&format!("{create}; UNLOCK TABLES")).await.unwrap();
+        };
+        assert_blocked(tokio::join!(stand.execute(&step.name, &step.forward), finish).0, "try_it", &create);
+        watcher.batch("DELETE FROM users").await.expect("the table is unlocked");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn mariadb_or_mysql_does_not_wait_for_objects_on_other_columns() {
+    const OTHERS: &str =
+        "CREATE TABLE teams (id int PRIMARY KEY, badge int, CONSTRAINT try_team CHECK (badge > 0));
+        ALTER TABLE users ADD CONSTRAINT try_check CHECK (team > 0);
+        CREATE VIEW try_view AS SELECT users.name, teams.badge FROM users JOIN teams ON teams.id = users.team";
+    let ground = ground(chosen()).await;
+    let (mut stand, plan) = Golden::of("others", USERS, DROP_COLUMN).stand(&ground, "others").await.unwrap();
+    let person = stand.agent().await.unwrap();
+    person.batch(OTHERS).await.unwrap();
+    execute(&mut stand, &plan.change.steps).await;
+    assert!(person.batch("SELECT badge FROM users").await.is_err());
+    person.batch("SELECT * FROM try_view").await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

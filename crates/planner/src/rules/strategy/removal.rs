@@ -90,7 +90,7 @@ pub(crate) fn guard_table<D: Dialect>(
     [hide, drop]: [&mut Draft; 2],
 ) {
     if found.is_known {
-        let known = KnownObjects::of(rule.catalog, found);
+        let known = KnownObjects::of(rule, found);
         hide.require([known.only_on_table(&found.name)]);
         guard::protect::<D>(drop, hidden, known.only_on_table(hidden));
     }
@@ -108,7 +108,7 @@ pub(crate) fn guard_column<D: Dialect>(
     [hide, drop]: [&mut Draft; 2],
 ) {
     if !found.is_new {
-        let (known, shown) = (KnownObjects::of(rule.catalog, found), found.shown(column));
+        let (known, shown) = (KnownObjects::of(rule, found), found.shown(column));
         guard::protect::<D>(hide, &found.name, known.only_on_column(&shown, column));
         guard::protect::<D>(drop, &found.name, known.only_on_column(&shown, hidden));
     }

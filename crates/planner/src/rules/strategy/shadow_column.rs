@@ -6,6 +6,7 @@
 use crate::rules::dialect::Dialect;
 use crate::rules::prelude::*;
 use crate::rules::rule::Found;
+use crate::rules::strategy::guard;
 
 /// The steps that build a column beside another one, by their roles.
 pub(crate) struct ShadowColumn {
@@ -13,6 +14,8 @@ pub(crate) struct ShadowColumn {
     pub(crate) shown: String,
     /// Adds the column and its triggers. It carries the preconditions.
     pub(crate) add: Draft,
+    /// Keeps the revert of `add` from dropping what somebody has put on the column since.
+    pub(crate) revert_guard: String,
     pub(crate) fill: Draft,
     pub(crate) not_null: Option<Draft>,
     /// Give it the indexes and constraints of the other column.
@@ -31,7 +34,8 @@ pub(crate) struct Retirement {
 
 impl ShadowColumn {
     /// Builds the column, compares it with the other one, and sends clients to `what`.
-    pub(crate) fn introduce(self, compare: Draft, what: &str) -> Vec<Draft> {
+    pub(crate) fn introduce(mut self, compare: Draft, what: &str) -> Vec<Draft> {
+        guard::protect_revert(&mut self.add, self.revert_guard);
         let built = [self.add, self.fill].into_iter().chain(self.not_null).chain(self.attach);
         built.chain([compare]).chain(switches(what)).collect()
     }

@@ -8,7 +8,7 @@ use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::text::quote;
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::backfill;
+use crate::rules::strategy::{backfill, unknown_objects};
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 
@@ -68,7 +68,8 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
 /// `ADD COLUMN`, done in the server's catalog only.
 fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
     let (forward, revert) = (rule.add_column(found, new), rule.drop_column(found, &new.name));
-    let added = found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, revert);
+    let mut added = found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, revert);
+    unknown_objects::guard_added_column(rule, found, &new.name, &mut added);
     rule.with_room_for_versions(added, &found.name)
 }
 

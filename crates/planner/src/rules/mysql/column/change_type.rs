@@ -4,7 +4,7 @@ use crate::draft::Draft;
 use crate::name::own;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
-use crate::rules::mysql::column::{conversion, types};
+use crate::rules::mysql::column::{conversion, misfits, second_key, types};
 use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::lock::{Algorithm, COPY};
 use crate::rules::mysql::syntax::column::{NewColumn, Position};
@@ -46,22 +46,27 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let go = Shadow {
         new: beside(&NewColumn::of(there)),
         shown: format!("the old form of {shown}"),
-        keys,
+        keys: keys.clone(),
         ..come.clone()
     };
     let all_known = shadow::all_known(change, &there.name);
-    let swap = swap(change, &come.new, &go.new).with_precondition(all_known.clone());
+    let mut swap = swap(change, &come.new, &go.new);
+    guard::protect::<Mysql>(&mut swap, &found.name, all_known.clone());
     let compare = shadow_column::compare(shown, are_equal(change, &quote(&other))).goes_through(found.rows);
     let mut built = come.build(rule, found)?;
     built.add.require([all_known]);
+    second_key::await_decision(&mut built, &keys, shown);
     let mut steps = built.introduce(compare, &format!("{shown} as {}", new.data_type));
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_set_by_server = new.on_update.is_some()
         || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
-    let misfits = conversion::not_exactly(&there.data_type, &name).filter(|_| !is_set_by_server);
-    let fits = misfits.map(|misfits| shadow_column::fits(found, &there.name, &there.data_type, &misfits));
+    let is_misfit = conversion::not_exactly(&there.data_type, &name).filter(|_| !is_set_by_server);
+    let fits = is_misfit.map(|is_misfit| shadow_column::fits(found, &there.name, &there.data_type, &is_misfit));
     let came_back = came_back(change, &quote(&other), is_set_by_server);
-    steps.extend([came_back.clone(), swap, came_back]);
+    match misfits::around_swap(found, there, &other).filter(|_| !is_set_by_server) {
+        Some([seal, open]) => steps.extend([came_back.clone(), seal, swap, came_back, open]),
+        None => steps.extend([came_back.clone(), swap, came_back]),
+    }
     // The triggers do not keep new characters from the old column.
     let in_old_charset = change.in_old_charset();
     let holds_more = fits.is_some() && in_old_charset.is_none();
@@ -87,6 +92,7 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         .with_hazards([wider].into_iter().chain(shadow::implicit_defaults(found)))
         .with_hazard(hazard!(BothTypes { column: shown, from, to: new.data_type }))
         .with_hazards((!is_hidden).then(|| hazard!(TwoFormsBreakInsert { column: shown })))
+        .with_hazards(second_key::deadlocks(&keys, shown))
         .of_columns(&[&there.name]))
 }
 

@@ -2,12 +2,13 @@
 
 use crate::draft::Draft;
 use crate::name::backquote;
+use crate::rules::mysql::column::{conversion, types};
 use crate::rules::mysql::dialect::{Mysql, TableInfo};
 use crate::rules::mysql::sync::{self, Triggers};
 use crate::rules::strategy::{guard, misfits};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Assertion};
+use lockstep_core::step::{Action, Assertion, Phase};
 
 /// A server refuses a longer `MESSAGE_TEXT`.
 const MESSAGE_CHARS_MAX: usize = 128;
@@ -28,19 +29,9 @@ impl Seal {
         let is_misfit =
             format!("CASE WHEN {new_name} IS NULL AND NOT ({old_name} <=> {back}) THEN ({using}) IS NOT NULL END");
         let message = format!("the value of {} does not fit into {}", old.name, new.name);
-        let message: String = message.chars().take(MESSAGE_CHARS_MAX).collect();
-        let reject = format!(
-            "IF {} THEN SIGNAL SQLSTATE '22000' SET MESSAGE_TEXT = {}; END IF",
-            sync::over_new(with_both, &is_misfit),
-            lockstep_sql::literal(Engine::Mysql, &message)
-        );
-        // A row that has a misfit already can still be updated.
-        let is_kept = format!("CAST(NEW.{old_name} AS BINARY) <=> CAST(OLD.{old_name} AS BINARY)");
-        let on_update = format!("BEGIN {}IF NOT ({is_kept}) THEN {reject}; END IF; END", sync::OUTLIVES_COLUMN);
-        let on_insert = format!("BEGIN {}{reject}; END", sync::OUTLIVES_COLUMN);
         Self {
             check: misfits::none(with_both, [old, new], &is_misfit),
-            triggers: sync::triggers(with_both, "seal", &old.name, &on_update, &on_insert),
+            triggers: rejecting(with_both, &old.name, &sync::over_new(with_both, &is_misfit), &message),
         }
     }
 
@@ -59,4 +50,41 @@ impl Seal {
             draft.append(drop.clone(), create.clone());
         }
     }
+}
+
+/// The steps before and after the swap of a column `there` with the wider column `other`; `None` where the old type changes no value.
+///
+/// They are for a rollback. Between them a write fails if the old column would hold NULL or a rounded value for it. So what a rollback
+/// compares stays true while it waits for the lock to swap the columns back.
+pub(crate) fn around_swap(found: &TableInfo, there: &Column, other: &str) -> Option<[Draft; 2]> {
+    let (old_type, shown) = (&there.data_type, found.shown(&there.name));
+    let [written, kept] = [&there.name, other].map(|column| format!("NEW.{}", backquote(column)));
+    let rounds = types::is_integer(old_type)
+        || ["decimal", "date", "datetime", "timestamp", "time"].contains(&types::parts(old_type).0);
+    let is_misfit =
+        if rounds { format!("NOT ({written} <=> {kept})") } else { conversion::not_of(old_type, &written)? };
+    let message = format!("the value of {} does not fit into its old type, {old_type}", there.name);
+    let Triggers { create, drop } = rejecting(found, &there.name, &is_misfit, &message);
+    let seal =
+        found.ddl(format!("take only old values in {shown}"), Phase::Contract, create.clone(), drop.clone()).why(
+            "No write can fail yet; in a rollback, these triggers keep out values that the old column would lose.",
+        );
+    let open = found
+        .ddl(format!("take new values in {shown}"), Phase::Contract, drop, create)
+        .why("The old column is only kept for a rollback, and may lose a value that it cannot hold.");
+    Some([seal, open].map(|draft| draft.restored_at_once().unmerged()))
+}
+
+/// Triggers that fail a write of `column` with the `message` if `is_misfit` holds of the row NEW.
+fn rejecting(found: &TableInfo, column: &str, is_misfit: &str, message: &str) -> Triggers {
+    let message: String = message.chars().take(MESSAGE_CHARS_MAX).collect();
+    let reject = format!(
+        "IF {is_misfit} THEN SIGNAL SQLSTATE '22000' SET MESSAGE_TEXT = {}; END IF",
+        lockstep_sql::literal(Engine::Mysql, &message)
+    );
+    // A row that has a misfit already can still be updated.
+    let is_kept = format!("CAST(NEW.{0} AS BINARY) <=> CAST(OLD.{0} AS BINARY)", backquote(column));
+    let on_update = format!("BEGIN {}IF NOT ({is_kept}) THEN {reject}; END IF; END", sync::OUTLIVES_COLUMN);
+    let on_insert = format!("BEGIN {}{reject}; END", sync::OUTLIVES_COLUMN);
+    sync::triggers(found, "seal", column, &on_update, &on_insert)
 }

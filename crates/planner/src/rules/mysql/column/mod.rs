@@ -9,6 +9,7 @@ pub(crate) mod fill;
 pub(crate) mod misfits;
 pub(crate) mod redefinition;
 pub(crate) mod rename_column;
+mod second_key;
 pub(crate) mod shadow;
 pub(crate) mod types;
 

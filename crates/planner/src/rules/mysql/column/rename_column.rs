@@ -6,7 +6,7 @@ use crate::draft::{Draft, Drafts, Role, assertion, one_by_one};
 use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
-use crate::rules::mysql::column::{self, types};
+use crate::rules::mysql::column::{self, second_key, types};
 use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, bare};
 use crate::rules::mysql::lock::{Algorithm, COPY};
 use crate::rules::mysql::syntax::column::{NewColumn, Position};
@@ -156,6 +156,7 @@ impl<'a> Both<'a> {
         let mut built = shadow(&self.coming, &self.using, keys.twins(found), None).build(rule, found)?;
         built.add.require(self.same_default()?.into_iter().chain(self.fixed_offset()));
         built.add.require([shadow::all_known(&self.change, &there.name)]);
+        second_key::await_decision(&mut built, &keys, shown);
         let shown_new = found.shown(&new.name);
         let name = format!("every row has the same in {} and {}", new.name, there.name);
         let are_equal = found.no_row(name, format!("NOT ({} <=> {})", quote(&new.name), self.using));
@@ -168,11 +169,14 @@ impl<'a> Both<'a> {
             .is_converted()
             .then(|| Seal::new(&self.with_both(), [there, &self.change.made], [&self.using, &self.back]));
         steps.extend(self.retirement(go, seal.as_ref(), keys.named(rule, found))?);
-        for draft in steps.iter_mut().filter(|draft| draft.step.needs_approval) {
+        for draft in
+            steps.iter_mut().filter(|draft| draft.step.needs_approval && draft.step.phase == Phase::Contract)
+        {
             draft.require(seal.as_ref().map(|seal| seal.check.clone()));
         }
         Ok(removal::of_name(found, shown, steps)
             .with_hazards(self.hazards())
+            .with_hazards(second_key::deadlocks(&keys, shown))
             .of_columns(&[&there.name, &new.name]))
     }
 

@@ -14,7 +14,7 @@ use crate::rules::mysql::syntax::text::{includes, mentions, same};
 use crate::rules::mysql::{column, constraint, schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
-use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::rules::strategy::unknown_objects::{self, KnownObjects};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::{Assertion, Phase, RowWrite};
@@ -59,7 +59,8 @@ impl Shadow<'_> {
         };
         let foreign = |key| constraint::trusted(rule, &found.name, key, &key.adding()).goes_through(found.rows);
         let attach = keys.indexes.iter().map(index).chain(keys.foreign.iter().map(foreign)).collect();
-        Ok(ShadowColumn { shown, add, fill, not_null: None, attach })
+        let revert_guard = unknown_objects::on_new_column(rule, found, &shown, &new.name);
+        Ok(ShadowColumn { shown, add, revert_guard, fill, not_null: None, attach })
     }
 }
 
@@ -120,7 +121,7 @@ impl Keys {
 
 /// Asserts that the plan knows all that depends on the old column, which is called `present` when the step runs.
 pub(crate) fn all_known(Redefinition { rule, found, shown, .. }: &Redefinition<'_>, present: &str) -> Assertion {
-    KnownObjects::of(rule.catalog, found).only_on_column(shown, present)
+    KnownObjects::of(rule, found).only_on_column(shown, present)
 }
 
 /// With triggers on its table, a NOT NULL enum no longer gets its first label by itself.

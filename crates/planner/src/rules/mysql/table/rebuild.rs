@@ -86,7 +86,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     let (moved, named): (Vec<_>, Vec<_>) =
         children.iter().map(|(table, key)| names.follow(rule, table, key)).unzip();
     last.extend(moved);
-    let (known, mut swap, mut gone) = (KnownObjects::of(rule.catalog, found), names.swap(&come), names.gone());
+    let (known, mut swap, mut gone) = (KnownObjects::of(rule, found), names.swap(&come), names.gone());
     guard::protect::<Mysql>(&mut swap, name, known.only_left_by_copy(name, &names.copy));
     guard::protect::<Mysql>(&mut gone, &names.old, known.only_left_by_copy(&names.old, name));
     last.push(swap);

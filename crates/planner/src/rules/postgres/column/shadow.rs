@@ -19,7 +19,7 @@ use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
-use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::rules::strategy::unknown_objects::{self, KnownObjects};
 use crate::rules::strategy::{backfill, guard, removal};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -117,7 +117,7 @@ pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazar
 /// Asserts that the plan knows all that depends on one of the two forms of `column`, which is called `present` when the step runs.
 pub(crate) fn all_known(rule: &Rule<'_>, found: &Found, column: &str, present: &str) -> Assertion {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
-    let known = KnownObjects::of(rule.catalog, found).and(pointing.into_iter().map(|key| key.name));
+    let known = KnownObjects::of(rule, found).and(pointing.into_iter().map(|key| key.name));
     known.only_on_column(&found.shown(column), present)
 }
 
@@ -306,7 +306,8 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
     let write = RowWrite::Copy(format!("{} = {using}", quote(&new.name)));
     let fill =
         backfill::fill(found, shown, found.batches(key, write, Some(format!("{} IS NULL", quote(&new.name)))));
-    Ok(ShadowColumn { shown: shown.to_owned(), add, fill, not_null, attach })
+    let revert_guard = unknown_objects::on_new_column(rule, found, shown, &new.name);
+    Ok(ShadowColumn { shown: shown.to_owned(), add, revert_guard, fill, not_null, attach })
 }
 
 /// Proof that both columns hold the same.

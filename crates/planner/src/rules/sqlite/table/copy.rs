@@ -16,11 +16,12 @@ use crate::rules::sqlite::table::definition::{column_of, is_row_id, keys};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;
-use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::rules::strategy::unknown_objects::{self, KnownObjects};
 use crate::tokens::{Token, is_syntax};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase, RowWrite};
+use lockstep_sql::guard::Query;
 
 /// The column of the view that batches set.
 const COPIED: &str = "lockstep_copied";
@@ -208,6 +209,9 @@ impl Copy {
         let why = "SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.";
         let mut make = found.ddl(format!("make a copy of {found}"), Phase::Expand, forward, revert).why(why);
         make.require(whole_key(found));
+        // For a rename, clients have used the copy.
+        let nothing_on_copy = KnownObjects::none(found).in_rollback().only_on_table(&self.to);
+        guard::protect_revert(&mut make, guard::under_lock::<Sqlite>(&self.to, &nothing_on_copy));
         let view = TableInfo::unknown(own("copy", &[&self.from, &self.to]));
         let batches = view.batches(self.key.clone(), RowWrite::Set(format!("{COPIED} = 1")), None);
         let fill = Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
@@ -227,24 +231,34 @@ impl Copy {
         run: [Vec<String>; 2],
         back: impl Revert,
     ) -> Draft {
-        let ([stop, rest], count, from, to) = (run, self.helper("count"), quote(&self.from), quote(&self.to));
-        let check = quote(&format!("{} and its copy have the same number of rows", self.from));
-        let differ = format!("(SELECT count(*) FROM {from}) <> (SELECT count(*) FROM {to})");
-        let create = format!("CREATE TABLE {count} (differs CONSTRAINT {check} CHECK (NOT differs))");
-        let insert = format!("INSERT INTO {count} SELECT 1 WHERE {differ}");
-        let forward = [stop, vec![create, insert, format!("DROP TABLE {count}")], rest].concat();
-        let mut step = found.contract(name, forward, back);
+        let [stop, rest] = run;
+        let mut step = found.contract(name, [stop, vec![self.same_count()], rest].concat(), back);
         guard::protect::<Sqlite>(&mut step, &self.from, KnownObjects::of_table(found).only_on_table(&self.from));
         self.equality(&self.from).into_iter().fold(step, Draft::with_precondition)
     }
 
-    fn equality(&self, name: &str) -> Vec<Assertion> {
-        let (key, from, to) = (quoted_list(&self.key), quote(&self.from), quote(&self.to));
-        let is_row = for_all(&self.key, |column| format!("other.{column} IS one.{column}"));
-        let missing = |of: &str, other: &str, equal: &str| {
-            let same_row = format!("SELECT 1 FROM {other} AS other WHERE {is_row}{equal}");
-            format!("SELECT {key} FROM {of} AS one WHERE NOT EXISTS ({same_row})")
+    /// The guard that both tables have the same number of rows.
+    fn same_count(&self) -> String {
+        let (from, to) = (quote(&self.from), quote(&self.to));
+        let literal = |text: String| lockstep_sql::literal(Engine::Sqlite, &text);
+        let unmatched = format!("{} UNION ALL {}", self.missing(&from, &to, ""), self.missing(&to, &from, ""));
+        let query = Query {
+            problem: &literal(format!("{} and its copy have different numbers of rows", self.from)),
+            remedy: &literal(format!("correct the rows that this query finds there: {unmatched}")),
+            rows: &format!("WHERE (SELECT count(*) FROM {from}) <> (SELECT count(*) FROM {to})"),
         };
+        query.to_string()
+    }
+
+    /// Selects the keys of the rows of one table for which the other has no row with that key and the conditions `equal`.
+    fn missing(&self, one: &str, other: &str, equal: &str) -> String {
+        let is_row = for_all(&self.key, |column| format!("other.{column} IS one.{column}"));
+        let same_row = format!("SELECT 1 FROM {other} AS other WHERE {is_row}{equal}");
+        format!("SELECT {} FROM {one} AS one WHERE NOT EXISTS ({same_row})", quoted_list(&self.key))
+    }
+
+    fn equality(&self, name: &str) -> Vec<Assertion> {
+        let (from, to) = (quote(&self.from), quote(&self.to));
         let is_plain = |value: &&Value| tokens(&value.expression).len() == 1 && value.expression.starts_with('"');
         let equal = joined(self.values.iter().filter(is_plain), "", |Value { column, expression }| {
             let (copied, original) = (format!("other.{}", quote(column)), format!("one.{expression}"));
@@ -252,9 +266,15 @@ impl Copy {
             let as_text = format!("CAST({copied} AS TEXT) COLLATE BINARY IS CAST({original} AS TEXT)");
             format!(" AND ((+{copied}) COLLATE BINARY IS +{original} OR {as_text})")
         });
-        let complete = assertion(format!("every row of {name} is in its copy"), missing(&from, &to, &equal));
-        vec![complete, assertion(format!("the copy has no other row than {name}"), missing(&to, &from, ""))]
+        let complete = assertion(format!("every row of {name} is in its copy"), self.missing(&from, &to, &equal));
+        vec![complete, assertion(format!("the copy has no other row than {name}"), self.missing(&to, &from, ""))]
     }
+}
+
+/// The revert of a swap rebuilds the table again. Keeps it from dropping an index or trigger that `becomes` does not have.
+pub(crate) fn guard_rebuild(found: &TableInfo, becomes: &Table, swap: &mut Draft) {
+    let known = KnownObjects::none(found).and(unknown_objects::parts(becomes)).in_rollback();
+    guard::protect_revert(swap, guard::under_lock::<Sqlite>(&found.name, &known.only_on_table(&found.name)));
 }
 
 /// Rows without a value in their key are in no batch, and SQLite allows NULL in every primary key but an `INTEGER PRIMARY KEY`.

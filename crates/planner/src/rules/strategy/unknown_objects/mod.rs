@@ -9,32 +9,59 @@ mod postgres;
 mod sqlite;
 
 use crate::catalog::Catalog;
-use crate::draft::catalog_assertion;
-use crate::name::joined;
+use crate::draft::{Draft, catalog_assertion};
+use crate::name::{has_word, joined};
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::Found;
-use crate::rules::strategy::guard::PROBLEM;
+use crate::rules::rule::{Found, Rule};
+use crate::rules::strategy::guard;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Assertion;
+use lockstep_sql::guard::Query;
 use std::collections::BTreeSet;
+
+const REMEDY: &str = "drop it, and create it again after the change if you need it";
+const ROLLBACK_REMEDY: &str = "drop it, and create it again after the rollback if you need it";
 
 /// The objects on a table that a plan knows.
 pub(crate) struct KnownObjects<'a, D: Dialect> {
+    /// Unlike the dialect, it tells MariaDB from MySQL.
+    engine: Engine,
     found: &'a Found<D>,
     names: BTreeSet<String>,
+    remedy: &'static str,
 }
 
 impl<'a, D: Dialect> KnownObjects<'a, D> {
+    /// None of the table's own.
+    pub(crate) fn none(found: &'a Found<D>) -> Self {
+        Self { engine: D::ENGINE, found, names: BTreeSet::new(), remedy: REMEDY }
+    }
+
     /// What the table's own definition has.
     pub(crate) fn of_table(found: &'a Found<D>) -> Self {
-        Self { found, names: parts(&found.table).collect() }
+        Self::none(found).and(parts(&found.table))
     }
 
     /// Also what its partitions have, what is no part of a table, and what goes with an earlier statement of the change.
-    pub(crate) fn of(catalog: &Catalog, found: &'a Found<D>) -> Self {
-        let statistics = catalog.objects("statistics").map(|(key, _)| key.clone());
-        Self::of_table(found).and(around(catalog, &found.to_string())).and(statistics)
+    pub(crate) fn of(rule: &Rule<'_, D>, found: &'a Found<D>) -> Self {
+        let statistics = rule.catalog.objects("statistics").map(|(key, _)| key.clone());
+        Self::of_views(rule, found)
+            .and(parts(&found.table))
+            .and(around(rule.catalog, &found.to_string()))
+            .and(statistics)
+    }
+
+    /// The views of the table on MariaDB and MySQL, whose catalogs do not say exactly which columns a view uses.
+    fn of_views(rule: &Rule<'_, D>, found: &'a Found<D>) -> Self {
+        let views = rule.catalog.objects("view").filter(|_| lockstep_sql::is_mysql(D::ENGINE));
+        let views = views.filter(|(_, text)| has_word(text, &found.to_string())).map(|(name, _)| name.clone());
+        Self { engine: rule.target.engine, ..Self::none(found) }.and(views)
+    }
+
+    /// For the guard of a revert.
+    pub(crate) fn in_rollback(self) -> Self {
+        Self { remedy: ROLLBACK_REMEDY, ..self }
     }
 
     /// Adds names.
@@ -48,7 +75,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
         let (table, key) = (self.found.sql(), self.found.to_string());
         let objects = match D::ENGINE {
             Engine::Postgres => postgres::on_column(&table, present),
-            Engine::Mariadb | Engine::Mysql => mysql::on_column(&key, present),
+            Engine::Mariadb | Engine::Mysql => mysql::on_column(self.engine, &key, present),
             Engine::Sqlite => sqlite::on_column(&key, present),
         };
         self.only(shown, &objects)
@@ -58,7 +85,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
     pub(crate) fn only_on_table(&self, present: &D::Name) -> Assertion {
         let objects = match D::ENGINE {
             Engine::Postgres => postgres::on_table(&D::table_sql(present)),
-            Engine::Mariadb | Engine::Mysql => mysql::on_table(&present.to_string()),
+            Engine::Mariadb | Engine::Mysql => mysql::on_table(self.engine, &present.to_string()),
             Engine::Sqlite => sqlite::on_table(&present.to_string()),
         };
         self.only(&self.found.to_string(), &objects)
@@ -66,7 +93,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
 
     /// Asserts that the table `original` has nothing else that its `copy` lacks. MariaDB and MySQL, where a copy starts with all indexes.
     pub(crate) fn only_left_by_copy(&self, original: &str, copy: &str) -> Assertion {
-        self.only(&self.found.to_string(), &mysql::left_by_copy(original, copy))
+        self.only(&self.found.to_string(), &mysql::left_by_copy(self.engine, original, copy))
     }
 
     /// `objects` is a query with the columns `name` and `description`.
@@ -77,14 +104,33 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
             Engine::Mariadb | Engine::Mysql => format!("CONCAT(description, {rest})"),
             Engine::Postgres | Engine::Sqlite => format!("description || {rest}"),
         };
-        let mut query = format!(
-            "SELECT {problem} AS {PROBLEM}, 'drop it, and create it again after the change if you need it' AS remedy \
-             FROM ({objects}) AS objects WHERE substr(name, 1, 9) <> 'lockstep_' AND substr(name, 1, 10) <> '~lockstep_'"
+        let mut rows = format!(
+            "FROM ({objects}) AS objects WHERE substr(name, 1, 9) <> 'lockstep_' AND substr(name, 1, 10) <> '~lockstep_'"
         );
         if !self.names.is_empty() {
-            query += &format!(" AND name NOT IN ({})", joined(&self.names, ", ", |name| literal(name)));
+            rows += &format!(" AND name NOT IN ({})", joined(&self.names, ", ", |name| literal(name)));
         }
-        catalog_assertion(format!("the plan knows all that depends on {shown}"), query)
+        let query = Query { problem: &problem, remedy: &literal(self.remedy), rows: &rows };
+        catalog_assertion(format!("the plan knows all that depends on {shown}"), query.to_string())
+    }
+}
+
+/// The guard of a revert that drops a column which the change added. All later steps are reverted by then, so whatever is on the column
+/// is somebody else's. `shown` is its name for people.
+pub(crate) fn on_new_column<D: Dialect>(
+    rule: &Rule<'_, D>,
+    found: &Found<D>,
+    shown: &str,
+    column: &str,
+) -> String {
+    let check = KnownObjects::of_views(rule, found).in_rollback().only_on_column(shown, column);
+    guard::under_lock::<D>(&found.name, &check)
+}
+
+/// Gives [that guard](on_new_column) to the step that adds a column to a table in use.
+pub(crate) fn guard_added_column<D: Dialect>(rule: &Rule<'_, D>, found: &Found<D>, column: &str, add: &mut Draft) {
+    if !found.is_new {
+        guard::protect_revert(add, on_new_column(rule, found, &found.shown(column), column));
     }
 }
 
