@@ -64,7 +64,8 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let fits = is_misfit.map(|is_misfit| shadow_column::fits(found, &there.name, &there.data_type, &is_misfit));
     let came_back = came_back(change, &quote(&other), is_set_by_server);
     match misfits::around_swap(found, there, &other).filter(|_| !is_set_by_server) {
-        Some([seal, open]) => steps.extend([came_back.clone(), seal, swap, came_back, open]),
+        // A rollback that cannot go on must stop before it makes writes fail.
+        Some([seal, open]) => steps.extend([came_back.clone(), seal, swap, came_back.clone(), open, came_back]),
         None => steps.extend([came_back.clone(), swap, came_back]),
     }
     // The triggers do not keep new characters from the old column.
