@@ -1,11 +1,11 @@
 //! What preflight looks for, and how it says what it found.
 
 use crate::error::Error;
-use crate::guard;
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
 use lockstep_core::step::Assertion;
+use lockstep_sql::guard;
 use std::time::Duration;
 
 /// Limits of preflight.
@@ -72,7 +72,7 @@ impl Violation {
         if rows.is_empty() {
             return None;
         }
-        if !names_remedies && !guard::names_problem(violations_query) {
+        if !names_remedies && !guard::is_query(violations_query) {
             return Some(Self {
                 problem: format!("`{name}` does not hold"),
                 remedy: format!("correct the rows that this query finds there: {violations_query}"),

@@ -1,10 +1,10 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
 use crate::name;
-use crate::rules::strategy::guard;
 use crate::wording::Hazard;
 use crate::wording::Notice;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
+use lockstep_sql::guard;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
@@ -557,7 +557,7 @@ impl Drafts {
     fn mentions(&self, word: &str) -> bool {
         // Lockstep's own blocks and queries of the server's catalog are full of words that are no columns.
         let says =
-            |text: &String| name::first_word(text) != "do" && !guard::is_in(text) && name::has_word(text, word);
+            |text: &String| name::first_word(text) != "do" && !guard::is_query(text) && name::has_word(text, word);
         let asserts = |assertion: &Assertion| !assertion.names_remedies && says(&assertion.violations_query);
         let acts = |action: &Action| match action {
             Action::Nothing => false,

@@ -3,8 +3,8 @@
 use super::sql::{Token, tokens};
 use super::under_lock::Section;
 use crate::error::{Error, beginning};
-use crate::guard;
 use lockstep_core::Engine;
+use lockstep_sql::guard::Form;
 
 /// First words of what can be rolled back.
 const TRANSACTIONAL: [&str; 15] = [
@@ -50,9 +50,9 @@ pub(super) fn is_transactional(sql: &str) -> bool {
         && !COMMITTING_ALL_THE_SAME.iter().any(|words| begins(tokens, words))
 }
 
-/// The [guards](crate::guard) that the statements begin with.
+/// The [guards](lockstep_sql::guard) that the statements begin with.
 pub(super) fn leading_guards(statements: &[String]) -> &[String] {
-    &statements[..statements.iter().take_while(|sql| guard::is_query(Engine::Mysql, sql)).count()]
+    &statements[..statements.iter().take_while(|sql| Form::of(Engine::Mysql, sql) == Some(Form::Query)).count()]
 }
 
 fn is_one_of(token: &Token<'_>, words: &[&str]) -> bool {

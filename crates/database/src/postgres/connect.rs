@@ -290,7 +290,9 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &tokio_postgres::Erro
     if is_lost(error) {
         return Error::ConnectionLost { database, what, reason };
     }
-    if let Some(raised) = error.as_db_error().filter(|raised| raised.code().code() == crate::guard::SQLSTATE) {
+    if let Some(raised) =
+        error.as_db_error().filter(|raised| raised.code().code() == lockstep_sql::guard::SQLSTATE)
+    {
         let (problem, remedy) = (raised.message().to_owned(), raised.hint().unwrap_or_default().to_owned());
         return Error::Blocked { database, problem, remedy };
     }

@@ -229,6 +229,9 @@ messages! {
          beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";
     TimestampMoves { old, new }:
         "until {old} is gone, an UPDATE that sets {new} to what it is moves it to the present time all the same";
+    UniqueTwinDeadlocks { column }: "{column} has a second unique index until the old one is dropped: a REPLACE, or an UPDATE, \
+         DELETE or locking SELECT by this key, can deadlock (1213) with a concurrent INSERT, upsert or REPLACE of the same value, \
+         and one of the two must be retried";
     UpsertDuplicates { name }: "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
     WiderAfterDrop { column, data_type }:
         "{column} takes values that do not fit {data_type} only once the old form is gone";

@@ -10,7 +10,7 @@ use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, literal};
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::rules::strategy::backfill;
+use crate::rules::strategy::{backfill, unknown_objects};
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{ColumnDefinition, Expression, ExpressionKind, Literal, quote_if_needed};
@@ -37,6 +37,7 @@ pub(crate) fn plan(
     let by_trigger = directive.filter(|_| new.not_null && new.default.is_none());
     let follows = by_trigger.and_then(|expression| fill::hazard(found, &new.name, expression));
     let mut steps = pieces(rule, found, &new)?;
+    unknown_objects::guard_added_column(rule, found, &new.name, &mut steps[0]);
     steps.extend(new.not_null_name.iter().map(|name| not_null_constraint::naming(found, &new.name, name)));
     note(rule, found, &NewColumn { constraints: Vec::new(), ..new.clone() })?;
     rule.catalog.create_column(&found.name.key(), &new.name);

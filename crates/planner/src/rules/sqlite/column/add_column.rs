@@ -10,7 +10,7 @@ use crate::rules::sqlite::table::copy::{Value, values_with_rowid, whole_key};
 use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, write_column};
 use crate::rules::sqlite::table::redefine::Redefinition;
-use crate::rules::strategy::backfill;
+use crate::rules::strategy::{backfill, unknown_objects};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Phase, RowWrite};
@@ -43,11 +43,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> P
     }
     let add =
         found.step(format!("add {shown}"), Phase::Expand, rule.statement.sql.clone(), found.drop_column(name));
-    let add = if is_tested {
+    let mut add = if is_tested {
         add.scans(found.rows).why("SQLite tests every row against the new condition while writes wait.")
     } else {
         add.why("Only the definition is written; rows that are there get the default when they are read.")
     };
+    unknown_objects::guard_added_column(rule, &found, name, &mut add);
     let fill = rule.backfill_of(name).map(|value| fill(&found, &column, value)).transpose()?;
     let hazard = fill.is_some().then(|| hazard!(InsertsGetDefault { name }));
     if found.is_known {
@@ -84,6 +85,7 @@ fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Col
         let (add, drop) = (statement(&found, &optional)?, found.drop_column(name));
         let why = "Old releases insert rows without it, new ones with it: for a while it may be missing.";
         steps.push(found.ddl(format!("add {shown}, optional"), Phase::Expand, add, drop).why(why));
+        unknown_objects::guard_added_column(rule, &found, name, &mut steps[0]);
         found.table.columns.push(optional);
         format!("coalesce({}, {filled})", quote(name))
     } else {

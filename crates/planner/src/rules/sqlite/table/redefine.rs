@@ -71,6 +71,7 @@ impl Redefinition<'_> {
     fn swap(&self, copy: &Copy, create: String, attach: Vec<String>) -> Draft {
         let forward = [copy.stop(), [replace(copy, self.becomes), attach].concat()];
         let mut draft = copy.last_step(self.found, &self.purpose, forward, self.back(copy, create));
+        copy::guard_rebuild(self.found, self.becomes, &mut draft);
         if self.is_harmless() {
             draft.step.needs_approval = draft.step.revert.is_none();
             draft.step.requires = ClientRequirement::Nothing;
