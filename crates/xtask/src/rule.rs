@@ -48,16 +48,16 @@ fn declare(file: &Path, name: &str) -> anyhow::Result<()> {
 }
 
 fn skeleton(engine: &str) -> String {
-    let (context, statements) = match engine {
-        "postgres" => ("Rule", "lockstep_sql::postgres".to_owned()),
-        _ => ("RuleContext", format!("crate::rules::{engine}::syntax")),
+    let statements = match engine {
+        "postgres" => "lockstep_sql::postgres".to_owned(),
+        _ => format!("crate::rules::{engine}::syntax"),
     };
     format!(
         "//! What the statement would do to clients, and the steps that avoid it.\n\n\
-         use crate::rules::{engine}::dialect::{context};\nuse crate::rules::rule::Planned;\n\
+         use crate::rules::{engine}::dialect::RuleContext;\nuse crate::rules::rule::Planned;\n\
          use crate::wording::Refused::Unreadable;\nuse {statements}::Statement;\n\n\
          /// The steps for the statement.\n\
-         pub(crate) fn plan(_rule: &mut {context}<'_>, _statement: &Statement) -> Planned {{\n    Err(Unreadable)\n}}\n"
+         pub(crate) fn plan(_rule: &mut RuleContext<'_>, _statement: &Statement) -> Planned {{\n    Err(Unreadable)\n}}\n"
     )
 }
 

@@ -59,6 +59,8 @@ pub struct Catalog {
     pub(crate) outgoing: BTreeSet<(String, String)>,
     /// The DROP statements of this change whose objects it has not created again, and whose owners are noted.
     pub(crate) dropped: BTreeSet<String>,
+    /// PostgreSQL's tables in which a planned change moves a column to the end. `schema` keeps the order that the statements give.
+    pub(crate) reordered: BTreeSet<String>,
     /// The columns of PostgreSQL's NOT NULL constraints, by table and name, as far as statements have named them. A schema has no such names.
     pub(crate) not_null_names: BTreeMap<(String, String), String>,
     /// What objects use; see [`dependencies`].
@@ -182,6 +184,7 @@ impl Catalog {
     /// Notes that a table is gone.
     pub(crate) fn drop_table(&mut self, name: &str) -> Option<Table> {
         self.formless.remove(name);
+        self.reordered.remove(name);
         self.schema.tables.remove(name)
     }
 
@@ -230,6 +233,9 @@ impl Catalog {
         let table = self.schema.tables.remove(from)?;
         if self.is_created_here(from) {
             self.created.insert(to.to_owned());
+        }
+        if self.reordered.remove(from) {
+            self.reordered.insert(to.to_owned());
         }
         self.schema.tables.insert(to.to_owned(), table);
         self.schema.tables.get_mut(to)

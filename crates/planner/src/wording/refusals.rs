@@ -146,6 +146,8 @@ messages! {
         "make a new table with partitions of its own, and move the rows";
     InheritedColumn { column, whole }: "{column} comes from {whole}, and has its name and type from there",
         "change the column of {whole}";
+    HeirHasColumn { heir, column }: "{heir} has its own column like {column}, and the steps would overwrite its values and its default",
+        "make {heir} independent first (NO INHERIT), or add the column without a default and constraints";
     HiddenRejectsNull { column, domain, table, quoted }:
         "{column} is hidden before it is dropped, and domain {domain} would reject every INSERT that leaves it out",
         "give it a default before: `ALTER TABLE {table} ALTER COLUMN {quoted} SET DEFAULT ...`";
@@ -177,6 +179,9 @@ messages! {
     OwnSchema: "schema lockstep holds the agent's ledger", "leave the statement out";
     PartOfIndex { index, name, whole }: "{index} belongs to index {name} of {whole}",
         "drop {name}, which drops it from all partitions";
+    OrderChanged { table }:
+        "a column of {table} has moved to the end with its new type, so this statement would mix up values",
+        "list the columns: INSERT INTO ... (a, b) SELECT a, b ...";
     OrderMatters { function, table, column }:
         "{function} depends on the order of the columns of {table}, and would mix up values when {column} moves",
         "in an earlier change, make it fill rows with `SELECT *` or field by field, and name the columns everywhere else";

@@ -3,6 +3,7 @@
 use crate::draft::{Draft, Drafts, switch, together};
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::batchable::{self, RowClauses};
+use crate::rules::postgres::column::order;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::dialect::{self, Found, Rule, children, clause};
 use crate::rules::postgres::procedural;
@@ -29,6 +30,10 @@ fn written_table(rule: &Rule<'_>, written: &QualifiedName) -> Result<Name, Refus
 
 pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
     let found = rule.assumed(written_table(rule, &insert.table)?);
+    if insert.columns.is_none() && rule.catalog.reordered.contains(&found.name.key()) {
+        return Err(refusal!(OrderChanged { table: found }));
+    }
+    order::check_statement(rule)?;
     let Some(rows) = &insert.rows else {
         return Ok(row_writes::insert(rule, &found, insert.sql.clone(), 0, None, Vec::new())
             .with_hazard(Hazard::LongTransaction));

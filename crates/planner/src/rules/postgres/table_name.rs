@@ -1,8 +1,9 @@
 //! Names of tables, views and the like: as the catalog has them, and as statements write them.
 
+use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
 use crate::name::{self, BYTES_MAX, joined, quote};
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::postgres::{DEFAULT_SCHEMA, QualifiedName, quote_if_needed};
 use lockstep_sql::unquoted;
 use std::fmt::{self, Display};
@@ -56,10 +57,21 @@ impl Name {
     }
 
     /// The same for an index or a constraint of `table`, which share their names.
-    pub(crate) fn default_index_name(&self, table: &Table, columns: &str, label: &str) -> String {
+    pub(crate) fn default_index_name(&self, catalog: &Catalog, table: &Table, columns: &str, label: &str) -> String {
         self.default_name(columns, label, |name| {
-            table.indexes.contains_key(name) || table.constraints.contains_key(name)
+            table.indexes.contains_key(name) || table.constraints.contains_key(name) || self.has_neighbour(catalog, name)
         })
+    }
+
+    /// True when a relation of this name exists in the table's schema, other than its own indexes. No index can get that name.
+    pub(crate) fn has_neighbour(&self, catalog: &Catalog, name: &str) -> bool {
+        let key = self.beside(name).key();
+        let has_index = |table: &Table| table.indexes.contains_key(name) || table.constraints.get(name).is_some_and(has_own_index);
+        let tables = catalog.schema.tables.iter().filter(|(_, table)| has_index(table));
+        let mut owners = tables.filter_map(|(key, _)| Self::from_key(key));
+        catalog.schema.tables.contains_key(&key)
+            || ["view", "sequence"].iter().any(|kind| catalog.object(kind, &key).is_some())
+            || owners.any(|owner| owner.schema == self.schema && owner != *self)
     }
 
     /// Reads a key back.
@@ -69,6 +81,11 @@ impl Name {
         let has_two_parts = !schema.is_empty() && !name.is_empty() && outside_quotes(name, ".").is_none();
         has_two_parts.then(|| Self::new(&unquoted(schema), &unquoted(name)))
     }
+}
+
+/// True for a constraint that is enforced by an index of its name.
+pub(crate) fn has_own_index(constraint: &Constraint) -> bool {
+    !matches!(constraint.kind, ConstraintKind::Check | ConstraintKind::ForeignKey)
 }
 
 impl Display for Name {

@@ -7,7 +7,7 @@ use crate::rules::postgres::column::{
     self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
 };
 use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, children, clause, literal};
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
@@ -38,6 +38,11 @@ pub(crate) fn plan(
     let follows = by_trigger.and_then(|expression| fill::hazard(found, &new.name, expression));
     let mut steps = pieces(rule, found, &new)?;
     unknown_objects::guard_added_column(rule, found, &new.name, &mut steps[0]);
+    if steps.len() > 1
+        && let Some(heir) = heir_with(rule, &found.name.key(), &new.name)
+    {
+        return Err(refusal!(HeirHasColumn { heir, column: shown }));
+    }
     steps.extend(new.not_null_name.iter().map(|name| not_null_constraint::naming(found, &new.name, name)));
     note(rule, found, &NewColumn { constraints: Vec::new(), ..new.clone() })?;
     rule.catalog.create_column(&found.name.key(), &new.name);
@@ -52,6 +57,14 @@ pub(crate) fn plan(
         .with_hazards(follows)
         .with_hazards(by_trigger.and_then(|expression| backfill::gaps(&shown, expression)))
         .of_columns(&[&new.name]))
+}
+
+/// A table that inherits from `parent`, at any depth, and has the column already. The server would leave its values as they are.
+fn heir_with(rule: &Rule<'_>, parent: &str, column: &str) -> Option<String> {
+    children(rule.catalog, parent).into_iter().find_map(|(heir, table)| {
+        let has_it = !table.is_partition() && table.columns.iter().any(|own| own.name == column);
+        if has_it { Some(heir.to_string()) } else { heir_with(rule, heir, column) }
+    })
 }
 
 /// Everything but the constraints beside it.
@@ -162,6 +175,8 @@ fn with_identity(
     let theirs = format!("{}::regclass", move_sequence::serial_sequence(&found.name, &new.name));
     let forward = vec![
         alter("DROP DEFAULT"),
+        // Otherwise two sequences belong to the column, and the server would name either.
+        format!("ALTER SEQUENCE {} OWNED BY NONE", ours.sql()),
         alter(&format!("ADD {}", identity.sql())),
         format!("SELECT pg_catalog.setval({theirs}, {next}, false)"),
         format!("DROP SEQUENCE {}", ours.sql()),

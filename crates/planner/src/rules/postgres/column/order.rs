@@ -1,4 +1,4 @@
-//! Functions that take a table's columns by position. A column with a new type moves to the end, and a hidden one keeps a position
+//! Functions and statements that take a table's columns by position. A column with a new type moves to the end, and a hidden one keeps a position
 //! that it should have given up: such a function would put values into the wrong columns, without an error.
 
 use crate::rules::postgres::dependents::BEFORE_TABLE;
@@ -19,6 +19,13 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &str) -> Result<Vec<
         Some(function) => Err(refusal!(OrderMatters { function, table: found, column: found.shown(column) })),
         None => Ok(hazards(rule, found)),
     }
+}
+
+/// Refuses a statement that takes a table's columns by position after one of them has moved.
+pub(crate) fn check_statement(rule: &Rule<'_>) -> Result<(), Refused> {
+    let mut reordered = rule.catalog.reordered.iter().filter_map(|key| Name::from_key(key));
+    let table = reordered.find(|table| goes_by_position(&rule.statement.sql, table));
+    table.map_or(Ok(()), |table| Err(refusal!(OrderChanged { table })))
 }
 
 /// For a table that has an extra column at its end for a while.
@@ -45,6 +52,7 @@ fn goes_by_position(function: &str, table: &Name) -> bool {
         words.push(word);
     }
     // Room for the windows below.
+    words.insert(0, "");
     words.extend([""; 2]);
     let (mut returns_rows, mut variables) = (false, Vec::new());
     for around in words.windows(6).filter(|around| around[3] == table) {

@@ -60,6 +60,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     // The second column comes last, and an INSERT may give fewer values than there are columns.
     let (shown, is_last) = (found.shown(&wanted.name), order::is_last(found, &there.name));
+    rule.catalog.reordered.extend((!is_last).then(|| found.name.key()));
     let mut hazards = vec![if is_last {
         hazard!(TwoForms { column: shown })
     } else {
@@ -274,8 +275,8 @@ fn swap(found: &Found, [old, new]: [&Column; 2], going: &str, [before, after]: [
     let mut revert = vec![table.rename_column(name, coming), table.rename_column(going, name)];
     revert.extend(move_default(found, [new, old], is_volatile));
     // Rights may have been granted while the change waited.
-    forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(table, going, name)]));
-    revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(table, coming, name)]));
+    forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(found, going, name)]));
+    revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(found, coming, name)]));
     let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
     found.ddl(format!("swap the forms of {}", found.shown(name)), Phase::Contract, forward, revert).why(why)
 }

@@ -235,7 +235,7 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
     let column = table.alter(format!("ADD COLUMN {} {}{collation}", quote(&new.name), new.data_type));
     let default = new.default.as_ref().map(|default| table.set_default(&new.name, default));
     let writers = Vec::from_iter(default.into_iter().chain(trigger.create()));
-    let mut attributes = vec![copy_of_grants(table, &there.name, &new.name)];
+    let mut attributes = vec![copy_of_grants(found, &there.name, &new.name)];
     attributes.extend(carried.statistics.iter().flat_map(Statistics::create));
     let (first_keys, constraints): (Vec<_>, Vec<_>) =
         carried.constraints.iter().partition(|(_, key)| second_key::comes_first(key, new));
@@ -374,10 +374,22 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
 }
 
 /// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
-pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
-    let [sql, from, to] = [&table.sql(), from, to].map(literal);
-    sync::do_block(&format!(
-        "\nDECLARE\n  given record;\n  remark text;\n  setting text;\nBEGIN\n  FOR given IN\n    SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
+/// Each partition has its own.
+pub(crate) fn copy_of_grants(found: &Found, from: &str, to: &str) -> String {
+    let [table, from, to] = [&found.sql(), from, to].map(literal);
+    let (variable, body) = if found.table.is_partitioned() {
+        let parts = format!("SELECT relid::text FROM pg_catalog.pg_partition_tree({table}) ORDER BY level");
+        ("  part text;\n", format!("  FOR part IN {parts} LOOP\n{}  END LOOP;\n", copying_grants("part", &from, &to)))
+    } else {
+        ("", copying_grants(&table, &from, &to))
+    };
+    sync::do_block(&format!("\nDECLARE\n  given record;\n  remark text;\n  setting text;\n{variable}BEGIN\n{body}END "))
+}
+
+/// The statements for one table. The arguments are SQL for the names.
+fn copying_grants(sql: &str, from: &str, to: &str) -> String {
+    format!(
+        "  FOR given IN\n    SELECT one.privilege_type AS what, one.is_grantable AS passes_on,\n      \
          CASE one.grantee WHEN 0 THEN 'PUBLIC' ELSE one.grantee::pg_catalog.regrole::text END AS whom\n    \
          FROM pg_catalog.pg_attribute AS known, pg_catalog.aclexplode(known.attacl) AS one\n    \
          WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
@@ -390,8 +402,8 @@ pub(crate) fn copy_of_grants(table: &Name, from: &str, to: &str) -> String {
          FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n    \
          UNION ALL SELECT 'SET (' || pg_catalog.array_to_string(known.attoptions, ', ') || ')'\n    \
          FROM pg_catalog.pg_attribute AS known WHERE known.attrelid = {sql}::pg_catalog.regclass AND known.attname = {from}\n  LOOP\n    \
-         IF setting IS NOT NULL THEN\n      EXECUTE pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I %s', {sql}, {to}, setting);\n    END IF;\n  END LOOP;\nEND "
-    ))
+         IF setting IS NOT NULL THEN\n      EXECUTE pg_catalog.format('ALTER TABLE %s ALTER COLUMN %I %s', {sql}, {to}, setting);\n    END IF;\n  END LOOP;\n"
+    )
 }
 
 /// Which way values go. Only a column that applications know is a source: whoever writes whole rows puts anything into the other.

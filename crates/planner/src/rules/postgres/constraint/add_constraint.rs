@@ -14,6 +14,7 @@ use crate::rules::postgres::dialect::{
     self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, clause,
 };
 use crate::rules::postgres::index::{build, partition_index};
+use crate::rules::postgres::table_name::has_own_index;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, hazard, notice, refusal};
@@ -40,6 +41,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint
     let mut new = constraint::read(rule.catalog, &found.name, &found.table, written)?;
     if found.table.constraints.contains_key(&new.name) {
         return Err(refusal!(ConstraintExists { name: new.name, table: found }));
+    }
+    if has_own_index(&new.in_catalog()) && found.name.has_neighbour(rule.catalog, &new.name) {
+        return Err(refusal!(NewNameExists { shown: found.name.beside(&new.name), name: new.name }));
     }
     let not_valid = if written.not_valid && !written.not_enforced { " NOT VALID" } else { "" };
     let mut drafts = match new.kind {
@@ -180,7 +184,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &NewConstraint, outgoing: &[Key]) ->
 
     let duplicates = build::duplicates_of(&found.name, &keys, None, new.nulls_distinct);
     let (built, swap) = match outgoing {
-        _ if found.table.is_partitioned() => (partition_index::key(found, &partitions, new), None),
+        _ if found.table.is_partitioned() => (partition_index::key(rule.catalog, found, &partitions, new), None),
         [] => {
             // One step, so that its revert leaves what was there before: the constraint takes its index along.
             let why = "The index is built concurrently; then the constraint takes it over, which looks at no row.";

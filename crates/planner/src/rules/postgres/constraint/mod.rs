@@ -89,7 +89,7 @@ pub(crate) fn read(
     written: &sql::Constraint,
 ) -> Result<NewConstraint, Refused> {
     let named = |columns: &[String], label: &str| {
-        written.name.clone().unwrap_or_else(|| table.default_index_name(existing, &columns.join("_"), label))
+        written.name.clone().unwrap_or_else(|| table.default_index_name(catalog, existing, &columns.join("_"), label))
     };
     let mut new = match &written.rule {
         ConstraintRule::Key(key) => {

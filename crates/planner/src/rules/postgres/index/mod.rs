@@ -4,7 +4,7 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 pub(crate) mod partition_index;
 
-use crate::catalog::Known;
+use crate::catalog::{Catalog, Known};
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Role, assertion, one_by_one, step};
 use crate::rules::postgres::constraint::{self, foreign_key};
@@ -37,7 +37,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
 }
 
 fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planned {
-    let unnamed = || found.name.default_index_name(&found.table, &columns_in_name(create), "idx");
+    let unnamed = || found.name.default_index_name(rule.catalog, &found.table, &columns_in_name(create), "idx");
     let index = found.name.beside(&create.name.clone().unwrap_or_else(unnamed));
     let known = found.table.indexes.get(&index.name);
     if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
@@ -47,9 +47,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
         });
     }
 
-    // The name of an index is unique in its schema.
-    let has_it = |other: &Found| other.name != found.name && other.table.indexes.contains_key(&index.name);
-    if create.name.is_some() && rule.table_of_index(&index).as_ref().is_some_and(has_it) {
+    if found.name.has_neighbour(rule.catalog, &index.name) {
         return match create.if_not_exists {
             true => Ok(nothing(found, notice!(Exists { kind: "index", name: index }))),
             false => Err(refusal!(NewNameExists { shown: index, name: index.name })),
@@ -65,7 +63,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
     let drafts = if is_only {
         partition_index::create_only(found, &index, create)
     } else {
-        drafts(found, &partitions, &index, &made, create)
+        drafts(rule.catalog, found, &partitions, &index, &made, create)
     };
     partition_index::put(rule, &partitions, &made, &columns_in_name(create));
     rule.table_mut(found).indexes.insert(index.name, made);
@@ -83,7 +81,7 @@ fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> D
     on(found, vec![step])
 }
 
-fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, written: &CreateIndex) -> Drafts {
+fn drafts(catalog: &Catalog, found: &Found, partitions: &[Found], index: &Name, made: &Index, written: &CreateIndex) -> Drafts {
     // A whole without partitions has no row.
     if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
         let forward = build::statement(written, index, &found.name, Manner::Plain);
@@ -99,7 +97,7 @@ fn drafts(found: &Found, partitions: &[Found], index: &Name, made: &Index, writt
             .scans(found.rows)
             .why(why)
     } else {
-        partition_index::create(found, partitions, (index, made), written)
+        partition_index::create(catalog, found, partitions, (index, made), written)
     };
     let keys: Vec<String> = written
         .keys

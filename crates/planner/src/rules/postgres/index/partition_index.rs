@@ -107,6 +107,7 @@ fn in_place_of(index: &Name, again: &Name) -> String {
 
 /// An index over all partitions; one that a partition has already is taken in, as the server does it.
 pub(crate) fn create(
+    catalog: &Catalog,
     whole: &Found,
     partitions: &[Found],
     (index, made): (&Name, &Index),
@@ -123,7 +124,7 @@ pub(crate) fn create(
             return Part { index: table.beside(own), table, make: Vec::new(), kept: Some((again, build)) };
         }
         let index =
-            table.beside(&table.default_index_name(&partition.table, &build::columns_in_name(written), "idx"));
+            table.beside(&table.default_index_name(catalog, &partition.table, &build::columns_in_name(written), "idx"));
         Part {
             make: vec![build::statement(written, &index, &table, Manner::Concurrent)],
             index,
@@ -166,7 +167,7 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
 /// Notes the index of each partition.
 pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, columns_in_name: &str) {
     for partition in partitions.iter().filter(|partition| part_of(partition, made).is_none()) {
-        let own = partition.name.default_index_name(&partition.table, columns_in_name, "idx");
+        let own = partition.name.default_index_name(rule.catalog, &partition.table, columns_in_name, "idx");
         let (name, table) = (quote_if_needed(&own), partition.name.key());
         let index =
             IndexDefinition::edited(made, |index| (index.name, index.table, index.is_only) = (name, table, false));
@@ -175,11 +176,11 @@ pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, colum
 }
 
 /// A key over all partitions.
-pub(crate) fn key(whole: &Found, partitions: &[Found], new: &constraint::NewConstraint) -> Draft {
+pub(crate) fn key(catalog: &Catalog, whole: &Found, partitions: &[Found], new: &constraint::NewConstraint) -> Draft {
     let is_primary = new.kind == ConstraintKind::PrimaryKey;
     let (columns, label) = if is_primary { (String::new(), "pkey") } else { (new.columns.join("_"), "key") };
     let part = |partition: &Found| {
-        let own = partition.name.default_index_name(&partition.table, &columns, label);
+        let own = partition.name.default_index_name(catalog, &partition.table, &columns, label);
         let make = new.key_statements(partition, &own, &own).to_vec();
         Part { table: partition.name.clone(), index: partition.name.beside(&own), make, kept: None }
     };
