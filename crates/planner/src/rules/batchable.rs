@@ -1,14 +1,18 @@
 //! Whether an UPDATE or DELETE does the same in batches of rows as at once: only where what it does to a row depends on that row, and on
 //! nothing that the statement itself changes elsewhere.
 
+use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
+use crate::name::joined;
+use crate::rules::dialect::Dialect;
 use crate::rules::outline::{KeyOutline, is_table};
-use crate::rules::prelude::*;
-use crate::rules::rule::{Found, Rule};
+use crate::rules::rule::{RuleContext, TableInfo};
 use crate::rules::triggers;
 use crate::rules::usage::{self, is_keyword};
-use crate::tokens::Reader;
-use lockstep_core::schema::Constraint;
+use crate::tokens::{Reader, Token};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::Kind;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
@@ -49,8 +53,8 @@ impl<'a> RowClauses<'a> {
 
 /// Why the statement must run at once; `None` when batches do the same, or the table has no key for them.
 pub(crate) fn whole_because<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
     clauses: RowClauses<'_>,
 ) -> Option<String> {
     let (engine, catalog, table) = (D::ENGINE, &*rule.catalog, &found.to_string());

@@ -1,9 +1,13 @@
 //! Calls of the application's functions: a statement that looks harmless may write anywhere through one.
 
+use crate::catalog::Catalog;
+use crate::draft::Drafts;
 use crate::name::is_listed;
-use crate::rules::prelude::*;
 use crate::rules::usage::own_name;
+use crate::script::{Directive, Statement};
 use crate::tokens::{opened, plain_words as words};
+use crate::wording::hazard;
+use lockstep_core::Engine;
 use lockstep_sql::postgres::{self, ObjectKind};
 use lockstep_sql::tokens;
 use std::collections::BTreeSet;

@@ -32,7 +32,7 @@ pub(crate) trait Dialect: Clone {
     }
 
     /// A column's name as a message shows it.
-    fn shown(column: &str) -> String {
+    fn display_name(column: &str) -> String {
         column.to_owned()
     }
 

@@ -7,7 +7,6 @@ mod dialect;
 mod mysql;
 pub(crate) mod outline;
 mod postgres;
-mod prelude;
 mod rule;
 mod sqlite;
 pub(crate) mod strategy;
@@ -16,10 +15,16 @@ pub(crate) mod usage;
 
 pub(crate) use postgres::before_row_security;
 
+use crate::catalog::Catalog;
 use crate::draft::EVERYTHING;
+use crate::name;
+use crate::plan::Target;
 use crate::rules::outline::Outline;
-use crate::rules::prelude::*;
-use crate::tokens::tokens;
+use crate::rules::rule::Planned;
+use crate::script::Statement;
+use crate::tokens::{Token, tokens};
+use crate::wording::refusal;
+use lockstep_core::Engine;
 use lockstep_sql::Write;
 use std::collections::BTreeSet;
 

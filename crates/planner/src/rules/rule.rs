@@ -14,20 +14,20 @@ use std::fmt::{self, Display};
 pub(crate) type Planned = Result<Drafts, Refused>;
 
 /// The context of a rule.
-pub(crate) struct Rule<'a, D> {
+pub(crate) struct RuleContext<'a, D> {
     pub(crate) target: Target,
     pub(crate) statement: &'a Statement,
     /// The statements that follow it in the change.
     pub(crate) later: &'a [Statement],
     pub(crate) catalog: &'a mut Catalog,
     /// The engine's dispatch: it plans a statement of any kind.
-    pub(crate) plan: fn(&mut Rule<'_, D>) -> Planned,
+    pub(crate) plan: fn(&mut RuleContext<'_, D>) -> Planned,
 }
 
-impl<D: Dialect> Rule<'_, D> {
+impl<D: Dialect> RuleContext<'_, D> {
     /// Plans a statement that this one consists of.
     pub(crate) fn plan_another(&mut self, statement: &Statement) -> Planned {
-        (self.plan)(&mut Rule { statement, catalog: self.catalog, ..*self })
+        (self.plan)(&mut RuleContext { statement, catalog: self.catalog, ..*self })
     }
 
     /// What directives say undoes a change of something whose present state is not known.
@@ -36,15 +36,15 @@ impl<D: Dialect> Rule<'_, D> {
     }
 
     /// A table as far as it is known. An unknown one has no columns.
-    pub(crate) fn assumed(&self, name: D::Name) -> Found<D> {
+    pub(crate) fn assumed(&self, name: D::Name) -> TableInfo<D> {
         let key = name.to_string();
         let known = self.catalog.schema.tables.get(&key).cloned();
         let (is_new, rows) = (self.catalog.is_created_here(&key), self.catalog.rows(&key));
-        Found { name, is_known: known.is_some(), table: known.unwrap_or_default(), is_new, rows }
+        TableInfo { name, is_known: known.is_some(), table: known.unwrap_or_default(), is_new, rows }
     }
 
     /// A table of which facts are needed.
-    pub(crate) fn known(&self, name: D::Name) -> Result<Found<D>, Refused> {
+    pub(crate) fn known(&self, name: D::Name) -> Result<TableInfo<D>, Refused> {
         let table = name.to_string();
         match self.catalog.table(&table) {
             Known::Table(_) => Ok(self.assumed(name)),
@@ -80,7 +80,7 @@ impl<D: Dialect> Rule<'_, D> {
 
 /// A table at the time when the rule looked it up. It displays as its name.
 #[derive(Clone)]
-pub(crate) struct Found<D: Dialect> {
+pub(crate) struct TableInfo<D: Dialect> {
     pub(crate) name: D::Name,
     pub(crate) table: Table,
     /// False: the catalog does not have it, and `table` is empty.
@@ -91,13 +91,13 @@ pub(crate) struct Found<D: Dialect> {
     pub(crate) rows: Option<u64>,
 }
 
-impl<D: Dialect> Display for Found<D> {
+impl<D: Dialect> Display for TableInfo<D> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name.fmt(formatter)
     }
 }
 
-impl<D: Dialect> Found<D> {
+impl<D: Dialect> TableInfo<D> {
     /// A table of which only the name is known. It is taken to be in use.
     pub(crate) fn unknown(name: D::Name) -> Self {
         Self { name, table: Table::default(), is_known: false, is_new: false, rows: None }
@@ -110,7 +110,7 @@ impl<D: Dialect> Found<D> {
 
     /// Refuses a name that one of its columns has.
     pub(crate) fn refuse_taken(&self, name: &str) -> Result<(), Refused> {
-        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists { shown: self.shown(name), name })))
+        self.column(name).map_or(Ok(()), |_| Err(refusal!(NewNameExists { shown: self.display_name(name), name })))
     }
 
     /// True when the node that was looked at has no row in it. Others may have rows, and clients may write some.
@@ -139,8 +139,8 @@ impl<D: Dialect> Found<D> {
     }
 
     /// One of its columns as a message shows it.
-    pub(crate) fn shown(&self, column: &str) -> String {
-        format!("{self}.{}", D::shown(column))
+    pub(crate) fn display_name(&self, column: &str) -> String {
+        format!("{self}.{}", D::display_name(column))
     }
 
     /// A step of DDL that locks it for a moment.
@@ -165,7 +165,7 @@ impl<D: Dialect> Found<D> {
 
     /// Asserts that no row has NULL in the column.
     pub(crate) fn no_null(&self, column: &str) -> Assertion {
-        let name = format!("every row has a value in {}", self.shown(column));
+        let name = format!("every row has a value in {}", self.display_name(column));
         self.no_row(name, format!("{} IS NULL", D::quote(column)))
     }
 }

@@ -1,10 +1,15 @@
 //! Triggers of the application, beside what a plan writes.
 
+use crate::catalog::Catalog;
 use crate::catalog::trigger::{self, Event, State};
+use crate::draft::{Drafts, add_missing, catalog_assertion};
+use crate::name;
+use crate::plan::Target;
 use crate::rules::outline::{Outline, TableWrite};
-use crate::rules::prelude::*;
 use crate::tokens::{Reader, tokens};
-use lockstep_core::step::Backfill;
+use crate::wording::hazard;
+use lockstep_core::Engine;
+use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_sql::Write;
 use std::collections::BTreeSet;
 

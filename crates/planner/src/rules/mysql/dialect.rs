@@ -16,8 +16,8 @@ use std::fmt::Display;
 #[derive(Clone)]
 pub(crate) struct Mysql;
 
-pub(crate) type RuleContext<'a> = rule::Rule<'a, Mysql>;
-pub(crate) type TableInfo = rule::Found<Mysql>;
+pub(crate) type RuleContext<'a> = rule::RuleContext<'a, Mysql>;
+pub(crate) type TableInfo = rule::TableInfo<Mysql>;
 
 impl Dialect for Mysql {
     type Name = String;

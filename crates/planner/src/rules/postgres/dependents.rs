@@ -5,7 +5,7 @@ use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafts, Role, catalog_assertion};
 use crate::name::{self, is_of_word, joined, quote};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, literal};
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
@@ -20,29 +20,34 @@ use lockstep_sql::postgres::quote_if_needed;
 use std::collections::BTreeSet;
 
 /// Refuses to drop an index by which subscribers tell rows apart: in a published table, UPDATE and DELETE would fail.
-pub(crate) fn refuse_identity(found: &Found, index: &str) -> Result<(), Refused> {
+pub(crate) fn refuse_identity(found: &TableInfo, index: &str) -> Result<(), Refused> {
     let is_identity = Options::of(&found.table).replica_identity == Identity::Index(index);
     if is_identity { Err(refusal!(ReplicaIdentity { index, table: found })) } else { Ok(()) }
 }
 
 /// Refuses a second column whose domain would give it a constraint or a default.
-pub(crate) fn refuse_domain(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
+pub(crate) fn refuse_domain(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    there: &Column,
+    to: &str,
+) -> Result<(), Refused> {
     for data_type in [&*there.data_type, to] {
         if let Some(domain) =
             rule.catalog.domain(data_type).filter(|domain| domain.is_checked || domain.has_default)
         {
             let what = if domain.is_checked { "constraint" } else { "default" };
-            return Err(refusal!(ShadowOfDomain { column: found.shown(&there.name), data_type, what }));
+            return Err(refusal!(ShadowOfDomain { column: found.display_name(&there.name), data_type, what }));
         }
     }
     Ok(())
 }
 
 /// NOT NULL of rows within a row cannot be proven online: a check treats a row with a NULL in it as NULL.
-pub(crate) fn refuse_composite(rule: &Rule<'_>, found: &Found, column: &Column) -> Result<(), Refused> {
+pub(crate) fn refuse_composite(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<(), Refused> {
     if rule.catalog.is_composite(&column.data_type) && !found.is_empty_here() {
         return Err(refusal!(CompositeNotNull {
-            column: found.shown(&column.name),
+            column: found.display_name(&column.name),
             data_type: column.data_type,
             quoted: quote(&column.name)
         }));
@@ -69,7 +74,7 @@ pub(crate) fn comparing(table: &Table, column: &str) -> Option<String> {
 }
 
 /// An index, check or foreign key that would mean something else if the column had other values.
-pub(crate) fn relying_on_values(rule: &Rule<'_>, found: &Found, column: &str) -> Option<String> {
+pub(crate) fn relying_on_values(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Option<String> {
     let is_on_it =
         |key: &Constraint| key.kind == ConstraintKind::ForeignKey && key.columns.iter().any(|own| own == column);
     let own = found.table.constraints.iter().find(|(_, key)| is_on_it(key)).map(|(name, _)| name.clone());
@@ -79,8 +84,8 @@ pub(crate) fn relying_on_values(rule: &Rule<'_>, found: &Found, column: &str) ->
 
 /// The functions that a table's triggers call, with their text.
 fn trigger_functions<'a>(
-    rule: &'a Rule<'_>,
-    found: &Found,
+    rule: &'a RuleContext<'_>,
+    found: &TableInfo,
 ) -> impl Iterator<Item = (&'a String, &'a String)> + use<'a> {
     let table = found.name.key();
     let mut called = BTreeSet::new();
@@ -92,7 +97,7 @@ fn trigger_functions<'a>(
 }
 
 /// Functions that take a row of the table, and that its triggers call, directly or through each other.
-fn row_helpers<'a>(rule: &'a Rule<'_>, found: &'a Found) -> Vec<(&'a String, &'a String)> {
+fn row_helpers<'a>(rule: &'a RuleContext<'_>, found: &'a TableInfo) -> Vec<(&'a String, &'a String)> {
     let is_called = |key: &str, caller: &str| {
         let Some((name, arguments)) = key.split_once('(') else { return false };
         [&found.name.name, "record", "anyelement"].iter().any(|row| references::mentions_type(arguments, row))
@@ -118,7 +123,7 @@ fn is_of_row(text: &str, column: &str) -> bool {
 }
 
 /// Fails on a node where a trigger still uses a column that goes. What a cancelled change left behind is in no catalog.
-pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
+pub(crate) fn no_trigger_uses(found: &TableInfo, column: &str) -> Assertion {
     let escaped = joined(column.chars(), "", |one| if is_of_word(one) { one.into() } else { format!("\\{one}") });
     let query = format!(
         "SELECT pg_catalog.format('trigger %I calls %s, which uses the column', one.tgname, one.tgfoid::pg_catalog.regprocedure) AS problem, \
@@ -130,19 +135,22 @@ pub(crate) fn no_trigger_uses(found: &Found, column: &str) -> Assertion {
         literal(&found.sql()),
         literal(&format!("\\m(new|old)\\s*\\.\\s*\"?{escaped}\\M"))
     );
-    catalog_assertion(format!("no trigger uses {}", found.shown(column)), query)
+    catalog_assertion(format!("no trigger uses {}", found.display_name(column)), query)
 }
 
 /// Fails on a node where the new default is not what `using` makes of the old one, as the old type has rounded it.
 pub(crate) fn default_converts(
-    found: &Found,
+    found: &TableInfo,
     [there, new]: [&Column; 2],
     using: &str,
 ) -> Result<Option<Assertion>, Refused> {
     let Some(default) = new.default.as_ref().filter(|sql| can_be_on_both(Some(sql))) else { return Ok(None) };
     let is_other = |other: &&Column| other.name != there.name && references::mentions(using, &other.name);
     if let Some(other) = found.table.columns.iter().find(is_other) {
-        return Err(refusal!(DefaultOfSeveralColumns { column: found.shown(&new.name), other: other.name }));
+        return Err(refusal!(DefaultOfSeveralColumns {
+            column: found.display_name(&new.name),
+            other: other.name
+        }));
     }
     let (old, to, column) = (there.default.as_deref().unwrap_or("NULL"), &new.data_type, quote(&there.name));
     let remedy = format!(
@@ -156,23 +164,23 @@ pub(crate) fn default_converts(
         there.data_type,
         quote(&found.name.name)
     );
-    Ok(Some(catalog_assertion(format!("the default of {} is converted", found.shown(&there.name)), query)))
+    Ok(Some(catalog_assertion(format!("the default of {} is converted", found.display_name(&there.name)), query)))
 }
 
 /// Refuses another column where a trigger writes whole rows into another table: it would not fit there.
-pub(crate) fn refuse_whole_rows(rule: &Rule<'_>, found: &Found) -> Result<(), Refused> {
+pub(crate) fn refuse_whole_rows(rule: &RuleContext<'_>, found: &TableInfo) -> Result<(), Refused> {
     let writes_rows = |text: &str| ["new.*", "old.*"].iter().any(|row| body::code(text).contains(row));
     let writer = trigger_functions(rule, found).find(|(_, text)| writes_rows(text));
     writer.map_or(Ok(()), |(name, _)| Err(refusal!(TriggerWritesWholeRows { table: found, name })))
 }
 
 /// Triggers and views that have a column's name in quotes, and so may leave it out of a whole row, or compare all others.
-pub(crate) fn taking_from_rows(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
+pub(crate) fn taking_from_rows(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Vec<Hazard> {
     let views =
         rule.catalog.users(&[ObjectKind::Relation], &ObjectRef::whole(ObjectKind::Relation, &found.name.key()));
     let views = views.iter().filter_map(|view| Some((&view.name, rule.catalog.object("view", &view.name)?)));
     let users = trigger_functions(rule, found).chain(views).filter(|(_, text)| text.contains(&literal(column)));
-    users.map(|(user, _)| hazard!(RowShowsBothColumns { user, column: found.shown(column) })).collect()
+    users.map(|(user, _)| hazard!(RowShowsBothColumns { user, column: found.display_name(column) })).collect()
 }
 
 /// Functions that may use a name that goes. The server does not look into their bodies: they would fail when they are called.
@@ -185,7 +193,13 @@ pub(crate) struct Outdated {
 
 impl Outdated {
     /// Adds a function that `may_use` the name. Returns false if the file neither replaces nor drops it.
-    fn add(&mut self, rule: &Rule<'_>, function: &str, may_use: impl Fn(&str) -> bool, warning: Hazard) -> bool {
+    fn add(
+        &mut self,
+        rule: &RuleContext<'_>,
+        function: &str,
+        may_use: impl Fn(&str) -> bool,
+        warning: Hazard,
+    ) -> bool {
         let head = function.split_inclusive('(').next().unwrap_or(function);
         let name = Name::from_key(head.trim_end_matches('('));
         let later = |verb: &str| {
@@ -217,8 +231,8 @@ impl Outdated {
 
 /// Refuses another name for a column, or none (`to`), when a trigger's function uses it, or another function that the file leaves as it is.
 pub(crate) fn functions_that_say(
-    rule: &Rule<'_>,
-    found: &Found,
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
     column: &str,
     to: Option<&str>,
 ) -> Result<Outdated, Refused> {
@@ -255,7 +269,7 @@ pub(crate) fn functions_that_say(
             && !to.is_some_and(|to| says(text, to))
             && rule.catalog.schema.tables.iter().filter(is_source).count() == 1
     };
-    let (mut outdated, shown) = (Outdated::default(), found.shown(column));
+    let (mut outdated, shown) = (Outdated::default(), found.display_name(column));
     for (name, text) in rule.catalog.objects("function").filter(|(_, text)| may_use(text)) {
         if !outdated.add(rule, name, may_use, hazard!(FunctionMayUseColumn { name, column: shown }))
             && is_certain(text)
@@ -267,7 +281,7 @@ pub(crate) fn functions_that_say(
 }
 
 /// Refuses another name for a table when a function uses the old one only, and the file leaves it as it is.
-pub(crate) fn functions_of_renamed(rule: &Rule<'_>, from: &Name, to: &Name) -> Result<Outdated, Refused> {
+pub(crate) fn functions_of_renamed(rule: &RuleContext<'_>, from: &Name, to: &Name) -> Result<Outdated, Refused> {
     let fails = |text: &str| has_table(text, from) && !has_table(text, to);
     let mut outdated = Outdated::default();
     for (name, _) in rule.catalog.objects("function").filter(|(_, text)| fails(text)) {
@@ -283,7 +297,7 @@ pub(crate) const BEFORE_TABLE: [&str; 7] = ["from", "join", "into", "update", "t
 
 /// The functions that use a table that is dropped, among others that are `going`. The server lets the name go, and they fail.
 /// Refused if a trigger of a table that stays calls one.
-pub(crate) fn functions_on(rule: &Rule<'_>, table: &Name, going: &[Name]) -> Result<Vec<Hazard>, Refused> {
+pub(crate) fn functions_on(rule: &RuleContext<'_>, table: &Name, going: &[Name]) -> Result<Vec<Hazard>, Refused> {
     let stays = |relation: &String| going.iter().all(|name| name.key() != *relation);
     let checked = |(function, _): (&String, _)| {
         let triggers =
@@ -308,7 +322,7 @@ fn has_table(function: &str, table: &Name) -> bool {
 }
 
 /// Fails on a node where something else needs the column: the catalog does not tell of publications.
-pub(crate) fn column_is_free(found: &Found, column: &str) -> Assertion {
+pub(crate) fn column_is_free(found: &TableInfo, column: &str) -> Assertion {
     let (table, name) = (literal(&found.sql()), literal(column));
     let query = format!(
         "SELECT pg_catalog.pg_describe_object(known.classid, known.objid, known.objsubid) AS problem, \
@@ -319,11 +333,14 @@ pub(crate) fn column_is_free(found: &Found, column: &str) -> Assertion {
          'pg_catalog.pg_constraint'::pg_catalog.regclass, 'pg_catalog.pg_class'::pg_catalog.regclass, \
          'pg_catalog.pg_statistic_ext'::pg_catalog.regclass)"
     );
-    catalog_assertion(format!("nothing but keys, indexes and statistics needs {}", found.shown(column)), query)
+    catalog_assertion(
+        format!("nothing but keys, indexes and statistics needs {}", found.display_name(column)),
+        query,
+    )
 }
 
 /// Fails on a node where a publication needs the table's primary key: without it, UPDATE and DELETE would fail.
-pub(crate) fn key_is_unpublished(found: &Found) -> Assertion {
+pub(crate) fn key_is_unpublished(found: &TableInfo) -> Assertion {
     let table = format!("{}::pg_catalog.regclass", literal(&found.sql()));
     let query = format!(
         "SELECT pg_catalog.format('publication %I needs the primary key of %s for UPDATE and DELETE', pubname, one.oid::pg_catalog.regclass) \
@@ -338,7 +355,7 @@ pub(crate) fn key_is_unpublished(found: &Found) -> Assertion {
 }
 
 /// Subscribers match columns by name, also those that a table has for a while only. The catalog does not tell of publications.
-pub(crate) fn subscribers(found: &Found, columns: &[&str]) -> Hazard {
+pub(crate) fn subscribers(found: &TableInfo, columns: &[&str]) -> Hazard {
     hazard!(SubscribersNeedColumns {
         table: found,
         columns: name::joined(columns, " and ", |column| quote_if_needed(column))
@@ -346,7 +363,7 @@ pub(crate) fn subscribers(found: &Found, columns: &[&str]) -> Hazard {
 }
 
 /// Fails on a node where a partition has an index, a constraint or a default of its own on a column that is replaced: it would go with the old column.
-pub(crate) fn partitions_are_plain(found: &Found, column: &str) -> Option<Assertion> {
+pub(crate) fn partitions_are_plain(found: &TableInfo, column: &str) -> Option<Assertion> {
     let (table, name) = (literal(&found.sql()), literal(column));
     let query = format!(
         "SELECT DISTINCT pg_catalog.pg_describe_object(known.classid, known.objid, 0) AS problem, \
@@ -361,7 +378,7 @@ pub(crate) fn partitions_are_plain(found: &Found, column: &str) -> Option<Assert
          WHERE shared.adrelid = part.parentrelid \
          AND pg_catalog.pg_get_expr(shared.adbin, shared.adrelid) = pg_catalog.pg_get_expr(own.adbin, own.adrelid))"
     );
-    let name = format!("no partition has anything of its own on {}", found.shown(column));
+    let name = format!("no partition has anything of its own on {}", found.display_name(column));
     found.table.is_partitioned().then(|| catalog_assertion(name, query))
 }
 
@@ -385,7 +402,7 @@ pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
 }
 
 /// Requires that row security hides no row from the agent in the tables that the steps read or write.
-pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
+pub(crate) fn guard(rule: &RuleContext<'_>, drafts: &mut Drafts) {
     let reads_rows = |draft: &Draft, table: &Name| {
         let from = format!("FROM {}", table.sql());
         let is_of_table = |assertion: &Assertion| assertion.violations_query.contains(&from);
@@ -415,7 +432,7 @@ pub(crate) fn guard(rule: &Rule<'_>, drafts: &mut Drafts) {
 
 /// A session remembers the types of a row's columns for the functions of triggers, and these fail when a type changes. Altering a function, even to
 /// the cost that it has, makes every session load it again.
-pub(crate) fn reload_functions(rule: &Rule<'_>, found: &Found) -> Option<String> {
+pub(crate) fn reload_functions(rule: &RuleContext<'_>, found: &TableInfo) -> Option<String> {
     trigger_functions(rule, found).next()?;
     let body = format!(
         "\nDECLARE\n  one record;\nBEGIN\n  FOR one IN\n    SELECT DISTINCT called.oid::pg_catalog.regprocedure AS name, called.procost AS cost\n    \

@@ -41,8 +41,8 @@ pub(crate) const ROW_EXCLUSIVE: Mode =
 #[derive(Clone)]
 pub(crate) struct Postgres;
 
-pub(crate) type Rule<'a> = rule::Rule<'a, Postgres>;
-pub(crate) type Found = rule::Found<Postgres>;
+pub(crate) type RuleContext<'a> = rule::RuleContext<'a, Postgres>;
+pub(crate) type TableInfo = rule::TableInfo<Postgres>;
 
 impl Dialect for Postgres {
     type Name = Name;
@@ -54,12 +54,12 @@ impl Dialect for Postgres {
         table.sql()
     }
 
-    fn shown(column: &str) -> String {
+    fn display_name(column: &str) -> String {
         quote_if_needed(column)
     }
 }
 
-impl Found {
+impl TableInfo {
     pub(crate) fn constraint(&self, name: &str) -> Result<&Constraint, Refused> {
         self.table.constraints.get(name).ok_or_else(|| refusal!(NoConstraint { table: self, name }))
     }
@@ -94,7 +94,7 @@ impl Found {
     }
 }
 
-impl Rule<'_> {
+impl RuleContext<'_> {
     /// The statement as written.
     pub(crate) fn sql(&self) -> String {
         self.statement.sql.clone()
@@ -107,7 +107,7 @@ impl Rule<'_> {
     }
 
     /// A table of which facts are needed.
-    pub(crate) fn found(&self, name: Name) -> Result<Found, Refused> {
+    pub(crate) fn found(&self, name: Name) -> Result<TableInfo, Refused> {
         match self.catalog.table(&name.key()) {
             Known::Table(table) if Options::of(table).is_foreign => Err(refusal!(ForeignTable { name })),
             Known::Unknown if self.catalog.is_created_here(&name.key()) => Ok(self.assumed(name)),
@@ -116,12 +116,12 @@ impl Rule<'_> {
     }
 
     /// The table of a trigger, a policy or a rule.
-    pub(crate) fn table_of(&self, object: &TableObject) -> Result<Found, Refused> {
+    pub(crate) fn table_of(&self, object: &TableObject) -> Result<TableInfo, Refused> {
         self.found(Name::of(&object.table))
     }
 
     /// The table that has an index or a constraint of this name.
-    pub(crate) fn table_of_index(&self, index: &Name) -> Option<Found> {
+    pub(crate) fn table_of_index(&self, index: &Name) -> Option<TableInfo> {
         let has_it =
             |table: &Table| table.indexes.contains_key(&index.name) || table.constraints.contains_key(&index.name);
         let tables = self.catalog.schema.tables.iter().filter(|(_, table)| has_it(table));
@@ -130,7 +130,7 @@ impl Rule<'_> {
     }
 
     /// Gives an index or a constraint another name in the catalog.
-    pub(crate) fn rename_index_or_constraint(&mut self, found: &Found, from: &str, to: &str) {
+    pub(crate) fn rename_index_or_constraint(&mut self, found: &TableInfo, from: &str, to: &str) {
         let table = self.table_mut(found);
         if let Some(constraint) = table.constraints.remove(from) {
             table.constraints.insert(to.to_owned(), constraint);
@@ -141,13 +141,17 @@ impl Rule<'_> {
     }
 
     /// Sets the definition of a constraint in the catalog, if it exists.
-    pub(crate) fn redefine_constraint(&mut self, found: &Found, name: &str, definition: String) {
+    pub(crate) fn redefine_constraint(&mut self, found: &TableInfo, name: &str, definition: String) {
         self.table_mut(found).constraints.entry(name.to_owned()).and_modify(|known| known.definition = definition);
     }
 
     /// Plans for a table of which nothing is known, and leaves it unknown.
-    pub(crate) fn on_unknown(&mut self, name: &Name, plan: impl FnOnce(&mut Self, &Found) -> Planned) -> Planned {
-        let found = Found { is_new: false, ..self.assumed(name.clone()) };
+    pub(crate) fn on_unknown(
+        &mut self,
+        name: &Name,
+        plan: impl FnOnce(&mut Self, &TableInfo) -> Planned,
+    ) -> Planned {
+        let found = TableInfo { is_new: false, ..self.assumed(name.clone()) };
         self.catalog.schema.tables.insert(name.key(), Table::default());
         let planned = plan(self, &found);
         self.catalog.schema.tables.remove(&name.key());
@@ -181,6 +185,6 @@ pub(crate) fn literal(text: &str) -> String {
 }
 
 /// SQL for an index of the table; NULL if there is none of that name.
-pub(crate) fn regclass(found: &Found, index: &str) -> String {
+pub(crate) fn regclass(found: &TableInfo, index: &str) -> String {
     format!("pg_catalog.to_regclass({})", literal(&found.name.beside(index).sql()))
 }

@@ -5,7 +5,7 @@ use crate::name::{joined, quote, quoted_list};
 use crate::rules::batchable::{self, RowClauses};
 use crate::rules::postgres::column::order;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
-use crate::rules::postgres::dialect::{self, Found, Rule, children, clause};
+use crate::rules::postgres::dialect::{self, RuleContext, TableInfo, children, clause};
 use crate::rules::postgres::procedural;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
@@ -19,7 +19,7 @@ use lockstep_sql::postgres::{
 };
 
 /// The table that a statement writes, unless it may be one of the server's catalog.
-fn written_table(rule: &Rule<'_>, written: &QualifiedName) -> Result<Name, Refused> {
+fn written_table(rule: &RuleContext<'_>, written: &QualifiedName) -> Result<Name, Refused> {
     let table = Name::of(written);
     if table.may_be_system() && rule.lacks_table(&table) {
         Err(refusal!(WritesCatalog { name: table.name }))
@@ -28,7 +28,7 @@ fn written_table(rule: &Rule<'_>, written: &QualifiedName) -> Result<Name, Refus
     }
 }
 
-pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
+pub(crate) fn insert(rule: &mut RuleContext<'_>, insert: &Insert) -> Planned {
     let found = rule.assumed(written_table(rule, &insert.table)?);
     if insert.columns.is_none() && rule.catalog.reordered.contains(&found.name.key()) {
         return Err(refusal!(OrderChanged { table: found }));
@@ -49,7 +49,7 @@ pub(crate) fn insert(rule: &mut Rule<'_>, insert: &Insert) -> Planned {
 }
 
 /// The foreign keys through which a revert could reach the applications' rows.
-fn cascades(rule: &Rule<'_>, parent: &Found) -> Vec<row_writes::Cascade> {
+fn cascades(rule: &RuleContext<'_>, parent: &TableInfo) -> Vec<row_writes::Cascade> {
     if parent.is_new {
         return Vec::new();
     }
@@ -64,7 +64,7 @@ fn cascades(rule: &Rule<'_>, parent: &Found) -> Vec<row_writes::Cascade> {
 const ROWS_AT_ONCE_MAX: u64 = 1_000;
 
 /// The statement as written, where the table is known to be small.
-fn as_it_stands(rule: &Rule<'_>, found: &Found, verb: &str, revert: Option<Action>) -> Option<Drafts> {
+fn as_it_stands(rule: &RuleContext<'_>, found: &TableInfo, verb: &str, revert: Option<Action>) -> Option<Drafts> {
     let rows = found.rows.filter(|rows| *rows <= ROWS_AT_ONCE_MAX)?;
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
     let why = "The table is small: its rows are written in one short transaction.";
@@ -88,14 +88,19 @@ fn sources(table: &TargetTable, others: &[String]) -> String {
 }
 
 /// Why the statement must run at once; `None` when batches do the same.
-fn whole_because(rule: &Rule<'_>, found: &Found, table: &TargetTable, clauses: RowClauses<'_>) -> Option<String> {
+fn whole_because(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    table: &TargetTable,
+    clauses: RowClauses<'_>,
+) -> Option<String> {
     if table.is_only && !children(rule.catalog, &found.name.key()).is_empty() {
         return Some("it says ONLY, and batches would also reach the rows of partitions and heirs".to_owned());
     }
     batchable::whole_because(rule, found, clauses)
 }
 
-pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
+pub(crate) fn update(rule: &mut RuleContext<'_>, update: &Update) -> Planned {
     let found = rule.found(written_table(rule, &update.table.name)?)?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "update", &rule.statement.sql));
@@ -117,7 +122,7 @@ pub(crate) fn update(rule: &mut Rule<'_>, update: &Update) -> Planned {
         None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
     };
     if is_of_the_change {
-        let shown: Vec<String> = columns.iter().map(|column| found.shown(column)).collect();
+        let shown: Vec<String> = columns.iter().map(|column| found.display_name(column)).collect();
         let told = switch(Phase::SwitchWrites, format!("write {}", shown.join(", ")))
             .why("Rows that are written without it from here on would stay as they are.");
         drafts.steps.insert(0, told);
@@ -130,7 +135,7 @@ fn assignments(update: &Update) -> String {
     joined(&update.assignments, ", ", |assignment| assignment.sql.clone())
 }
 
-fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
+fn in_no_batches(found: &TableInfo, because: Option<String>) -> Refused {
     match (found.batch_key(), because) {
         (Err(refusal), _) => refusal,
         (Ok(_), Some(because)) => refusal!(UpdateNotRowByRow { because }),
@@ -139,7 +144,7 @@ fn in_no_batches(found: &Found, because: Option<String>) -> Refused {
 }
 
 /// What batches set, and in which rows; `None` when it cannot be done so.
-fn in_batches(found: &Found, update: &Update) -> Option<(String, Option<String>)> {
+fn in_batches(found: &TableInfo, update: &Update) -> Option<(String, Option<String>)> {
     found.batch_key().ok().filter(|_| update.returning.is_none())?;
     let only_where = batch_condition(&update.table, &update.from, update.condition.as_ref());
     let sources = sources(&update.table, &update.from);
@@ -159,7 +164,7 @@ fn in_batches(found: &Found, update: &Update) -> Option<(String, Option<String>)
 }
 
 /// A value as a query gives it: there a plain text would be of type text, whatever column it is for.
-fn typed(found: &Found, column: &str, value: &Expression) -> String {
+fn typed(found: &TableInfo, column: &str, value: &Expression) -> String {
     let is_plain = matches!(value.kind, ExpressionKind::Literal(Literal::String(_) | Literal::Null));
     match found.column(column).ok().filter(|_| is_plain) {
         // Without its length, which is looked at when the value is assigned.
@@ -171,7 +176,7 @@ fn typed(found: &Found, column: &str, value: &Expression) -> String {
     }
 }
 
-pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
+pub(crate) fn delete(rule: &mut RuleContext<'_>, delete: &Delete) -> Planned {
     let found = rule.found(written_table(rule, &delete.table.name)?)?;
     if found.is_new {
         return Ok(row_writes::at_once(&found, "delete from", &rule.statement.sql));
@@ -194,14 +199,14 @@ pub(crate) fn delete(rule: &mut Rule<'_>, delete: &Delete) -> Planned {
 }
 
 /// Tables that this change made may be emptied; nobody else's rows go with theirs.
-pub(crate) fn truncate(rule: &mut Rule<'_>, tables: &[QualifiedName], cascade: bool) -> Planned {
+pub(crate) fn truncate(rule: &mut RuleContext<'_>, tables: &[QualifiedName], cascade: bool) -> Planned {
     let ([table], false) = (tables, cascade) else { return Err(Unreadable) };
     let found = rule.found(Name::of(table)).ok().filter(|found| found.is_new).ok_or(Unreadable)?;
     Ok(row_writes::at_once(&found, "truncate", &rule.statement.sql))
 }
 
 /// SELECT and WITH.
-pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
+pub(crate) fn query(rule: &mut RuleContext<'_>, query: &Query) -> Planned {
     // Behind WITH, an UPDATE or DELETE runs only where its table is small.
     let small = |table: &QualifiedName, verb| {
         as_it_stands(rule, &rule.assumed(Name::of(table)), verb, row_writes::revert(rule, false)).ok_or(Unreadable)
@@ -219,7 +224,7 @@ pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
         Query::Select => procedural::query(rule),
         Query::Insert(query) => {
             // Its other parts may write elsewhere: emptying a new table would not revert it.
-            let found = Found::unknown(Name::of(&query.table));
+            let found = TableInfo::unknown(Name::of(&query.table));
             let steps = row_writes::insert(rule, &found, rule.sql(), 0, None, Vec::new()).steps;
             Ok(anywhere(steps).with_hazard(Hazard::LongTransaction))
         }
@@ -230,7 +235,7 @@ pub(crate) fn query(rule: &mut Rule<'_>, query: &Query) -> Planned {
 }
 
 /// `setval`: where a sequence stands is no part of the schema, and no number that was given is given back.
-fn counted(rule: &Rule<'_>, sequence: &Expression) -> Drafts {
+fn counted(rule: &RuleContext<'_>, sequence: &Expression) -> Drafts {
     let shown = match &sequence.kind {
         ExpressionKind::Literal(Literal::String(name)) => name.clone(),
         _ => sequence.to_string(),

@@ -9,7 +9,7 @@ use crate::draft::Drafts;
 use crate::name::{self, joined};
 use crate::plan::Finding;
 use crate::rules::postgres::constraint::not_null_constraint;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::procedural;
 use crate::rules::postgres::syntax::{self, lex};
 use crate::rules::postgres::table_name::Name;
@@ -33,7 +33,7 @@ enum Guard {
 
 impl Guard {
     /// Plans a statement behind the guard. To ask whether a constraint exists before dropping it is to say IF EXISTS.
-    fn plan(&self, rule: &mut Rule<'_>, text: &str) -> Planned {
+    fn plan(&self, rule: &mut RuleContext<'_>, text: &str) -> Planned {
         let Statement { sql, mut kind, .. } = syntax::statement(text).ok_or(Unreadable)?;
         if let (Self::Asked(names, false), Kind::Parsed(parsed)) = (self, &mut kind)
             && let sql::Statement::AlterTable(alter) = &mut **parsed
@@ -70,7 +70,7 @@ impl Guard {
 }
 
 /// The plan for what is in the block.
-pub(crate) fn plan(rule: &mut Rule<'_>, body: &str) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, body: &str) -> Planned {
     let Some(inner) = statements(body) else { return procedural::plan(rule) };
     let together = |(group, guard): (Vec<String>, Guard)| {
         let before = rule.catalog.clone();

@@ -6,7 +6,7 @@ use crate::catalog::postgres::{IndexDefinition, is_same_sql};
 use crate::draft::{Draft, Drafts, step};
 use crate::rules::postgres::column::{alter_type, rename_column};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
@@ -19,7 +19,7 @@ use lockstep_sql::postgres::{self as sql, ColumnChange, CreateIndex, ObjectKind,
 use std::borrow::Cow;
 
 /// The drafts for the drop or the addition of a foreign key that stays. `None` for any other operation.
-pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, action: &TableAction) -> Option<Drafts> {
+pub(crate) fn foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableAction) -> Option<Drafts> {
     if let TableAction::DropConstraint { name: old, .. } = action {
         let target = foreign_key::target_of(found.table.constraints.get(old)?)?;
         return keep(rule, found, old, &target, |catalog, parsed| match parsed {
@@ -39,7 +39,7 @@ pub(crate) fn foreign_key(rule: &mut Rule<'_>, found: &Found, action: &TableActi
 }
 
 /// The same for the drop of an index. One that keeps its name is rebuilt, which may be the purpose of the file.
-pub(crate) fn dropped_index(rule: &mut Rule<'_>, found: &Found, old: &str) -> Option<Drafts> {
+pub(crate) fn dropped_index(rule: &mut RuleContext<'_>, found: &TableInfo, old: &str) -> Option<Drafts> {
     keep(rule, found, old, &found.name, |catalog, parsed| match parsed {
         sql::Statement::CreateIndex(new) => same_index(catalog, &found.name, old, new).is_some(),
         _ => false,
@@ -47,7 +47,11 @@ pub(crate) fn dropped_index(rule: &mut Rule<'_>, found: &Found, old: &str) -> Op
 }
 
 /// The same for the index that takes its place.
-pub(crate) fn created_index(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Option<Drafts> {
+pub(crate) fn created_index(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    create: &CreateIndex,
+) -> Option<Drafts> {
     let (old, new) = take(rule, found, |catalog, old| same_index(catalog, &found.name, old, create))?;
     rule.rename_index_or_constraint(found, &old, &new);
     let (from, to) = (found.name.beside(&old), found.name.beside(&new));
@@ -55,7 +59,7 @@ pub(crate) fn created_index(rule: &mut Rule<'_>, found: &Found, create: &CreateI
     Some(renaming(found, step.holds(found, SHARE_UPDATE_EXCLUSIVE)))
 }
 
-fn renaming(found: &Found, step: Draft) -> Drafts {
+fn renaming(found: &TableInfo, step: Draft) -> Drafts {
     on(found, vec![step.can_follow_release().why("It was never dropped, and only gets its new name.")])
 }
 
@@ -88,8 +92,8 @@ fn definition<'a>(catalog: &'a Catalog, table: &Name, name: &str) -> Option<&'a 
 
 /// Skips the drop of `old` if a later statement creates it again, and none before that needs it gone. It points at `target`.
 fn keep(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     old: &str,
     target: &Name,
     creates_it: impl Fn(&Catalog, &sql::Statement) -> bool,
@@ -183,8 +187,8 @@ fn needs_it_gone(
 
 /// The old and the new name of what was kept for this statement.
 fn take(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     new_name: impl Fn(&Catalog, &str) -> Option<String>,
 ) -> Option<(String, String)> {
     let of_table = rule.catalog.kept.iter().filter(|(table, _)| *table == found.name.key());

@@ -27,7 +27,7 @@ use crate::catalog::Catalog;
 use crate::draft::add_missing;
 use crate::plan::Target;
 use crate::rules::postgres::column::{alter_type, identity};
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
     alter_object, comment, create_object, drop_object, owner, policy, publication, rewrite_rule, rights,
@@ -45,14 +45,14 @@ use lockstep_sql::postgres as sql;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
-    let mut rule = Rule { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
+    let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
     identity::from_serial(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
         Some((count, statement)) => (count, plan_one(&mut rule, &statement)),
         None => (1, plan_one(&mut rule, &rest[0])),
     })
 }
 
-fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
+fn plan_one(rule: &mut RuleContext<'_>, statement: &Statement) -> Planned {
     let mut drafts = rule.plan_another(statement)?;
     dependents::guard(rule, &mut drafts);
     for draft in &mut drafts.steps {
@@ -63,7 +63,7 @@ fn plan_one(rule: &mut Rule<'_>, statement: &Statement) -> Planned {
     Ok(drafts)
 }
 
-fn of_statement(rule: &mut Rule<'_>) -> Planned {
+fn of_statement(rule: &mut RuleContext<'_>) -> Planned {
     let statement = rule.statement;
     let planned = match statement.parsed() {
         _ if statement.says(&Directive::Opaque) => opaque::plan(rule),
@@ -80,7 +80,7 @@ fn of_statement(rule: &mut Rule<'_>) -> Planned {
 }
 
 /// Calls the rule for the statement. A rule returns [`Unreadable`] for a form that it has no steps for.
-fn dispatch(rule: &mut Rule<'_>, statement: &sql::Statement) -> Planned {
+fn dispatch(rule: &mut RuleContext<'_>, statement: &sql::Statement) -> Planned {
     match statement {
         sql::Statement::CreateTable(create) => create_table::plan(rule, create),
         sql::Statement::CreateTableAs(create) => create_table::from_query(rule, create),

@@ -3,7 +3,7 @@
 
 use crate::draft::add_missing;
 use crate::name;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
@@ -20,13 +20,13 @@ const OF_THE_SERVER: &str = "pg_cancel_backend pg_promote pg_reload_conf pg_term
 const ALWAYS_UNSAFE: [&str; 6] = ["CREATE INDEX", "CREATE UNIQUE INDEX", "DROP", "REFRESH", "REINDEX", "REVOKE"];
 
 /// A query that calls a function of the application.
-pub(crate) fn query(rule: &Rule<'_>) -> Planned {
+pub(crate) fn query(rule: &RuleContext<'_>) -> Planned {
     let tokens = lex(&rule.statement.sql);
     if called(rule, &tokens).next().is_some() { plan(rule) } else { Err(Unreadable) }
 }
 
 /// Without a directive it has no revert, and so waits for approval.
-pub(crate) fn plan(rule: &Rule<'_>) -> Planned {
+pub(crate) fn plan(rule: &RuleContext<'_>) -> Planned {
     let (mut texts, mut read) = (vec![&rule.statement.sql], 0);
     while let Some(tokens) = texts.get(read).map(|text| opened(Engine::Postgres, text)) {
         for piece in tokens.split(|token| token.is_symbol(";")) {
@@ -45,14 +45,14 @@ pub(crate) fn plan(rule: &Rule<'_>) -> Planned {
 }
 
 /// The definitions of the application's functions that the tokens call.
-fn called<'a>(rule: &'a Rule<'_>, tokens: &[Token]) -> impl Iterator<Item = &'a String> {
+fn called<'a>(rule: &'a RuleContext<'_>, tokens: &[Token]) -> impl Iterator<Item = &'a String> {
     let is_called =
         |key: &str| tokens.windows(2).any(|call| call[0].names(name::bare(key)) && call[1].is_symbol("("));
     rule.catalog.objects("function").filter(move |(key, _)| is_called(key)).map(|(_, definition)| definition)
 }
 
 /// Refuses a statement within the code that is refused in a file, or that would break clients or block them.
-fn check(rule: &Rule<'_>, statement: &[Token]) -> Result<(), Refused> {
+fn check(rule: &RuleContext<'_>, statement: &[Token]) -> Result<(), Refused> {
     let words = Reader::new(statement);
     let has = |list: &str| statement.iter().skip(2).any(|token| name::is_listed(list, &token.value));
     let is_of_language = |head: &str| name::is_listed("BEGIN DO SELECT WITH", head);

@@ -57,16 +57,26 @@ impl Name {
     }
 
     /// The same for an index or a constraint of `table`, which share their names.
-    pub(crate) fn default_index_name(&self, catalog: &Catalog, table: &Table, columns: &str, label: &str) -> String {
+    pub(crate) fn default_index_name(
+        &self,
+        catalog: &Catalog,
+        table: &Table,
+        columns: &str,
+        label: &str,
+    ) -> String {
         self.default_name(columns, label, |name| {
-            table.indexes.contains_key(name) || table.constraints.contains_key(name) || self.has_neighbour(catalog, name)
+            table.indexes.contains_key(name)
+                || table.constraints.contains_key(name)
+                || self.has_neighbour(catalog, name)
         })
     }
 
     /// True when a relation of this name exists in the table's schema, other than its own indexes. No index can get that name.
     pub(crate) fn has_neighbour(&self, catalog: &Catalog, name: &str) -> bool {
         let key = self.beside(name).key();
-        let has_index = |table: &Table| table.indexes.contains_key(name) || table.constraints.get(name).is_some_and(has_own_index);
+        let has_index = |table: &Table| {
+            table.indexes.contains_key(name) || table.constraints.get(name).is_some_and(has_own_index)
+        };
         let tables = catalog.schema.tables.iter().filter(|(_, table)| has_index(table));
         let mut owners = tables.filter_map(|(key, _)| Self::from_key(key));
         catalog.schema.tables.contains_key(&key)

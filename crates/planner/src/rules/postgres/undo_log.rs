@@ -2,7 +2,7 @@
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
 use crate::catalog::Catalog;
-use crate::rules::postgres::dialect::{Rule, literal};
+use crate::rules::postgres::dialect::{RuleContext, literal};
 use crate::rules::postgres::sync;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
@@ -16,17 +16,17 @@ const NOTES: &str = include_str!("undo_log.sql");
 type Noted = (Vec<String>, Vec<String>);
 
 /// A change of rights.
-pub(crate) fn rights(rule: &mut Rule<'_>, statement: &str) -> Noted {
+pub(crate) fn rights(rule: &mut RuleContext<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_rights({})", literal(statement)))
 }
 
 /// A comment.
-pub(crate) fn comment(rule: &mut Rule<'_>, statement: &str) -> Noted {
+pub(crate) fn comment(rule: &mut RuleContext<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_comment({})", literal(statement)))
 }
 
 /// A change of settings of a TABLE or an INDEX.
-pub(crate) fn settings(rule: &mut Rule<'_>, kind: &str, name: &Name, change: &str) -> Noted {
+pub(crate) fn settings(rule: &mut RuleContext<'_>, kind: &str, name: &Name, change: &str) -> Noted {
     let head = format!("ALTER {kind} {}", name.sql());
     let statement = format!("{head} {change}");
     let [head, relation] = [literal(&head), literal(&name.sql())];
@@ -35,13 +35,13 @@ pub(crate) fn settings(rule: &mut Rule<'_>, kind: &str, name: &Name, change: &st
 }
 
 /// A change of settings of a column.
-pub(crate) fn column(rule: &mut Rule<'_>, name: &Name, column: &str, statement: &str) -> Noted {
+pub(crate) fn column(rule: &mut RuleContext<'_>, name: &Name, column: &str, statement: &str) -> Noted {
     let [relation, column] = [&name.sql(), column].map(literal);
     noted(rule, statement, &format!("lockstep.change_column({relation}, {column}, {})", literal(statement)))
 }
 
 /// Where a directive says what undoes it, nothing need be noted.
-fn noted(rule: &mut Rule<'_>, statement: &str, call: &str) -> Noted {
+fn noted(rule: &mut RuleContext<'_>, statement: &str, call: &str) -> Noted {
     if let Some(reverts) = rule.statement.directed_revert() {
         return (vec![statement.to_owned()], reverts);
     }
@@ -49,14 +49,14 @@ fn noted(rule: &mut Rule<'_>, statement: &str, call: &str) -> Noted {
 }
 
 /// The call, and what it needs unless the change has made that before.
-fn noting(rule: &mut Rule<'_>, call: &str) -> Vec<String> {
+fn noting(rule: &mut RuleContext<'_>, call: &str) -> Vec<String> {
     let mut forward = prepared(rule);
     forward.push(format!("SELECT {call}"));
     forward
 }
 
 /// Notes the statements that a query gives, under the key `statement`. The revert runs them.
-pub(crate) fn queried(rule: &mut Rule<'_>, statement: &str, query: &str) -> Noted {
+pub(crate) fn queried(rule: &mut RuleContext<'_>, statement: &str, query: &str) -> Noted {
     let mut forward = prepared(rule);
     forward.push(format!(
         "INSERT INTO lockstep.changed (said, undo) VALUES ({}, ARRAY({query}))",
@@ -66,7 +66,7 @@ pub(crate) fn queried(rule: &mut Rule<'_>, statement: &str, query: &str) -> Note
 }
 
 /// The statements of [`NOTES`], unless the change has run them before.
-fn prepared(rule: &mut Rule<'_>) -> Vec<String> {
+fn prepared(rule: &mut RuleContext<'_>) -> Vec<String> {
     if rule.catalog.is_object_created_here("notes", "changed") {
         return Vec::new();
     }
@@ -91,7 +91,7 @@ pub(crate) fn view_before(drop: &str) -> String {
 
 /// Keeps the owner, rights and comments of an object that `drop` takes away, and that `back` creates again. Returns what runs before
 /// the drop, and `back` with what restores them and fills a materialized view. Nothing is kept of other kinds of objects.
-pub(crate) fn keeping(rule: &mut Rule<'_>, drop: &str, back: Vec<String>) -> Noted {
+pub(crate) fn keeping(rule: &mut RuleContext<'_>, drop: &str, back: Vec<String>) -> Noted {
     let tokens = lex(drop);
     let mut words = Reader::new(&tokens);
     let is_materialized = words.one_of(&["DROP MATERIALIZED", "DROP"]) == Some("DROP MATERIALIZED");

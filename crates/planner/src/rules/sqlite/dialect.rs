@@ -22,8 +22,8 @@ pub(crate) const LOCK: Mode =
 #[derive(Clone)]
 pub(crate) struct Sqlite;
 
-pub(crate) type RuleContext<'a> = rule::Rule<'a, Sqlite>;
-pub(crate) type TableInfo = rule::Found<Sqlite>;
+pub(crate) type RuleContext<'a> = rule::RuleContext<'a, Sqlite>;
+pub(crate) type TableInfo = rule::TableInfo<Sqlite>;
 
 impl Dialect for Sqlite {
     type Name = String;

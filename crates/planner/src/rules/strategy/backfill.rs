@@ -1,10 +1,13 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
-use crate::rules::prelude::*;
-use crate::rules::rule::{Found, Rule};
+use crate::draft::{Draft, Mode, switch, together};
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{RuleContext, TableInfo};
+use crate::wording::{Hazard, Refused, hazard};
+use lockstep_core::step::{Action, Phase};
 
 /// The step that runs the batches. `shown` is the column.
-pub(crate) fn fill<D: Dialect>(found: &Found<D>, shown: &str, batches: Action) -> Draft {
+pub(crate) fn fill<D: Dialect>(found: &TableInfo<D>, shown: &str, batches: Action) -> Draft {
     let why = "Rows are filled in short transactions, each of a few rows in the order of the key.";
     let step = found.dml(format!("fill {shown}"), Phase::Backfill, batches);
     step.reverted_by(Action::Nothing).goes_through(found.rows).why(why)
@@ -17,7 +20,7 @@ pub(crate) fn forbid_null(shown: &str) -> Draft {
 }
 
 /// What takes the values out of an existing column again. Only a directive can say.
-pub(crate) fn directed_revert<D>(rule: &Rule<'_, D>) -> Result<Option<Action>, Refused> {
+pub(crate) fn directed_revert<D>(rule: &RuleContext<'_, D>) -> Result<Option<Action>, Refused> {
     Ok(rule.statement.revert_or(Refused::UnknownFilledRows)?.map(together))
 }
 
@@ -29,7 +32,7 @@ pub(crate) fn gaps(shown: &str, expression: &str) -> Option<Hazard> {
 
 /// Triggers that fill a column until every client writes it.
 pub(crate) struct Triggers<'a, D: Dialect> {
-    pub(crate) found: &'a Found<D>,
+    pub(crate) found: &'a TableInfo<D>,
     pub(crate) column: &'a str,
     pub(crate) create: Vec<String>,
     pub(crate) drop: Vec<String>,
@@ -38,7 +41,7 @@ pub(crate) struct Triggers<'a, D: Dialect> {
 impl<D: Dialect> Triggers<'_, D> {
     /// Creates them under `lock`, then runs `fill`. `revert` takes the values out again.
     pub(crate) fn start(&self, lock: Mode, mut fill: Draft, revert: Option<Action>) -> Vec<Draft> {
-        let shown = self.found.shown(self.column);
+        let shown = self.found.display_name(self.column);
         let mut steps = Vec::new();
         match revert {
             None => fill.step.revert = None,
@@ -60,7 +63,7 @@ impl<D: Dialect> Triggers<'_, D> {
     /// Drops them.
     pub(crate) fn stop(self) -> Draft {
         let Self { found, column, create, drop } = self;
-        let name = format!("stop filling {}", found.shown(column));
+        let name = format!("stop filling {}", found.display_name(column));
         let why = "No client is left that leaves the column out.";
         found.ddl(name, Phase::Contract, drop, create).restored_at_once().why(why)
     }

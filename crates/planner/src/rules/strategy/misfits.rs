@@ -7,7 +7,7 @@
 use crate::draft::assertion;
 use crate::name::{first_word, is_listed, joined};
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::Found;
+use crate::rules::rule::TableInfo;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_core::step::Assertion;
@@ -17,14 +17,14 @@ use lockstep_sql::guard::Query;
 const SURROGATE_TYPES: &str = "tinyint smallint mediumint int integer bigint uuid";
 
 /// Asserts that no row meets the condition `is_misfit`, and names those that do by their keys.
-pub(crate) fn none<D: Dialect>(found: &Found<D>, [old, new]: [&Column; 2], is_misfit: &str) -> Assertion {
+pub(crate) fn none<D: Dialect>(found: &TableInfo<D>, [old, new]: [&Column; 2], is_misfit: &str) -> Assertion {
     let literal = |text: &str| lockstep_sql::literal(D::ENGINE, text);
-    let (shown, rows) = (found.shown(&old.name), format!("FROM {} WHERE {is_misfit}", found.sql()));
+    let (shown, rows) = (found.display_name(&old.name), format!("FROM {} WHERE {is_misfit}", found.sql()));
     let problem = match surrogate_key(found) {
         None => literal(&format!("a value of {shown} does not fit")),
         Some(key) => {
             let concat = if D::ENGINE == Engine::Postgres { "pg_catalog.concat" } else { "CONCAT" };
-            let names = joined(&key, ", ", |column| D::shown(column));
+            let names = joined(&key, ", ", |column| D::display_name(column));
             let values = joined(&key, ", ', ', ", |column| D::quote(column));
             format!("{concat}({}, {values}, ') does not fit')", literal(&format!("{shown} of row ({names})=(")))
         }
@@ -36,7 +36,7 @@ pub(crate) fn none<D: Dialect>(found: &Found<D>, [old, new]: [&Column; 2], is_mi
     )
 }
 
-fn surrogate_key<D: Dialect>(found: &Found<D>) -> Option<Vec<String>> {
+fn surrogate_key<D: Dialect>(found: &TableInfo<D>) -> Option<Vec<String>> {
     let is_surrogate = |name: &String| {
         found.column(name).is_ok_and(|column| is_listed(SURROGATE_TYPES, &first_word(&column.data_type)))
     };

@@ -1,10 +1,16 @@
 //! Takes a name away from clients, by a drop or a rename. What is dropped is hidden first, so that a forgotten client fails while a
 //! rollback can still bring everything back.
 
-use crate::rules::prelude::*;
-use crate::rules::rule::{Found, Rule};
+use crate::draft::{Draft, Drafts, Role, Sql, switch};
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{RuleContext, TableInfo, on};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};
+use crate::tokens::plain_words;
+use crate::wording::{Hazard, hazard};
+use lockstep_core::schema::ConstraintKind;
+use lockstep_core::step::{Assertion, Phase};
+use std::fmt::Display;
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {
@@ -12,19 +18,24 @@ pub(crate) fn do_without(what: impl Display) -> Draft {
 }
 
 /// Takes a column or table out of applications' sight.
-pub(crate) fn hiding<D: Dialect>(found: &Found<D>, what: impl Display, hide: impl Sql, show: impl Sql) -> Draft {
+pub(crate) fn hiding<D: Dialect>(
+    found: &TableInfo<D>,
+    what: impl Display,
+    hide: impl Sql,
+    show: impl Sql,
+) -> Draft {
     let step = found.ddl(format!("hide {what}"), Phase::Contract, hide, show).role(Role::Hiding);
     step.why("A client that still uses it fails now, while a rollback brings it back at once.")
 }
 
 /// The drafts for a statement that, as written, would take `name` away at once.
-pub(crate) fn of_name<D: Dialect>(found: &Found<D>, name: impl Display, steps: Vec<Draft>) -> Drafts {
+pub(crate) fn of_name<D: Dialect>(found: &TableInfo<D>, name: impl Display, steps: Vec<Draft>) -> Drafts {
     on(found, steps).instead_of(D::DDL_LOCK.on(found)).with_hazard(hazard!(BreaksClients { name }))
 }
 
 /// Renames a table that this change made, or a column of it.
 pub(crate) fn rename_new<D: Dialect>(
-    found: &Found<D>,
+    found: &TableInfo<D>,
     name: impl Display,
     forward: impl Sql,
     revert: impl Sql,
@@ -34,7 +45,7 @@ pub(crate) fn rename_new<D: Dialect>(
 }
 
 /// What a directive recreates has the name that clients know: it is hidden until the step before is reverted.
-fn directed_revert<D>(rule: &Rule<'_, D>, hide: &str) -> Option<Vec<String>> {
+fn directed_revert<D>(rule: &RuleContext<'_, D>, hide: &str) -> Option<Vec<String>> {
     Some([rule.statement.directed_revert()?, vec![hide.to_owned()]].concat())
 }
 
@@ -56,7 +67,7 @@ pub(crate) struct DropTable<D: Dialect> {
 }
 
 impl<D: Dialect> DropTable<D> {
-    pub(crate) fn plan(self, rule: &mut Rule<'_, D>, found: &Found<D>) -> Drafts {
+    pub(crate) fn plan(self, rule: &mut RuleContext<'_, D>, found: &TableInfo<D>) -> Drafts {
         rule.catalog.drop_table(&found.to_string());
         let drop = |table: &D::Name, phase, revert: Option<Vec<String>>| {
             let step =
@@ -84,8 +95,8 @@ impl<D: Dialect> DropTable<D> {
 /// Keeps the steps that hide and drop a table from taking along what the plan does not know. Of an unknown table it knows nothing,
 /// and the statement means all of it.
 pub(crate) fn guard_table<D: Dialect>(
-    rule: &mut Rule<'_, D>,
-    found: &Found<D>,
+    rule: &mut RuleContext<'_, D>,
+    found: &TableInfo<D>,
     hidden: &D::Name,
     [hide, drop]: [&mut Draft; 2],
 ) {
@@ -102,13 +113,13 @@ pub(crate) fn guard_table<D: Dialect>(
 
 /// The same for a column, which is called `hidden` between the two steps.
 pub(crate) fn guard_column<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
     [column, hidden]: [&str; 2],
     [hide, drop]: [&mut Draft; 2],
 ) {
     if !found.is_new {
-        let (known, shown) = (KnownObjects::of(rule, found), found.shown(column));
+        let (known, shown) = (KnownObjects::of(rule, found), found.display_name(column));
         guard::protect::<D>(hide, &found.name, known.only_on_column(&shown, column));
         guard::protect::<D>(drop, &found.name, known.only_on_column(&shown, hidden));
     }
@@ -129,8 +140,13 @@ pub(crate) struct DropColumn {
 
 impl DropColumn {
     /// The step that hides the column, and the one that drops it.
-    pub(crate) fn steps<D: Dialect>(self, rule: &Rule<'_, D>, found: &Found<D>, column: &str) -> [Draft; 2] {
-        let shown = found.shown(column);
+    pub(crate) fn steps<D: Dialect>(
+        self,
+        rule: &RuleContext<'_, D>,
+        found: &TableInfo<D>,
+        column: &str,
+    ) -> [Draft; 2] {
+        let shown = found.display_name(column);
         // What the same change made has no values that anybody misses.
         let again = self.add_again.filter(|_| rule.catalog.is_column_created_here(&found.to_string(), column));
         let revert = directed_revert(rule, &self.hide).or(again.map(Sql::statements));
@@ -144,8 +160,8 @@ impl DropColumn {
 
 /// Completes the drafts that drop a column.
 pub(crate) fn of_column<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
     column: &str,
     mut drafts: Drafts,
 ) -> Drafts {
@@ -159,7 +175,7 @@ pub(crate) fn of_column<D: Dialect>(
 
 /// The constraints and unique indexes of a column, or the foreign keys of a table (`None`). Hidden with it, they would still reject
 /// writes and delete rows.
-fn in_force<D: Dialect>(found: &Found<D>, column: Option<&str>) -> Vec<String> {
+fn in_force<D: Dialect>(found: &TableInfo<D>, column: Option<&str>) -> Vec<String> {
     let is_on_it = |definition: &str| {
         column.is_some_and(|column| plain_words(D::ENGINE, definition).contains(&column.to_lowercase()))
     };
@@ -176,10 +192,10 @@ fn in_force<D: Dialect>(found: &Found<D>, column: Option<&str>) -> Vec<String> {
 
 /// The steps that drop what is [`in_force`], as far as `drop` has one for a name. `found` is without those afterwards.
 pub(crate) fn detach<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &mut Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &mut TableInfo<D>,
     column: Option<&str>,
-    drop: impl Fn(&Found<D>, &str) -> Option<Draft>,
+    drop: impl Fn(&TableInfo<D>, &str) -> Option<Draft>,
 ) -> Vec<Draft> {
     let mut steps = Vec::new();
     // A revert directive recreates them itself.
@@ -204,7 +220,7 @@ pub(crate) fn detached_and_hidden(mut steps: Vec<Draft>, hide: Draft) -> Vec<Dra
 
 /// Names what stays [`in_force`]. Then the drop is no housekeeping: the change is not complete before it.
 pub(crate) fn with_constraints_named<D: Dialect>(
-    found: &Found<D>,
+    found: &TableInfo<D>,
     column: Option<&str>,
     mut drafts: Drafts,
 ) -> Drafts {

@@ -1,7 +1,11 @@
 //! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
 
-use crate::rules::prelude::*;
-use crate::rules::rule::{Found, Rule};
+use crate::draft::{Draft, Drafts, assertion, together};
+use crate::name::joined;
+use crate::rules::dialect::Dialect;
+use crate::rules::rule::{Planned, RuleContext, TableInfo, on};
+use crate::wording::{Hazard, hazard};
+use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// Rows that a literal INSERT may have without a hazard.
 const LITERAL_ROWS_MAX: usize = 1_000;
@@ -18,8 +22,8 @@ pub(crate) struct Cascade {
 
 /// An INSERT with so many literal `rows`; `keys` has the columns of the primary key and each row's values of them, if all are known.
 pub(crate) fn insert<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
     sql: String,
     rows: usize,
     keys: Option<Keys>,
@@ -44,7 +48,7 @@ pub(crate) fn insert<D: Dialect>(
 }
 
 /// Stops a rollback that would take the applications' rows along with the inserted ones.
-fn unreferenced<D: Dialect>(found: &Found<D>, inserted: &str, cascades: &[Cascade]) -> Draft {
+fn unreferenced<D: Dialect>(found: &TableInfo<D>, inserted: &str, cascades: &[Cascade]) -> Draft {
     let parent = found.sql();
     let check = |Cascade { table, columns, parent_columns }: &Cascade| {
         let others = if *table == parent { format!(" AND NOT {inserted}") } else { String::new() };
@@ -67,7 +71,7 @@ pub(crate) struct Keys {
 impl Keys {
     /// `None` unless every row has literals in the whole key. `written` are the statement's columns, if it lists them.
     pub(crate) fn of<D: Dialect>(
-        found: &Found<D>,
+        found: &TableInfo<D>,
         key: &[String],
         written: Option<Vec<String>>,
         rows: &Rows,
@@ -82,19 +86,19 @@ impl Keys {
 }
 
 /// Nobody uses the table. A rollback drops it with its rows.
-pub(crate) fn at_once<D: Dialect>(found: &Found<D>, verb: &str, sql: &str) -> Drafts {
+pub(crate) fn at_once<D: Dialect>(found: &TableInfo<D>, verb: &str, sql: &str) -> Drafts {
     let step = found.dml(format!("{verb} {found}"), Phase::Expand, together(sql.to_owned()));
     on(found, vec![step.reverted_by(Action::Nothing).why("The table is new: nobody waits for it.")])
 }
 
 /// What reverts an UPDATE or DELETE. One that only sets columns of the same change needs nothing: a rollback drops them.
-pub(crate) fn revert<D>(rule: &Rule<'_, D>, sets_new_columns_only: bool) -> Option<Action> {
+pub(crate) fn revert<D>(rule: &RuleContext<'_, D>, sets_new_columns_only: bool) -> Option<Action> {
     rule.statement.directed_revert().map(together).or(sets_new_columns_only.then_some(Action::Nothing))
 }
 
 /// An UPDATE or DELETE in batches.
 pub(crate) fn in_batches<D: Dialect>(
-    found: &Found<D>,
+    found: &TableInfo<D>,
     write: RowWrite,
     only_where: Option<String>,
     revert: Option<Action>,

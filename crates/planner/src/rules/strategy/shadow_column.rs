@@ -3,10 +3,11 @@
 //! Making the second column and taking the first away are mirror images: each step of the one, with its two directions exchanged
 //! and in reverse order, is a step of the other. So the way back is as careful as the way there.
 
+use crate::draft::{Draft, switch};
 use crate::rules::dialect::Dialect;
-use crate::rules::prelude::*;
-use crate::rules::rule::Found;
+use crate::rules::rule::TableInfo;
 use crate::rules::strategy::guard;
+use lockstep_core::step::{Action, Assertion, Phase};
 
 /// The steps that build a column beside another one, by their roles.
 pub(crate) struct ShadowColumn {
@@ -75,16 +76,16 @@ pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
 }
 
 /// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.
-pub(crate) fn fits<D: Dialect>(found: &Found<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
-    let shown = found.shown(column);
+pub(crate) fn fits<D: Dialect>(found: &TableInfo<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
+    let shown = found.display_name(column);
     let check = found.no_row(format!("every value of {shown} is one of {old_type}"), misfits);
     on_rollback(&format!("values of {shown}"), check)
         .why("Nothing is done; a rollback begins here, and only if every value has an old form.")
 }
 
 /// A rollback goes on only if every value of the new column is in the old one.
-pub(crate) fn came_back<D: Dialect>(found: &Found<D>, column: &str, differs: &str) -> Draft {
-    let shown = found.shown(column);
+pub(crate) fn came_back<D: Dialect>(found: &TableInfo<D>, column: &str, differs: &str) -> Draft {
+    let shown = found.display_name(column);
     on_rollback(&format!("all of {shown}"), found.no_row(format!("every value of {shown} came back"), differs))
 }
 

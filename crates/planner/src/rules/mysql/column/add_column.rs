@@ -19,7 +19,7 @@ pub(crate) fn plan(
     if_not_exists: bool,
 ) -> Planned {
     if if_not_exists && found.column(&new.name).is_ok() {
-        return Ok(nothing(found, notice!(Exists { kind: "column", name: found.shown(&new.name) })));
+        return Ok(nothing(found, notice!(Exists { kind: "column", name: found.display_name(&new.name) })));
     }
     found.refuse_taken(&new.name)?;
     refuse_copies(rule, found, new)?;
@@ -39,7 +39,7 @@ pub(crate) fn plan(
 }
 
 fn refuse_copies(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<(), Refused> {
-    let shown = found.shown(&new.name);
+    let shown = found.display_name(&new.name);
     match new.generated {
         _ if new.auto_increment => {
             return Err(refusal!(NewColumnCopies { column: shown, what: "a column that counts" }));
@@ -68,7 +68,7 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
 /// `ADD COLUMN`, done in the server's catalog only.
 fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
     let (forward, revert) = (rule.add_column(found, new), rule.drop_column(found, &new.name));
-    let mut added = found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, revert);
+    let mut added = found.ddl(format!("add {}", found.display_name(&new.name)), Phase::Expand, forward, revert);
     unknown_objects::guard_added_column(rule, found, &new.name, &mut added);
     rule.with_room_for_versions(added, &found.name)
 }
@@ -76,7 +76,7 @@ fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
 /// NOT NULL and no default: rows that are there get what the server itself would put in; so do those that clients of an older
 /// release write, until there are none.
 fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
-    let shown = found.shown(&new.name);
+    let shown = found.display_name(&new.name);
     let value = types::implicit(rule.target.engine, &new.data_type);
     let value = value.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(&new.name) }))?;
     let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
@@ -93,7 +93,7 @@ fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> 
 
 /// First without values; then they come in batches.
 fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression: &str) -> Planned {
-    let (shown, rows) = (found.shown(&new.name), found.rows);
+    let (shown, rows) = (found.display_name(&new.name), found.rows);
     let first = NewColumn { not_null: false, default: None, ..new.clone() };
     let add = added(rule, found, &first).why("First without values, so that no row is written.");
     let mut with = found.clone();

@@ -26,7 +26,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, ne
     }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
     if new.primary {
-        return Err(refusal!(NotInPrimaryKey { column: found.shown(&there.name) }));
+        return Err(refusal!(NotInPrimaryKey { column: found.display_name(&there.name) }));
     }
     for key in new.keys().filter(Key::is_unique) {
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
@@ -174,7 +174,7 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.
 pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, value: Option<&str>) -> Planned {
     let there = found.column(name)?;
-    let shown = found.shown(&there.name);
+    let shown = found.display_name(&there.name);
     if there.generated.is_some() {
         return Err(refusal!(DefaultOnComputed { column: shown }));
     }
@@ -198,7 +198,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
 pub(crate) fn visibility(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_visible: bool) -> Planned {
     apply_clause::set_visibility(rule.table_mut(found), name, is_visible);
     let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
-    let step = rule.instant(found, format!("visibility of {}", found.shown(name)), Phase::Expand, clauses);
+    let step = rule.instant(found, format!("visibility of {}", found.display_name(name)), Phase::Expand, clauses);
     Ok(on(found, vec![step.why("Changes the server's catalog only.")])
         .with_hazard(hazard!(OtherColumns { table: found })))
 }

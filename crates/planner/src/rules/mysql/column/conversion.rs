@@ -14,7 +14,7 @@ use lockstep_core::schema::{Column, Table};
 
 /// Refuses another form of a column that could change a value, or refuse one. `becomes` has the column as it is to be.
 pub(crate) fn check(found: &TableInfo, there: &Column, becomes: &Table, made: &Column) -> Result<(), Refused> {
-    let shown = found.shown(&there.name);
+    let shown = found.display_name(&there.name);
     let (from, to) = (&there.data_type, &made.data_type);
     if column::is_json(made) && !column::is_json(there) {
         return Err(refusal!(MayNotBeJson { column: shown, table_sql: found.sql(), quoted: quote(&there.name) }));
@@ -67,7 +67,7 @@ pub(crate) fn tells_apart_as(one: Option<&str>, other: Option<&str>) -> bool {
 pub(crate) fn keys_merge(found: &TableInfo, there: &Column, to: Option<&str>) -> Option<Hazard> {
     let is_other = types::is_text(&there.data_type) && !tells_apart_as(collation(&found.table, there), to);
     (is_other && schema::is_of_unique_key(&found.table, &there.name))
-        .then(|| hazard!(KeysMerge { column: found.shown(&there.name) }))
+        .then(|| hazard!(KeysMerge { column: found.display_name(&there.name) }))
 }
 
 fn holds_characters(from: &str, to: &str) -> bool {
@@ -85,7 +85,7 @@ pub(crate) fn check_copy(found: &TableInfo, becomes: &Table) -> Result<(), Refus
         let has_labels = ["enum", "set"].contains(&types::parts(&there.data_type).0);
         let charsets = [collation(&found.table, there), collation(becomes, made)].map(|name| name.map(charset_of));
         if has_labels && !there.data_type.is_ascii() && charsets[0] != charsets[1] {
-            return Err(refusal!(LabelsInOtherCharset { column: found.shown(&there.name) }));
+            return Err(refusal!(LabelsInOtherCharset { column: found.display_name(&there.name) }));
         }
         check(found, there, becomes, made)?;
     }

@@ -17,10 +17,10 @@ use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
     if if_exists && found.column(name).is_err() {
-        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.shown(name) })));
+        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.display_name(name) })));
     }
     let known = found.column(name)?;
-    let shown = found.shown(&known.name);
+    let shown = found.display_name(&known.name);
     refuse_dependents(rule, found, known)?;
     let steps = steps(rule, found, known)?;
     schema::drop_column(rule.table_mut(found), name);
@@ -31,7 +31,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if
 }
 
 fn refuse_dependents(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<(), Refused> {
-    let shown = found.shown(&column.name);
+    let shown = found.display_name(&column.name);
     if schema::is_of_key(&found.table, &column.name) {
         return Err(refusal!(InPrimaryKey { column: shown }));
     }
@@ -86,13 +86,13 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let [hide, drop] =
         removal::DropColumn { hidden, hide, show, drop, add_again }.steps(rule, found, &column.name);
     let mut steps = Vec::from_iter(needs_value.then(|| optional(rule, found, column)));
-    steps.extend([removal::do_without(found.shown(&column.name)), hide]);
+    steps.extend([removal::do_without(found.display_name(&column.name)), hide]);
     Ok([steps, without_indexes, vec![rule.with_room_for_versions(drop, &found.name)]].concat())
 }
 
 /// Clients that no longer write the column must be able to leave it out.
 fn optional(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Draft {
-    let shown = found.shown(&column.name);
+    let shown = found.display_name(&column.name);
     let why = "Clients that no longer write the column must be able to leave it out.";
     if let Some(value) = types::implicit(rule.target.engine, &column.data_type) {
         let clauses = [Some(&*value), None].map(|default| column::defaulting(&column.name, default));

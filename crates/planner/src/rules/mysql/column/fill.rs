@@ -31,7 +31,7 @@ pub(crate) fn steps(
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);
-    steps.extend([written(&found.shown(column)), not_null(rule, found, new)?, triggers.stop()]);
+    steps.extend([written(&found.display_name(column)), not_null(rule, found, new)?, triggers.stop()]);
     Ok(steps)
 }
 
@@ -42,7 +42,7 @@ pub(crate) fn written(shown: &str) -> Draft {
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.
 pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Draft, Refused> {
-    let (there, shown) = (found.column(&new.name)?, found.shown(&new.name));
+    let (there, shown) = (found.column(&new.name)?, found.display_name(&new.name));
     rule.refuse_copied_not_null(&shown, &there.data_type)?;
     let clauses = [new.moving(), NewColumn::exactly(there).modifying()];
     let mut step = rule.rewrite(found, format!("not null {shown}"), Phase::Validate, clauses);
@@ -55,7 +55,7 @@ pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColum
 pub(crate) fn backfill(found: &TableInfo, name: &str, expression: &str) -> Result<Draft, Refused> {
     let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
     let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name))));
-    Ok(backfill::fill(found, &found.shown(name), batches))
+    Ok(backfill::fill(found, &found.display_name(name), batches))
 }
 
 /// What an UPDATE of Lockstep's own sets: one column, and each that the server would move to the present time to what it is. `come` is

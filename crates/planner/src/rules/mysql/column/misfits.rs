@@ -57,7 +57,7 @@ impl Seal {
 /// They are for a rollback. Between them a write fails if the old column would hold NULL or a rounded value for it. So what a rollback
 /// compares stays true while it waits for the lock to swap the columns back.
 pub(crate) fn around_swap(found: &TableInfo, there: &Column, other: &str) -> Option<[Draft; 2]> {
-    let (old_type, shown) = (&there.data_type, found.shown(&there.name));
+    let (old_type, shown) = (&there.data_type, found.display_name(&there.name));
     let [written, kept] = [&there.name, other].map(|column| format!("NEW.{}", backquote(column)));
     let rounds = types::is_integer(old_type)
         || ["decimal", "date", "datetime", "timestamp", "time"].contains(&types::parts(old_type).0);

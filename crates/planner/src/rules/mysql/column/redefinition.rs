@@ -31,7 +31,7 @@ impl<'a> Redefinition<'a> {
     ) -> Self {
         let mut made = new.in_catalog(rule.target.engine, Options::of(&found.table).collation);
         made.nullable &= !schema::is_of_key(&found.table, &there.name);
-        Self { rule, found, there, new, made, shown: found.shown(&there.name) }
+        Self { rule, found, there, new, made, shown: found.display_name(&there.name) }
     }
 
     /// The collations that the column has before and after.

@@ -25,7 +25,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
     let there = found.column(from)?;
     if same(from, to) {
         let [forward, revert] = rule.rename(found, "COLUMN", &there.name, to);
-        let step = found.ddl(format!("rename {}", found.shown(from)), Phase::Expand, forward, revert);
+        let step = found.ddl(format!("rename {}", found.display_name(from)), Phase::Expand, forward, revert);
         schema::rename_column(rule.table_mut(found), from, to);
         return Ok(on(found, vec![step.why("Names of columns have no case: no client can tell.")]));
     }
@@ -55,11 +55,11 @@ pub(crate) fn converted(
     if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).next() {
         return Err(refusal!(AboutOldValues {
             name: format!("foreign key {}", key.name),
-            column: found.shown(&there.name)
+            column: found.display_name(&there.name)
         }));
     }
     let drafts = beside(rule, found, there, &new, [format!("({using})"), format!("({back})")])?;
-    let shown = found.shown(&new.name);
+    let shown = found.display_name(&new.name);
     let mut hazards = vec![
         hazard!(KeepsNewName { column: shown }),
         hazard!(MisfitBecomesNull { column: shown }),
@@ -141,7 +141,7 @@ impl<'a> Both<'a> {
         self.refuse()?;
         let (keys, triggers) = (Keys::of(found, &there.name, &new.name)?, self.triggers());
         let shadow = |new: &NewColumn, using, keys, moving| Shadow {
-            shown: found.shown(&new.name),
+            shown: found.display_name(&new.name),
             new: new.clone(),
             using,
             // Not those without a value only: before the triggers are there, a client gives the column its default.
@@ -157,7 +157,7 @@ impl<'a> Both<'a> {
         built.add.require(self.same_default()?.into_iter().chain(self.fixed_offset()));
         built.add.require([shadow::all_known(&self.change, &there.name)]);
         second_key::await_decision(&mut built, &keys, shown);
-        let shown_new = found.shown(&new.name);
+        let shown_new = found.display_name(&new.name);
         let name = format!("every row has the same in {} and {}", new.name, there.name);
         let are_equal = found.no_row(name, format!("NOT ({} <=> {})", quote(&new.name), self.using));
         let compare = shadow_column::compare(&shown_new, are_equal).goes_through(found.rows);
@@ -199,7 +199,7 @@ impl<'a> Both<'a> {
         let is_used = |column: &&String| mentions(&self.using, column) || mentions(&self.back, column);
         for key in schema::foreign_keys(&found.table).filter(ForeignKey::updates_rows) {
             if let Some(column) = key.columns.iter().find(is_used) {
-                return Err(refusal!(ShadowOfCascade { key: key.name, column: found.shown(column) }));
+                return Err(refusal!(ShadowOfCascade { key: key.name, column: found.display_name(column) }));
             }
         }
         // What the text of a moment means goes by the time zone of the session, so no trigger can tell whether a client gave the column.
@@ -213,7 +213,9 @@ impl<'a> Both<'a> {
         }
         let old = NewColumn::of(there);
         let mut not_null = [&old, new].into_iter().filter(|column| column.not_null);
-        not_null.try_for_each(|column| rule.refuse_copied_not_null(&found.shown(&column.name), &column.data_type))
+        not_null.try_for_each(|column| {
+            rule.refuse_copied_not_null(&found.display_name(&column.name), &column.data_type)
+        })
     }
 
     /// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
@@ -266,7 +268,7 @@ impl<'a> Both<'a> {
         let Some(new) = self.coming.default.as_ref().filter(|_| self.is_converted()) else { return Ok(None) };
         let is_other = |column: &&Column| !same(&column.name, &there.name) && mentions(using, &column.name);
         if let Some(other) = found.table.columns.iter().find(is_other) {
-            return Err(refusal!(DefaultOfSeveralColumns { column: found.shown(name), other: other.name }));
+            return Err(refusal!(DefaultOfSeveralColumns { column: found.display_name(name), other: other.name }));
         }
         let using = text::with_column(using, &there.name, there.default.as_deref().unwrap_or("NULL"));
         let name = format!("the default of {name} is what the directive makes of that of {}", there.name);
@@ -286,7 +288,7 @@ impl<'a> Both<'a> {
     /// What clients notice, and what the triggers cannot tell apart, while both columns are there.
     fn hazards(&self) -> Vec<Hazard> {
         let Redefinition { found, there, new, shown: old, .. } = &self.change;
-        let shown = found.shown(&new.name);
+        let shown = found.display_name(&new.name);
         let mut all = vec![
             hazard!(TwoFormsBreakInsert { column: shown }),
             hazard!(InsertOfBothNames { old: there.name, new: new.name }),
@@ -320,7 +322,7 @@ impl<'a> Both<'a> {
         let is_catalog_only = !new.not_null && there.nullable;
         let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
         let why = "No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.";
-        let name = format!("settle {}", found.shown(&new.name));
+        let name = format!("settle {}", found.display_name(&new.name));
         let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
         draft.require(new.not_null.then(|| found.no_null(&new.name)));
         // No trigger can tell a volatile default from a value that a client gave.

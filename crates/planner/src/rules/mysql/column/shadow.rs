@@ -129,7 +129,7 @@ pub(crate) fn implicit_defaults(found: &TableInfo) -> impl Iterator<Item = Hazar
     let has_one =
         |column: &&Column| column.data_type.starts_with("enum") && !column.nullable && column.default.is_none();
     let columns = found.table.columns.iter().filter(has_one);
-    columns.map(|column| hazard!(ImplicitDefaultLost { column: found.shown(&column.name) }))
+    columns.map(|column| hazard!(ImplicitDefaultLost { column: found.display_name(&column.name) }))
 }
 
 /// Refuses what cannot have a shadow.
@@ -178,8 +178,8 @@ pub(crate) fn mentioned_elsewhere(rule: &RuleContext<'_>, found: &TableInfo, col
     let trigger = table.triggers.iter().find(|(_, text)| mentions(text, column));
     let partition = Options::of(table).partitioning.filter(|by| mentions(by.text, column));
     computed
-        .map(|known| found.shown(&known.name))
-        .or_else(|| default.map(|known| format!("the default of {}", found.shown(&known.name))))
+        .map(|known| found.display_name(&known.name))
+        .or_else(|| default.map(|known| format!("the default of {}", found.display_name(&known.name))))
         .or_else(|| check.map(|(name, _)| format!("check {name}")))
         .or_else(|| trigger.map(|(name, _)| format!("trigger {name}")))
         .or_else(|| partition.map(|_| "the partitioning".to_owned()))

@@ -187,7 +187,7 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
     let columns = key.columns();
     for column in &columns {
         if found.column(column)?.nullable {
-            return Err(refusal!(NullableKey { column: found.shown(column) }));
+            return Err(refusal!(NullableKey { column: found.display_name(column) }));
         }
     }
     schema::put_key(rule.table_mut(found), key);

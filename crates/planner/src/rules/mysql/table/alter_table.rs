@@ -29,7 +29,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     let mut notices = Vec::new();
     clauses.retain(|clause| match clause {
         Clause::Change { from, if_exists: true, .. } if found.is_known && found.column(from).is_err() => {
-            notices.push(notice!(Absent { kind: "column", name: found.shown(from) }));
+            notices.push(notice!(Absent { kind: "column", name: found.display_name(from) }));
             false
         }
         _ => true,

@@ -119,7 +119,7 @@ fn changed_types(found: &TableInfo, becomes: &Table) -> Vec<String> {
         let is_text = |old: &str| types::is_text(old) && types::is_text(&column.data_type);
         old.is_some_and(|old| old.data_type != column.data_type && !is_text(&old.data_type))
     };
-    becomes.columns.iter().filter(is_other).map(|column| found.shown(&column.name)).collect()
+    becomes.columns.iter().filter(is_other).map(|column| found.display_name(&column.name)).collect()
 }
 
 /// True when the new release cannot work before the copy has the name. `MATCH` fails without its index.
@@ -140,7 +140,7 @@ fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
     };
     let column = columns.iter().find(is_local).filter(|_| come.needs_utc());
     column.map_or(Ok(()), |column| {
-        Err(refusal!(CopyComputesInUtc { name: come.from, column: come.from.shown(&column.name) }))
+        Err(refusal!(CopyComputesInUtc { name: come.from, column: come.from.display_name(&column.name) }))
     })
 }
 
@@ -181,7 +181,7 @@ fn children(
                 table: found,
                 key: key.name,
                 child: table,
-                column: found.shown(column)
+                column: found.display_name(column)
             }));
         }
     }
@@ -233,7 +233,7 @@ fn form(
                 written.extend(adding_keys(new));
             }
             Clause::Change { from, new, .. } => {
-                let (there, shown) = (now.column(from)?, found.shown(from));
+                let (there, shown) = (now.column(from)?, found.display_name(from));
                 let key = schema::foreign_keys_on(&now.table, from).find(|_| there.data_type != new.data_type);
                 if there.nullable && new.not_null {
                     return Err(refusal!(CopyAddsNotNull { column: shown }));

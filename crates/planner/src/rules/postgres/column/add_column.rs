@@ -7,7 +7,7 @@ use crate::rules::postgres::column::{
     self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
 };
 use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, children, clause, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, children, clause, literal};
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
@@ -16,14 +16,14 @@ use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{ColumnDefinition, Expression, ExpressionKind, Literal, quote_if_needed};
 
 pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     written: &ColumnDefinition,
     if_not_exists: bool,
     definition_sql: &str,
 ) -> Planned {
     let new = column::read(rule.target, rule.catalog, written)?;
-    let shown = found.shown(&new.name);
+    let shown = found.display_name(&new.name);
     if found.column(&new.name).is_ok() {
         let skipped = if_not_exists.then(|| nothing(found, notice!(Exists { kind: "column", name: shown })));
         return skipped.ok_or_else(|| refusal!(ColumnExists { column: shown, name: new.name }));
@@ -48,7 +48,7 @@ pub(crate) fn plan(
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
     for constraint in &new.constraints {
-        let now = Found { is_new: false, ..rule.found(found.name.clone())? };
+        let now = TableInfo { is_new: false, ..rule.found(found.name.clone())? };
         steps.extend(add_constraint::plan(rule, &now, constraint)?.steps);
     }
     Ok(on(found, steps)
@@ -60,7 +60,7 @@ pub(crate) fn plan(
 }
 
 /// A table that inherits from `parent`, at any depth, and has the column already. The server would leave its values as they are.
-fn heir_with(rule: &Rule<'_>, parent: &str, column: &str) -> Option<String> {
+fn heir_with(rule: &RuleContext<'_>, parent: &str, column: &str) -> Option<String> {
     children(rule.catalog, parent).into_iter().find_map(|(heir, table)| {
         let has_it = !table.is_partition() && table.columns.iter().any(|own| own.name == column);
         if has_it { Some(heir.to_string()) } else { heir_with(rule, heir, column) }
@@ -68,7 +68,7 @@ fn heir_with(rule: &Rule<'_>, parent: &str, column: &str) -> Option<String> {
 }
 
 /// Everything but the constraints beside it.
-fn pieces(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
+fn pieces(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
     let is_stored = new.generated.as_ref().is_some_and(|(_, stored)| *stored);
     let default = new.default.as_ref().filter(|_| rule.statement.backfill_of(&new.name).is_none());
     let is_volatile = default.is_some_and(|default| !volatility::is_stable(default));
@@ -78,8 +78,8 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>,
         return Ok(vec![found.while_empty(rewriting(found, new))]);
     }
     match &new.identity {
-        _ if is_stored => Err(refusal!(StoredColumnRewrites { column: found.shown(&new.name) })),
-        _ if is_proven => Err(refusal!(DomainColumnRewrites { column: found.shown(&new.name) })),
+        _ if is_stored => Err(refusal!(StoredColumnRewrites { column: found.display_name(&new.name) })),
+        _ if is_proven => Err(refusal!(DomainColumnRewrites { column: found.display_name(&new.name) })),
         Some(identity) => with_identity(rule, found, new, identity),
         None if new.is_serial => numbered(rule, found, new, &serial(found, new)),
         None => base(rule, found, new),
@@ -87,7 +87,7 @@ fn pieces(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>,
 }
 
 /// The column with its values in one step, which rewrites the table.
-fn rewriting(found: &Found, new: &NewColumn) -> Draft {
+fn rewriting(found: &TableInfo, new: &NewColumn) -> Draft {
     let statements = match &new.identity {
         _ if new.is_serial => {
             let Numbering { create, next, own } = serial(found, new);
@@ -100,7 +100,7 @@ fn rewriting(found: &Found, new: &NewColumn) -> Draft {
 }
 
 /// Nobody uses the table: the statement is run just so.
-fn at_once(rule: &mut Rule<'_>, found: &Found, new: &NewColumn, definition_sql: &str) -> Planned {
+fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn, definition_sql: &str) -> Planned {
     note(rule, found, new)?;
     let forward = found.name.alter(format!("ADD COLUMN {definition_sql}"));
     let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
@@ -108,7 +108,7 @@ fn at_once(rule: &mut Rule<'_>, found: &Found, new: &NewColumn, definition_sql: 
 }
 
 /// The column, its values and its NOT NULL.
-fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
+fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Vec<Draft>, Refused> {
     let directive = rule.statement.backfill_of(&new.name);
     // NULL is noted as a default only where it is coerced to a length or the like.
     let is_none = |default: &Expression| {
@@ -116,7 +116,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, R
     };
     let default = new.default.as_ref().filter(|default| !is_none(default));
     let add_bare = |why| expand(found, new, add(found, new, "")).why(why);
-    let write = switch(Phase::SwitchWrites, format!("write {}", found.shown(&new.name)))
+    let write = switch(Phase::SwitchWrites, format!("write {}", found.display_name(&new.name)))
         .why("Rows that are written without the column from here on would stay without a value.");
     Ok(match (default, directive) {
         (None, None) if new.not_null && found.is_empty_here() => {
@@ -124,7 +124,7 @@ fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, R
             vec![add_bare(why), write, not_null::step(found, &new.name)]
         }
         (None, None) if new.not_null => {
-            return Err(refusal!(NeedsBackfill { column: found.shown(&new.name), quoted: quote_if_needed(&new.name) }));
+            return Err(refusal!(NeedsBackfill { column: found.display_name(&new.name), quoted: quote_if_needed(&new.name) }));
         }
         (Some(default), _) if directive.is_some() || !volatility::is_stable(default) => {
             let default = default.to_string();
@@ -148,12 +148,17 @@ fn base(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Result<Vec<Draft>, R
 }
 
 /// The sequence of a `serial` column.
-fn serial(found: &Found, new: &NewColumn) -> Numbering {
+fn serial(found: &TableInfo, new: &NewColumn) -> Numbering {
     Numbering::new(&column::sequence_of(&found.name, &new.name), found, &new.name, &new.data_type, "")
 }
 
 /// The sequence, the column, numbers for new rows, numbers for existing rows, and NOT NULL.
-fn numbered(rule: &Rule<'_>, found: &Found, new: &NewColumn, by: &Numbering) -> Result<Vec<Draft>, Refused> {
+fn numbered(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    new: &NewColumn,
+    by: &Numbering,
+) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
         .why("First without numbers, so that no row is written; rows to come get theirs from a sequence.");
@@ -162,8 +167,8 @@ fn numbered(rule: &Rule<'_>, found: &Found, new: &NewColumn, by: &Numbering) -> 
 
 /// A sequence of our own numbers the column first; then the identity takes over from it.
 fn with_identity(
-    rule: &Rule<'_>,
-    found: &Found,
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
     new: &NewColumn,
     identity: &Identity,
 ) -> Result<Vec<Draft>, Refused> {
@@ -185,19 +190,19 @@ fn with_identity(
     let revert = vec![create, resume, alter("DROP IDENTITY"), found.name.set_default(&new.name, &next), own];
     let why =
         "The sequence of the identity goes on where the first one stopped: the server changes its catalog only.";
-    let name = format!("identity {}", found.shown(&new.name));
+    let name = format!("identity {}", found.display_name(&new.name));
     steps.push(found.ddl(name, Phase::Validate, forward, revert).why(why));
     Ok(steps)
 }
 
 /// The step that adds the column.
-fn expand(found: &Found, new: &NewColumn, forward: impl Sql) -> Draft {
+fn expand(found: &TableInfo, new: &NewColumn, forward: impl Sql) -> Draft {
     let drop = found.name.alter_part("DROP COLUMN", &new.name);
-    found.ddl(format!("add {}", found.shown(&new.name)), Phase::Expand, forward, drop)
+    found.ddl(format!("add {}", found.display_name(&new.name)), Phase::Expand, forward, drop)
 }
 
 /// ADD COLUMN, with `rest` at its end.
-fn add(found: &Found, new: &NewColumn, rest: &str) -> String {
+fn add(found: &TableInfo, new: &NewColumn, rest: &str) -> String {
     let storage = joined(&new.storage, "", |clause| format!(" {clause}"));
     let collation = clause("COLLATE", new.collation.as_ref());
     let generated = new.generated.clone().map(|from| format!(" {}", generated_clause(from))).unwrap_or_default();
@@ -209,12 +214,12 @@ fn add(found: &Found, new: &NewColumn, rest: &str) -> String {
 }
 
 /// ADD COLUMN with its default and NOT NULL.
-fn add_complete(found: &Found, new: &NewColumn, default: Option<&Expression>) -> String {
+fn add_complete(found: &TableInfo, new: &NewColumn, default: Option<&Expression>) -> String {
     add(found, new, &(clause("DEFAULT", default) + if new.not_null { " NOT NULL" } else { "" }))
 }
 
 /// What the statement would have cost as written; `None` when it runs unchanged.
-fn cost(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Option<Impact> {
+fn cost(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Option<Impact> {
     if new.has_sequence() || new.default.as_ref().is_some_and(|default| !volatility::is_stable(default)) {
         return Some(ACCESS_EXCLUSIVE.rewriting(found, found.rows));
     }
@@ -223,7 +228,7 @@ fn cost(rule: &Rule<'_>, found: &Found, new: &NewColumn) -> Option<Impact> {
 }
 
 /// Puts the column into the catalog.
-fn note(rule: &mut Rule<'_>, found: &Found, new: &NewColumn) -> Result<(), Refused> {
+fn note(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<(), Refused> {
     let mut table = found.table.clone();
     column::put(rule.catalog, &found.name, &mut table, new).map(|()| *rule.table_mut(found) = table)
 }

@@ -6,7 +6,7 @@ use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
 use crate::rules::postgres::column::column_option::{self, Collating, Setting};
 use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused::Unreadable;
@@ -16,8 +16,8 @@ use lockstep_sql::postgres::{ColumnChange, Expression, TableAction, quote_if_nee
 
 /// `all` has every action of the statement.
 pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     column: &str,
     change: &ColumnChange,
     all: &[TableAction],
@@ -51,9 +51,9 @@ pub(crate) fn plan(
         ColumnChange::AddIdentity(written) => identity::add(rule, found, column, &Identity::of(written)),
         ColumnChange::SetIdentity { is_always } => identity::set(rule, found, column, Generation::of(*is_always)),
         ColumnChange::DropIdentity { if_exists } => identity::drop(rule, found, column, *if_exists),
-        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression { column: found.shown(column) })),
+        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression { column: found.display_name(column) })),
         ColumnChange::DropExpression { if_exists: true } if existing.generated.is_none() => {
-            Ok(nothing(found, notice!(AlreadySet { name: found.shown(column), state: "not computed" })))
+            Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "not computed" })))
         }
         ColumnChange::DropExpression { .. } => column_option::no_longer_computed(rule, found, column),
         ColumnChange::Statistics(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Statistics)),
@@ -62,10 +62,15 @@ pub(crate) fn plan(
     }
 }
 
-fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&Expression>) -> Planned {
+fn set_default(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    value: Option<&Expression>,
+) -> Planned {
     let known = found.column(column)?.clone();
     if known.generated.is_some() {
-        return Err(refusal!(DefaultOnComputed { column: found.shown(column) }));
+        return Err(refusal!(DefaultOnComputed { column: found.display_name(column) }));
     }
     let after = value.and_then(|value| types::kept_default(value, &known.data_type));
     rule.edit_column(found, column, |mine| mine.default = after);
@@ -73,7 +78,7 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
         Some(default) => found.name.set_default(column, &default),
         None => found.name.drop_default(column),
     };
-    let shown = found.shown(column);
+    let shown = found.display_name(column);
     let verb = if value.is_some() { "default" } else { "no default" };
     let is_unused =
         found.is_new || (known.nullable && rule.catalog.is_column_created_here(&found.name.key(), column));
@@ -90,8 +95,8 @@ fn set_default(rule: &mut Rule<'_>, found: &Found, column: &str, value: Option<&
     Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
 }
 
-pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
-    let (known, shown) = (found.column(column)?, found.shown(column));
+pub(crate) fn set_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) -> Planned {
+    let (known, shown) = (found.column(column)?, found.display_name(column));
     if !known.nullable {
         return Ok(nothing(found, notice!(AlreadySet { name: shown, state: "NOT NULL" })));
     }
@@ -116,13 +121,13 @@ pub(crate) fn set_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> 
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
 }
 
-fn drop_not_null(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
+fn drop_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) -> Planned {
     let known = found.column(column)?;
     if known.nullable {
-        return Ok(nothing(found, notice!(AlreadySet { name: found.shown(column), state: "nullable" })));
+        return Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "nullable" })));
     }
     rule.edit_column(found, column, |mine| mine.nullable = true);
     rule.catalog.not_null_names.retain(|(table, _), named| *table != found.name.key() || named != column);
     Ok(on(found, vec![not_null::drop(found, column)])
-        .with_hazard(hazard!(UnexpectedNull { column: found.shown(column) })))
+        .with_hazard(hazard!(UnexpectedNull { column: found.display_name(column) })))
 }

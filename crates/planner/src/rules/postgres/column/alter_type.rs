@@ -9,7 +9,7 @@ use crate::rules::postgres::column::conversion::{self, is_assignable, is_widenin
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, clause};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, clause};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, syntax};
 use crate::rules::rule::{nothing, on};
@@ -82,7 +82,7 @@ pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
 /// A column and the type that it gets.
 #[derive(Clone, Copy)]
 pub(crate) struct Retyping<'a> {
-    pub(crate) found: &'a Found,
+    pub(crate) found: &'a TableInfo,
     pub(crate) existing: &'a Column,
     pub(crate) to: &'a str,
     pub(crate) using: Option<&'a Expression>,
@@ -111,22 +111,27 @@ impl Retyping<'_> {
     }
 
     /// One step that changes the column in place. The catalog is moved on.
-    fn step(&self, rule: &mut Rule<'_>, forward: &[Option<String>], revert: &[Option<String>]) -> Draft {
+    fn step(&self, rule: &mut RuleContext<'_>, forward: &[Option<String>], revert: &[Option<String>]) -> Draft {
         let Self { found, existing, to, .. } = *self;
         rule.edit_column(found, &existing.name, |column| {
             to.clone_into(&mut column.data_type);
             set_collation(column, None);
         });
         let given = |statements: &[Option<String>]| statements.iter().flatten().cloned().collect::<Vec<_>>();
-        found.ddl(format!("type of {}", found.shown(&existing.name)), Phase::Expand, given(forward), given(revert))
+        found.ddl(
+            format!("type of {}", found.display_name(&existing.name)),
+            Phase::Expand,
+            given(forward),
+            given(revert),
+        )
     }
 }
 
 /// The steps, and whether they see to the default, too.
-pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts, bool), Refused> {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(Drafts, bool), Refused> {
     let Retyping { found, existing, to, using, default } = change;
     let column = &existing.name;
-    let shown = found.shown(column);
+    let shown = found.display_name(column);
     move_sequence::retype(rule, found, existing, to);
     if found.is_new {
         return Ok((at_once(rule, change), false));
@@ -168,7 +173,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, change: Retyping<'_>) -> Result<(Drafts,
 }
 
 /// Where there is no row, none is rewritten.
-fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+fn while_empty(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let Retyping { found, existing, using, .. } = change;
     let drop_default = existing.default.as_ref().map(|_| change.alter("DROP DEFAULT"));
     // A default is not cast where the type is.
@@ -187,7 +192,7 @@ fn while_empty(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
         .with_hazard(hazard!(RollbackRewrites { table: found }))
 }
 
-fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let using = if change.existing.nullable { " USING NULL" } else { "" };
     let back = change.alter(format!("TYPE {}{using}", change.old_type()));
     let drop_default = (!matches!(change.default, NewDefault::Kept)).then(|| change.alter("DROP DEFAULT"));
@@ -196,9 +201,9 @@ fn at_once(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
 }
 
 /// Every value of the old type is one of the new, bit by bit.
-fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
+fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let Retyping { found, existing, to, .. } = change;
-    let shown = found.shown(&existing.name);
+    let shown = found.display_name(&existing.name);
     let revert = [Some(change.alter(format!("TYPE {}", existing.data_type))), change.old_default()];
     let step = change
         .step(rule, &[Some(change.forward())], &revert)
@@ -220,14 +225,14 @@ fn widened(rule: &mut Rule<'_>, change: Retyping<'_>) -> Drafts {
 }
 
 /// The name that the new column keeps, and how values are converted.
-fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
+fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
     let Retyping { found, existing, to, using, .. } = change;
     if let Some((column, directed, _)) = rule.statement.conversion()
         && let Some(written) =
             using.filter(|using| !is_cast(existing, using) && !is_same_expression(using, directed))
     {
         return Err(refusal!(TwoConversions {
-            column: found.shown(&existing.name),
+            column: found.display_name(&existing.name),
             name: column,
             written,
             directed
@@ -237,7 +242,7 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
         if syntax::expression(using).is_some_and(|using| is_cast(existing, &using)) {
             conversion::check(rule.catalog, found, existing, to)?;
         } else if let Some(user) = dependents::relying_on_values(rule, found, &existing.name) {
-            return Err(refusal!(AboutOldValues { name: user, column: found.shown(&existing.name) }));
+            return Err(refusal!(AboutOldValues { name: user, column: found.display_name(&existing.name) }));
         }
         let called = sql::fold(column);
         let new = Column { name: called.clone(), data_type: to.to_owned(), ..existing.clone() };
@@ -247,7 +252,7 @@ fn ways(rule: &Rule<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused
         return Ok((called, Ways { using: using.into(), back: back.into(), again: None }));
     }
     let (shown, name, plain) =
-        (found.shown(&existing.name), quote_if_needed(&existing.name), quote(&existing.name));
+        (found.display_name(&existing.name), quote_if_needed(&existing.name), quote(&existing.name));
     if using.is_none_or(|using| is_cast(existing, using)) {
         conversion::check(rule.catalog, found, existing, to)?;
     }
@@ -299,7 +304,7 @@ fn is_cast(existing: &Column, using: &Expression) -> bool {
 }
 
 /// Both ways, where USING is a plain cast or a change of the time zone.
-fn evident(rule: &Rule<'_>, existing: &Column, to: &str, using: &Expression) -> Option<(String, String)> {
+fn evident(rule: &RuleContext<'_>, existing: &Column, to: &str, using: &Expression) -> Option<(String, String)> {
     let is_column = |one: &Expression| matches!(&one.kind, ExpressionKind::Name(name) if *name == existing.name);
     let plain = quote(&existing.name);
     let both_casts = |by: &str| (format!("{plain}{by}::{to}"), format!("{plain}{by}::{}", existing.data_type));

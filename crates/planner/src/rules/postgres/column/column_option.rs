@@ -3,7 +3,9 @@
 use crate::catalog::column::{Attributes, set_collation};
 use crate::draft::{Drafts, step, switch};
 use crate::rules::postgres::column::shadow;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children,
+};
 use crate::rules::postgres::{references, undo_log};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{hazard, refusal};
@@ -19,7 +21,13 @@ pub(crate) enum Setting {
 }
 
 /// `change` is the setting as written.
-pub(crate) fn setting(rule: &mut Rule<'_>, found: &Found, column: &str, change: &str, setting: Setting) -> Drafts {
+pub(crate) fn setting(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    change: &str,
+    setting: Setting,
+) -> Drafts {
     let rows_to_come = "It counts for rows that are written from here on, or for the next ANALYZE.";
     let (lock, why) = match setting {
         Setting::Statistics => (SHARE_UPDATE_EXCLUSIVE, rows_to_come),
@@ -27,7 +35,7 @@ pub(crate) fn setting(rule: &mut Rule<'_>, found: &Found, column: &str, change: 
         Setting::Parameters => (SHARE_UPDATE_EXCLUSIVE, "It counts from the next ANALYZE on."),
     };
     let (forward, revert) = undo_log::column(rule, &found.name, column, &found.name.alter_column(column, change));
-    let step = step(format!("settings of {}", found.shown(column)), Phase::Expand, forward, revert);
+    let step = step(format!("settings of {}", found.display_name(column)), Phase::Expand, forward, revert);
     on(found, vec![step.holds(found, lock).why(why)])
 }
 
@@ -43,7 +51,12 @@ pub(crate) struct Collating<'a> {
 
 /// The server rebuilds indexes and checks constraints again under its lock, so a table with rows only gets another collation for a
 /// column that has neither.
-pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change: Collating<'_>) -> Planned {
+pub(crate) fn collate(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    known: &Column,
+    change: Collating<'_>,
+) -> Planned {
     let Collating { data_type: printed, collation, has_using, sql } = change;
     let column = known.name.as_str();
     let forward = found.name.alter_column(column, sql);
@@ -56,7 +69,7 @@ pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change
         let is_used = definitions.any(|text| references::mentions(text, column));
         let has_heirs = !children(rule.catalog, &found.name.key()).is_empty();
         if is_used || has_heirs || has_using || printed != known.data_type {
-            return Err(refusal!(CollationBlocks { column: found.shown(column) }));
+            return Err(refusal!(CollationBlocks { column: found.display_name(column) }));
         }
     }
     let before = Attributes::of(known).collation.unwrap_or("pg_catalog.\"default\"");
@@ -65,7 +78,8 @@ pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change
         true => "It is done only where the table is empty: then there is no index to build again.",
         false => "No index or constraint uses the column: the server changes its catalog only.",
     };
-    let mut step = found.ddl(format!("type of {}", found.shown(column)), Phase::Expand, forward, back).why(why);
+    let mut step =
+        found.ddl(format!("type of {}", found.display_name(column)), Phase::Expand, forward, back).why(why);
     step.require((is_empty && !found.is_new).then(|| found.without_rows()));
     let schema = if collation.contains('.') { "" } else { "pg_catalog." };
     rule.edit_column(found, column, |mine| {
@@ -76,8 +90,8 @@ pub(crate) fn collate(rule: &mut Rule<'_>, found: &Found, known: &Column, change
 }
 
 /// DROP EXPRESSION: the values stay as they are, and clients write them.
-pub(crate) fn no_longer_computed(rule: &mut Rule<'_>, found: &Found, column: &str) -> Planned {
-    let shown = found.shown(column);
+pub(crate) fn no_longer_computed(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) -> Planned {
+    let shown = found.display_name(column);
     rule.edit_column(found, column, |mine| mine.generated = None);
     let forward = vec![found.name.alter_column(column, "DROP EXPRESSION")];
     let revert = rule.statement.directed_revert();

@@ -5,7 +5,7 @@
 
 use crate::catalog::Catalog;
 use crate::name::quote;
-use crate::rules::postgres::dialect::Found;
+use crate::rules::postgres::dialect::TableInfo;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
 use lockstep_sql::postgres::quote_if_needed;
@@ -14,9 +14,9 @@ use lockstep_sql::postgres::quote_if_needed;
 const DIGITS: [(&str, u32); 3] = [("smallint", 5), ("integer", 10), ("bigint", 19)];
 
 /// Refuses a plain cast of a column that could change a value, or fail.
-pub(crate) fn check(catalog: &Catalog, found: &Found, there: &Column, to: &str) -> Result<(), Refused> {
+pub(crate) fn check(catalog: &Catalog, found: &TableInfo, there: &Column, to: &str) -> Result<(), Refused> {
     let from = &there.data_type;
-    let (shown, name, plain) = (found.shown(&there.name), quote_if_needed(&there.name), quote(&there.name));
+    let (shown, name, plain) = (found.display_name(&there.name), quote_if_needed(&there.name), quote(&there.name));
     if depends_on_session(from, to) {
         return Err(match (parts(from).0.as_str(), parts(to).0.as_str()) {
             ("timestamp without time zone", "timestamp with time zone")

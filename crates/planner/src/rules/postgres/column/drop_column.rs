@@ -6,7 +6,7 @@ use crate::draft::{Draft, catalog_assertion};
 use crate::name::quote;
 use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, children, literal};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, children, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{dependents, references, users};
@@ -16,22 +16,29 @@ use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::{Column, Constraint, Index};
 use lockstep_core::step::{Action, Assertion, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: bool, cascade: bool) -> Planned {
+pub(crate) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    if_exists: bool,
+    cascade: bool,
+) -> Planned {
     let name = column.to_owned();
     if if_exists && found.column(&name).is_err() {
-        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.shown(&name) })));
+        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.display_name(&name) })));
     }
     let known = found.column(&name)?.clone();
     if found.is_new {
         forget(rule, found, &name);
         let drop = found.name.alter_part("DROP COLUMN", &name);
-        let step = found.ddl(format!("drop {}", found.shown(&name)), Phase::Expand, drop, add(found, &known));
+        let step =
+            found.ddl(format!("drop {}", found.display_name(&name)), Phase::Expand, drop, add(found, &known));
         return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]));
     }
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
     let by_position = order::check(rule, found, &name)?;
-    let shown = found.shown(&name);
+    let shown = found.display_name(&name);
     let mut attached = found.clone();
     attached.table.constraints.retain(|_, constraint| constraint_uses(constraint, &name));
     attached.table.indexes.retain(|_, index| index_uses(index, &name));
@@ -54,7 +61,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, if_exists: 
 }
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
-fn stands_alone(found: &Found, known: &Column) -> bool {
+fn stands_alone(found: &TableInfo, known: &Column) -> bool {
     let is_free = found.primary_key_over(&known.name).is_none()
         && shadow::carried(found, &known.name, &known.name, false)
             .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
@@ -63,7 +70,7 @@ fn stands_alone(found: &Found, known: &Column) -> bool {
 }
 
 /// The statement that adds a column of the catalog.
-fn add(found: &Found, column: &Column) -> String {
+fn add(found: &TableInfo, column: &Column) -> String {
     let Attributes { identity, collation, generated, .. } = Attributes::of(column);
     let mut parts = vec![quote(&column.name), column.data_type.clone()];
     parts.extend(identity.map(|generation| format!("GENERATED {generation} AS IDENTITY")));
@@ -74,8 +81,13 @@ fn add(found: &Found, column: &Column) -> String {
     found.name.alter(format!("ADD COLUMN {}", parts.join(" ")))
 }
 
-fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bool) -> Result<(), Refused> {
-    let shown = found.shown(&known.name);
+fn refuse_dependents(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    known: &Column,
+    cascade: bool,
+) -> Result<(), Refused> {
+    let shown = found.display_name(&known.name);
     if found.primary_key_over(&known.name).is_some() && known.default.is_none() && known.options.is_empty() {
         return Err(refusal!(InPrimaryKey { column: shown }));
     }
@@ -100,23 +112,23 @@ fn refuse_dependents(rule: &Rule<'_>, found: &Found, known: &Column, cascade: bo
 }
 
 /// True for a domain without a default that rejects NULL, itself or by its base type.
-fn domain_needs_value(rule: &Rule<'_>, data_type: &str) -> bool {
+fn domain_needs_value(rule: &RuleContext<'_>, data_type: &str) -> bool {
     let domain = rule.catalog.domain(data_type);
     domain.is_some_and(|domain| !domain.has_default && (domain.not_null || domain_needs_value(rule, &domain.base)))
 }
 
 /// Partitions and heirs, at any depth, that need a value in the column although their parent does not.
-fn stricter_children(rule: &Rule<'_>, parent: &Found, column: &Column) -> Vec<Found> {
+fn stricter_children(rule: &RuleContext<'_>, parent: &TableInfo, column: &Column) -> Vec<TableInfo> {
     let children = children(rule.catalog, &parent.name.key()).into_iter();
     let children = children.filter_map(|(key, _)| Some(rule.assumed(Name::from_key(key)?)));
-    let stricter = |child: Found| match child.column(&column.name) {
+    let stricter = |child: TableInfo| match child.column(&column.name) {
         Ok(own) if !own.nullable && (own.default.is_none() || column.default.is_none()) => vec![child],
         _ => stricter_children(rule, &child, column),
     };
     children.filter(|_| column.nullable).flat_map(stricter).collect()
 }
 
-fn hidden_name(found: &Found, column: &str) -> String {
+fn hidden_name(found: &TableInfo, column: &str) -> String {
     found.name.own("dropped", column)
 }
 
@@ -125,8 +137,13 @@ fn needs_value(known: &Column) -> bool {
     !known.nullable && known.default.is_none() && known.options.is_empty()
 }
 
-fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> Result<Vec<Draft>, Refused> {
-    let (table, column, shown) = (&found.name, &known.name, found.shown(&known.name));
+fn steps(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    known: &Column,
+    detach: Vec<Draft>,
+) -> Result<Vec<Draft>, Refused> {
+    let (table, column, shown) = (&found.name, &known.name, found.display_name(&known.name));
     let unused = dependents::no_trigger_uses(found, column);
     let why = "Clients that no longer write the column must be able to leave it out.";
     let children = stricter_children(rule, found, known);
@@ -163,7 +180,7 @@ fn steps(rule: &Rule<'_>, found: &Found, known: &Column, detach: Vec<Draft>) -> 
 }
 
 /// Fails on a node where an heir has the column from elsewhere too. It would keep the column, under the hidden name.
-fn no_heir_keeps(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Assertion> {
+fn no_heir_keeps(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Option<Assertion> {
     if found.table.is_partitioned() || children(rule.catalog, &found.name.key()).is_empty() {
         return None;
     }
@@ -176,11 +193,11 @@ fn no_heir_keeps(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Asserti
         literal(&found.sql()),
         literal(column)
     );
-    Some(catalog_assertion(format!("no heir keeps {}", found.shown(column)), query))
+    Some(catalog_assertion(format!("no heir keeps {}", found.display_name(column)), query))
 }
 
 /// The catalog without the column, and without what goes with it.
-fn forget(rule: &mut Rule<'_>, found: &Found, column: &str) {
+fn forget(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) {
     let table = rule.table_mut(found);
     table.columns.retain(|known| known.name != column);
     table.constraints.retain(|_, constraint| !constraint_uses(constraint, column));

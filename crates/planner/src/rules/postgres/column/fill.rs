@@ -4,7 +4,7 @@
 use crate::draft::{Draft, switch};
 use crate::name::quote;
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::references;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::strategy::backfill;
@@ -13,8 +13,8 @@ use lockstep_core::step::{Action, Phase, RowWrite};
 
 /// All steps, from the trigger to its end. `expression` is over the columns of the same row; `revert` takes the values out again.
 pub(crate) fn steps(
-    rule: &Rule<'_>,
-    found: &Found,
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
     column: &str,
     expression: &str,
     revert: Option<Action>,
@@ -22,7 +22,7 @@ pub(crate) fn steps(
     let trigger = trigger(found, column, expression);
     let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
     let mut steps = triggers.start(SHARE_ROW_EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
-    let shown = found.shown(column);
+    let shown = found.display_name(column);
     let write = switch(Phase::SwitchWrites, format!("write {shown}"))
         .why("From here on every client writes the column itself.");
     let check = Draft::proof(format!("check {shown}"), vec![found.no_null(column)])
@@ -38,7 +38,7 @@ pub(crate) fn steps(
 }
 
 /// True for a column that `found` does not have yet, and that is made of others. In an existing column, any value may be a client's.
-fn follows_source(found: &Found, column: &str, expression: &str) -> bool {
+fn follows_source(found: &TableInfo, column: &str, expression: &str) -> bool {
     let has_source = found.table.columns.iter().any(|known| references::mentions(expression, &known.name));
     found.column(column).is_err()
         && (has_source || !found.is_known)
@@ -46,12 +46,12 @@ fn follows_source(found: &Found, column: &str, expression: &str) -> bool {
 }
 
 /// The trigger of [`steps`] cannot tell a value that it filled in from an equal one that a client wrote.
-pub(crate) fn hazard(found: &Found, column: &str, expression: &str) -> Option<Hazard> {
+pub(crate) fn hazard(found: &TableInfo, column: &str, expression: &str) -> Option<Hazard> {
     follows_source(found, column, expression)
-        .then(|| hazard!(FollowsSource { column: found.shown(column), expression }))
+        .then(|| hazard!(FollowsSource { column: found.display_name(column), expression }))
 }
 
-fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
+fn trigger(found: &TableInfo, name: &str, expression: &str) -> Trigger {
     let column = format!("NEW.{}", quote(name));
     let value = sync::over_row("NEW", &found.name, expression);
     // An error of the expression must not fail the client's write.
@@ -75,12 +75,22 @@ fn trigger(found: &Found, name: &str, expression: &str) -> Trigger {
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Draft, Refused> {
-    Ok(backfill::fill(found, &found.shown(column), batches(rule, found, column, expression)?))
+pub(crate) fn backfill(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    expression: &str,
+) -> Result<Draft, Refused> {
+    Ok(backfill::fill(found, &found.display_name(column), batches(rule, found, column, expression)?))
 }
 
 /// What [`backfill()`] runs.
-pub(crate) fn batches(rule: &Rule<'_>, found: &Found, column: &str, expression: &str) -> Result<Action, Refused> {
+pub(crate) fn batches(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    expression: &str,
+) -> Result<Action, Refused> {
     let set = format!("{} = ({expression})", quote(column));
     // As with ADD COLUMN ... DEFAULT, the first values of a new column are no change that triggers must see.
     let is_new = found.column(column).is_err() || rule.catalog.is_column_created_here(&found.name.key(), column);

@@ -12,7 +12,7 @@ use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::constraint::{self, drop_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal, regclass};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, literal, regclass};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::{dependents, references, sync};
 use crate::wording::{Refused, refusal};
@@ -26,7 +26,7 @@ pub(crate) struct Key {
 }
 
 /// The primary key, if the column is part of it.
-pub(crate) fn key(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Key> {
+pub(crate) fn key(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Option<Key> {
     let (name, known) = found.primary_key_over(column)?;
     let pointing = foreign_key::pointing_at(rule.catalog, &found.name, |columns| {
         columns == constraint::list(&known.columns) && references::mentions(columns, column)
@@ -36,7 +36,7 @@ pub(crate) fn key(rule: &Rule<'_>, found: &Found, column: &str) -> Option<Key> {
 
 impl Key {
     /// A unique index like that of the key, over `other` instead of `column`: its name, and the statement that builds it.
-    pub(crate) fn index(&self, found: &Found, purpose: &str, column: &str, other: &str) -> (String, String) {
+    pub(crate) fn index(&self, found: &TableInfo, purpose: &str, column: &str, other: &str) -> (String, String) {
         let (name, definition) =
             (found.name.own(purpose, &self.name), references::with_column(&self.definition, column, other));
         let [build, _] = constraint::key_statements(found, &name, &name, &definition);
@@ -45,7 +45,12 @@ impl Key {
 }
 
 /// The steps that hand the key and the numbering over from `old` to `new`, in the transaction of the step `also`.
-pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mut also: Draft) -> Vec<Draft> {
+pub(crate) fn steps(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    [old, new]: [&Column; 2],
+    mut also: Draft,
+) -> Vec<Draft> {
     // Forward before `also` renames the columns, back after it has restored their names.
     let mut forward = Vec::from_iter(move_sequence::moved(&found.name, old, [old, new]));
     forward.extend(statements_of(&also.step.forward).to_vec());
@@ -80,7 +85,7 @@ pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mu
         let twin = pointing.at(&found.name, &old.name, &new.name, &pointing.own());
         // Left by work that stopped half-way.
         revert.push(twin.of.alter_part("DROP CONSTRAINT IF EXISTS", &twin.name));
-        revert.extend(drop_constraint::back(&Found::unknown(twin.of), &twin.name, &twin.constraint));
+        revert.extend(drop_constraint::back(&TableInfo::unknown(twin.of), &twin.name, &twin.constraint));
         if Checking::of(&pointing.constraint.definition).is_valid {
             revert.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
         }
@@ -90,7 +95,7 @@ pub(crate) fn steps(rule: &Rule<'_>, found: &Found, [old, new]: [&Column; 2], mu
 }
 
 /// Two PL/pgSQL statements around the exchange: one notes CLUSTER ON and the comments of all that is dropped, one restores them.
-fn attributes(found: &Found, key: &Key) -> [String; 2] {
+fn attributes(found: &TableInfo, key: &Key) -> [String; 2] {
     let note = format!(
         "PERFORM pg_catalog.set_config('lockstep.restore', pg_catalog.concat(pg_catalog.string_agg(command, ';')), true) \
          FROM pg_catalog.pg_index AS known, LATERAL (\n    \
@@ -106,16 +111,16 @@ fn attributes(found: &Found, key: &Key) -> [String; 2] {
     [note, "EXECUTE pg_catalog.current_setting('lockstep.restore')".to_owned()]
 }
 
-fn taken_over(found: &Found, key: &Key, index: &str) -> String {
+fn taken_over(found: &TableInfo, key: &Key, index: &str) -> String {
     let (key, index) = (quote(&key.name), quote(index));
     found.name.alter(format!("DROP CONSTRAINT {key}, ADD CONSTRAINT {key} PRIMARY KEY USING INDEX {index}"))
 }
 
 /// Refuses a primary key that cannot be exchanged, and foreign keys that cannot point at both forms of the column.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
+pub(crate) fn check(rule: &RuleContext<'_>, found: &TableInfo, column: &Column, to: &str) -> Result<(), Refused> {
     if let Some((name, key)) = found.primary_key_over(&column.name) {
         if Checking::of(&key.definition).deferral.is_some() {
-            return Err(refusal!(DeferrablePrimaryKey { column: found.shown(&column.name) }));
+            return Err(refusal!(DeferrablePrimaryKey { column: found.display_name(&column.name) }));
         }
         dependents::refuse_identity(found, name)?;
     }
@@ -125,7 +130,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
             return Err(refusal!(PartitionedChild { key: shown }));
         }
         if key.of == found.name && key.constraint.columns.contains(&column.name) {
-            return Err(refusal!(SelfReference { key: shown, column: found.shown(&column.name) }));
+            return Err(refusal!(SelfReference { key: shown, column: found.display_name(&column.name) }));
         }
         if family(&column.data_type) != family(to) {
             return Err(refusal!(ForeignKeyCannotCompare { key: shown, from: column.data_type, to }));

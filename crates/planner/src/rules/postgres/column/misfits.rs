@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, one_by_one, statements_of, together};
 use crate::name::quote;
-use crate::rules::postgres::dialect::{Found, Postgres};
+use crate::rules::postgres::dialect::{Postgres, TableInfo};
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::strategy::{guard, misfits};
 use lockstep_core::schema::Column;
@@ -23,7 +23,7 @@ pub(crate) struct Search {
 
 impl Search {
     /// `using` converts a value. `is_suspect` is false for a row whose NULL in the new column is known to be meant.
-    pub(crate) fn new(found: &Found, [old, new]: [&Column; 2], using: &str, is_suspect: &str) -> Self {
+    pub(crate) fn new(found: &TableInfo, [old, new]: [&Column; 2], using: &str, is_suspect: &str) -> Self {
         let function = found.name.beside(&found.name.own("has_value", &old.name)).sql();
         let body = sync::dollar_quoted(&format!(
             "\n#variable_conflict use_column\nDECLARE\n  lockstep_made {};\nBEGIN\n  lockstep_made := {};\n  \
@@ -46,7 +46,7 @@ impl Search {
     /// can be run again, and the revert works after any of them. The trigger is `lenient` before the seal, and `sealed` after it.
     pub(crate) fn before(
         self,
-        found: &Found,
+        found: &TableInfo,
         hide: Draft,
         [column, hidden]: [&str; 2],
         [lenient, sealed]: [&Trigger; 2],
@@ -67,6 +67,6 @@ impl Search {
 }
 
 /// Replaces the trigger's function by a `strict` one. The lock waits for open transactions, which may have written under the other.
-pub(crate) fn seal(found: &Found, strict: &Trigger) -> Vec<String> {
+pub(crate) fn seal(found: &TableInfo, strict: &Trigger) -> Vec<String> {
     [vec![format!("LOCK TABLE {} IN SHARE MODE", found.sql())], strict.replace()].concat()
 }

@@ -26,7 +26,7 @@ use crate::catalog::postgres::Sequence;
 use crate::name::quote;
 use crate::plan::Target;
 use crate::rules::postgres::constraint::{self, not_null_constraint};
-use crate::rules::postgres::dialect::{Found, clause, literal};
+use crate::rules::postgres::dialect::{TableInfo, clause, literal};
 use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::Name;
 use crate::wording::Refused::{self, Unreadable};
@@ -164,7 +164,7 @@ pub(crate) struct Numbering {
 }
 
 impl Numbering {
-    pub(crate) fn new(sequence: &Name, found: &Found, column: &str, data_type: &str, options: &str) -> Self {
+    pub(crate) fn new(sequence: &Name, found: &TableInfo, column: &str, data_type: &str, options: &str) -> Self {
         let (quoted, table) = (sequence.sql(), found.sql());
         // Both must have one owner, and the agent that made the sequence need not own the table.
         let own = sync::do_block(&format!(

@@ -4,7 +4,7 @@
 use crate::catalog::column::{Attributes, Generation};
 use crate::catalog::postgres::bounds;
 use crate::draft::Draft;
-use crate::rules::postgres::dialect::{Found, Rule, literal};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{column, object, sync};
 use crate::wording::{Hazard, hazard};
@@ -26,7 +26,7 @@ pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> 
 }
 
 /// Notes in the catalog that the sequence of an identity gets its column's new type.
-pub(crate) fn retype(rule: &mut Rule<'_>, found: &Found, column: &Column, to: &str) {
+pub(crate) fn retype(rule: &mut RuleContext<'_>, found: &TableInfo, column: &Column, to: &str) {
     let key = column::sequence_of(&found.name, &column.name).key();
     let sequence = rule.catalog.sequence(&key).filter(|_| Attributes::of(column).identity.is_some());
     if let Some(after) = sequence.map(|sequence| sequence.retyped(to).to_string()) {
@@ -35,8 +35,8 @@ pub(crate) fn retype(rule: &mut Rule<'_>, found: &Found, column: &Column, to: &s
 }
 
 /// What a person should know when such a column gets another type.
-pub(crate) fn hazard(found: &Found, column: &Column, to: &str) -> Option<Hazard> {
-    let shown = found.shown(&column.name);
+pub(crate) fn hazard(found: &TableInfo, column: &Column, to: &str) -> Option<Hazard> {
+    let shown = found.display_name(&column.name);
     let sequence = column.default.as_deref()?.strip_prefix("nextval('")?.split("'::").next()?;
     Some(hazard!(SequenceKeepsType { column: shown, sequence, to }))
 }
@@ -91,7 +91,7 @@ fn said_of_sequence(statement: &str) -> String {
 
 /// Sequences that belong to a column go when it is dropped, even those that number nothing; later statements may name them. `adding`
 /// adds the column `going`, and its revert is what drops it: these sequences go over to `staying` before, and come back with it.
-pub(crate) fn hand_over(rule: &Rule<'_>, table: &Name, (going, staying): (&str, &str), adding: &mut Draft) {
+pub(crate) fn hand_over(rule: &RuleContext<'_>, table: &Name, (going, staying): (&str, &str), adding: &mut Draft) {
     if may_have_one(rule)
         && let Action::Statements { statements: forward, .. } = &mut adding.step.forward
         && let Some(Action::Statements { statements: revert, .. }) = &mut adding.step.revert
@@ -102,7 +102,7 @@ pub(crate) fn hand_over(rule: &Rule<'_>, table: &Name, (going, staying): (&str, 
 }
 
 /// True when a sequence is known that numbers no column. Whose it is, the catalog does not say.
-fn may_have_one(rule: &Rule<'_>) -> bool {
+fn may_have_one(rule: &RuleContext<'_>) -> bool {
     let numbers = |key: &str, table: &str, known: &Column| {
         let is_own = |table: Name| column::sequence_of(&table, &known.name).key() == key;
         let by_identity = !known.options.is_empty() && Name::from_key(table).is_some_and(is_own);

@@ -3,7 +3,7 @@
 
 use crate::draft::{Draft, one_by_one, together};
 use crate::name::quote;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::table_name::Name;
 use lockstep_core::step::{Action, Phase};
 
@@ -25,17 +25,17 @@ fn allow_null(table: &Name, column: &str) -> Vec<String> {
 }
 
 /// The step that makes a column NOT NULL. No row may have NULL when it begins, and nobody may write one.
-pub(crate) fn step(found: &Found, column: &str) -> Draft {
+pub(crate) fn step(found: &TableInfo, column: &str) -> Draft {
     step_over(found, &[], column)
 }
 
 /// As [`step`], over the partitions of a table. From PostgreSQL 18 on a partition keeps NOT NULL for itself once a primary key of its
 /// own asked for it, so a rollback takes it from those that did not have it.
-pub(crate) fn step_over(whole: &Found, partitions: &[Found], column: &str) -> Draft {
+pub(crate) fn step_over(whole: &TableInfo, partitions: &[TableInfo], column: &str) -> Draft {
     let mut revert = allow_null(&whole.name, column);
     let nullable = partitions.iter().filter(|part| part.column(column).is_ok_and(|column| column.nullable));
     revert.extend(nullable.map(|part| part.name.alter_column(column, "DROP NOT NULL")));
-    let name = format!("not null {}", whole.shown(column));
+    let name = format!("not null {}", whole.display_name(column));
     let why = "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL looks at no row.";
     let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert)))
         .can_follow_release();
@@ -43,8 +43,8 @@ pub(crate) fn step_over(whole: &Found, partitions: &[Found], column: &str) -> Dr
 }
 
 /// DROP NOT NULL, which asks nothing of anybody.
-pub(crate) fn drop(found: &Found, column: &str) -> Draft {
-    let name = format!("null allowed in {}", found.shown(column));
+pub(crate) fn drop(found: &TableInfo, column: &str) -> Draft {
+    let name = format!("null allowed in {}", found.display_name(column));
     let step = found.ddl(name, Phase::Expand, allow_null(&found.name, column), None);
     step.reverted_by(statements(&found.name, column))
         .why("Allowing NULL looks at no row. Taking it back needs that no row has NULL by then.")

@@ -2,38 +2,40 @@
 //! that it should have given up: such a function would put values into the wrong columns, without an error.
 
 use crate::rules::postgres::dependents::BEFORE_TABLE;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::table_name::Name;
 use crate::tokens::plain_words;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 
 /// True when no column follows it.
-pub(crate) fn is_last(found: &Found, column: &str) -> bool {
+pub(crate) fn is_last(found: &TableInfo, column: &str) -> bool {
     found.table.columns.last().is_none_or(|last| last.name == column)
 }
 
 /// Refuses to move a column under such a function. The last column moves nowhere.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &str) -> Result<Vec<Hazard>, Refused> {
+pub(crate) fn check(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Result<Vec<Hazard>, Refused> {
     match functions(rule, found).next().filter(|_| !is_last(found, column)) {
-        Some(function) => Err(refusal!(OrderMatters { function, table: found, column: found.shown(column) })),
+        Some(function) => {
+            Err(refusal!(OrderMatters { function, table: found, column: found.display_name(column) }))
+        }
         None => Ok(hazards(rule, found)),
     }
 }
 
 /// Refuses a statement that takes a table's columns by position after one of them has moved.
-pub(crate) fn check_statement(rule: &Rule<'_>) -> Result<(), Refused> {
+pub(crate) fn check_statement(rule: &RuleContext<'_>) -> Result<(), Refused> {
     let mut reordered = rule.catalog.reordered.iter().filter_map(|key| Name::from_key(key));
     let table = reordered.find(|table| goes_by_position(&rule.statement.sql, table));
     table.map_or(Ok(()), |table| Err(refusal!(OrderChanged { table })))
 }
 
 /// For a table that has an extra column at its end for a while.
-pub(crate) fn hazards(rule: &Rule<'_>, found: &Found) -> Vec<Hazard> {
+pub(crate) fn hazards(rule: &RuleContext<'_>, found: &TableInfo) -> Vec<Hazard> {
     functions(rule, found).map(|function| hazard!(FunctionNeedsColumns { function, table: found })).collect()
 }
 
-fn functions<'a>(rule: &'a Rule<'_>, found: &'a Found) -> impl Iterator<Item = &'a String> {
+fn functions<'a>(rule: &'a RuleContext<'_>, found: &'a TableInfo) -> impl Iterator<Item = &'a String> {
     let functions = rule.catalog.objects("function");
     functions.filter(|(_, text)| goes_by_position(text, &found.name)).map(|(name, _)| name)
 }

@@ -9,7 +9,7 @@ use crate::name::quote;
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order, second_key};
 use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{Found, Rule, is_key};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, is_key};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{dependents, references, sync, users};
@@ -20,13 +20,13 @@ use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::Phase;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     let (from, to) = (from.to_owned(), to.to_owned());
     let there = found.column(&from)?.clone();
     found.refuse_taken(&to)?;
     let drafts = if found.is_new {
         let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
-        removal::rename_new(found, found.shown(&from), forward, revert)
+        removal::rename_new(found, found.display_name(&from), forward, revert)
     } else {
         in_place(rule, found, &there, &to)?
     };
@@ -36,7 +36,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> 
 
 /// The column itself stays, with everything that is on it and uses it: keys, indexes, views, policies, statistics, grants. While releases of both
 /// kinds run, a second column has the other name.
-fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned {
+fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str) -> Planned {
     let from = there.name.as_str();
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     check(rule, found, there)?;
@@ -62,7 +62,7 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
         from,
         Flow::Forward(Misfit::Fails),
     );
-    let (shown, carried) = (found.shown(to), &lookups(rule, found, from, to)?);
+    let (shown, carried) = (found.display_name(to), &lookups(rule, found, from, to)?);
     let second =
         Shadow { original: from, there: &before, new: &coming, using: &quote(from), trigger: &trigger, carried };
     let mut built = shadow::build(rule, found, &shown, second)?;
@@ -77,12 +77,12 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
     let carried = &lookups(rule, found, from, &spare)?;
     let hidden =
         Shadow { original: from, there: &after, new: &hidden, using: &quote(to), trigger: &following, carried };
-    let mut retired = shadow::build(rule, found, &found.shown(from), hidden)?.retire();
+    let mut retired = shadow::build(rule, found, &found.display_name(from), hidden)?.retire();
     shadow::guard_unknown(rule, found, [from, &spare], &mut retired.drop);
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
     Ok(functions
-        .note_in(removal::of_name(found, found.shown(from), steps))
+        .note_in(removal::of_name(found, found.display_name(from), steps))
         .with_hazards([hazard!(TwoForms { column: shown }), hazard!(InsertOfBothNames { old: from, new: to })])
         .with_hazard(dependents::subscribers(found, &[to, &spare]))
         .with_hazards(order::hazards(rule, found).into_iter().chain(shadow::hazards(rule, found, from)))
@@ -91,8 +91,8 @@ fn in_place(rule: &Rule<'_>, found: &Found, there: &Column, to: &str) -> Planned
 }
 
 /// Refuses columns that cannot have a second one beside them.
-fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> {
-    let shown = found.shown(&there.name);
+fn check(rule: &RuleContext<'_>, found: &TableInfo, there: &Column) -> Result<(), Refused> {
+    let shown = found.display_name(&there.name);
     if there.generated.is_some() {
         return Err(refusal!(RenameComputed { column: shown }));
     }
@@ -105,7 +105,7 @@ fn check(rule: &Rule<'_>, found: &Found, there: &Column) -> Result<(), Refused> 
 }
 
 /// Indexes by which clients find rows under the other name, and by which ON CONFLICT does.
-fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<Carried, Refused> {
+fn lookups(rule: &RuleContext<'_>, found: &TableInfo, column: &str, other: &str) -> Result<Carried, Refused> {
     let Carried { mut indexes, constraints, .. } = shadow::carried(found, column, other, true)?;
     // An index checks at once, so that of a deferrable key cannot be unique.
     let lookup = |definition: &str, build: String| match Checking::of(definition).deferral {
@@ -124,13 +124,13 @@ fn lookups(rule: &Rule<'_>, found: &Found, column: &str, other: &str) -> Result<
 }
 
 /// The column takes the new name, and the second one the old.
-fn names_exchanged(found: &Found, [from, to]: [&str; 2], [before, after]: [Vec<String>; 2]) -> Draft {
+fn names_exchanged(found: &TableInfo, [from, to]: [&str; 2], [before, after]: [Vec<String>; 2]) -> Draft {
     let spare = found.name.own("renamed", from);
     let rename = |from: &str, to: &str| found.name.rename_column(from, to);
     let exchange = |one, other, trigger| {
         [vec![rename(one, &spare), rename(other, one), rename(&spare, other)], trigger].concat()
     };
-    let name = format!("rename {} to {to}", found.shown(from));
+    let name = format!("rename {} to {to}", found.display_name(from));
     found.ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
     .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")
         .restored_at_once()

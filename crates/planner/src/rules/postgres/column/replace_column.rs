@@ -8,7 +8,7 @@ use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zon
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column, second_key};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE, is_key};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, TableInfo, is_key};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::references::with_column;
 use crate::rules::postgres::sync::{self, Trigger};
@@ -39,7 +39,7 @@ pub(crate) struct Replacement<'a> {
     pub(crate) keeps_default: bool,
 }
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, ways, keeps_default } = change;
     shadow::check(rule, found, there, &wanted.data_type)?;
     let by_position = order::check(rule, found, &there.name)?;
@@ -59,7 +59,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
     }
     rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
     // The second column comes last, and an INSERT may give fewer values than there are columns.
-    let (shown, is_last) = (found.shown(&wanted.name), order::is_last(found, &there.name));
+    let (shown, is_last) = (found.display_name(&wanted.name), order::is_last(found, &there.name));
     rule.catalog.reordered.extend((!is_last).then(|| found.name.key()));
     let mut hazards = vec![if is_last {
         hazard!(TwoForms { column: shown })
@@ -72,9 +72,9 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) 
 }
 
 /// The new column has a name of its own, and keeps it.
-fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, ways: Ways { using, back, .. }, .. } = change;
-    let (from, to, shown) = (&*there.name, &*wanted.name, found.shown(&wanted.name));
+    let (from, to, shown) = (&*there.name, &*wanted.name, found.display_name(&wanted.name));
     let functions = dependents::functions_that_say(rule, found, from, Some(to))?;
     let hidden = &found.name.own("old", from);
     // A volatile default stands on one of the two only, and moves before the old one goes.
@@ -112,14 +112,14 @@ fn renamed(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
     steps.push(search.before(found, hide, [from, hidden], [&both_ways, &sealed]));
     let go =
         Shadow { original: from, there: &after, new: &old, using: &back, trigger: &following, carried: &kept };
-    let retired = retire(rule, found, &found.shown(from), go)?;
+    let retired = retire(rule, found, &found.display_name(from), go)?;
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).map(Draft::housekeeping));
 
     rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
     let renames = vec![found.name.rename_column(from, to)];
     let loses_null = there.default.is_some() && new.default.is_none() && there.nullable;
     Ok(functions
-        .note_in(Drafts { renames, ..removal::of_name(found, found.shown(from), steps) })
+        .note_in(Drafts { renames, ..removal::of_name(found, found.display_name(from), steps) })
         .with_hazard(dependents::subscribers(found, &[to, hidden]))
         .with_hazards(loses_null.then(|| hazard!(NullBecomesDefault { column: shown })))
         .with_hazard(hazard!(KeepsNewName { column: shown }))
@@ -134,22 +134,26 @@ fn accepting_misfits(mut built: ShadowColumn, mut compare: Draft, what: &str) ->
 }
 
 /// See [`second_key::await_decision`].
-fn await_decision(found: &Found, Replacement { there, wanted, .. }: Replacement<'_>, built: &mut ShadowColumn) {
+fn await_decision(
+    found: &TableInfo,
+    Replacement { there, wanted, .. }: Replacement<'_>,
+    built: &mut ShadowColumn,
+) {
     let mut hazards = second_key::undeferred(found, &there.name, wanted);
     hazards.extend(second_key::likely_racing_upserts(found, there));
     second_key::await_decision(built, hazards);
 }
 
 /// The statements by which a default goes from one column to the other, if it is volatile: then only one of them can have it.
-fn move_default(found: &Found, [from, to]: [&Column; 2], is_volatile: bool) -> Vec<String> {
+fn move_default(found: &TableInfo, [from, to]: [&Column; 2], is_volatile: bool) -> Vec<String> {
     let set = to.default.as_ref().map(|default| found.name.set_default(&to.name, default));
     [found.name.drop_default(&from.name)].into_iter().chain(set).filter(|_| is_volatile).collect()
 }
 
 /// The new column takes the name over.
-fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Planned {
+fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, ways, .. } = change;
-    let (name, to, shown) = (&*there.name, &*wanted.data_type, found.shown(&there.name));
+    let (name, to, shown) = (&*there.name, &*wanted.data_type, found.display_name(&there.name));
     let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
     // A volatile default stands on one of the two only.
     let is_stable = can_be_on_both(wanted.default.as_deref());
@@ -267,7 +271,7 @@ fn swapped(rule: &mut Rule<'_>, found: &Found, change: Replacement<'_>) -> Plann
 }
 
 /// Both names move in one transaction, and the trigger with them. The old column is called `going` afterwards.
-fn swap(found: &Found, [old, new]: [&Column; 2], going: &str, [before, after]: [&Trigger; 2]) -> Draft {
+fn swap(found: &TableInfo, [old, new]: [&Column; 2], going: &str, [before, after]: [&Trigger; 2]) -> Draft {
     let (name, coming, table, is_volatile) =
         (&old.name, &new.name, &found.name, !can_be_on_both(new.default.as_deref()));
     let mut forward = move_default(found, [old, new], is_volatile);
@@ -278,11 +282,11 @@ fn swap(found: &Found, [old, new]: [&Column; 2], going: &str, [before, after]: [
     forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(found, going, name)]));
     revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(found, coming, name)]));
     let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
-    found.ddl(format!("swap the forms of {}", found.shown(name)), Phase::Contract, forward, revert).why(why)
+    found.ddl(format!("swap the forms of {}", found.display_name(name)), Phase::Contract, forward, revert).why(why)
 }
 
 /// Asserts, for each unique key on the column, that distinct values stay distinct in the new type.
-fn distinct_as(found: &Found, column: &str, to: &str) -> Vec<Assertion> {
+fn distinct_as(found: &TableInfo, column: &str, to: &str) -> Vec<Assertion> {
     let keys = found.table.constraints.iter().filter(|(_, constraint)| is_key(constraint));
     let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique);
     let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
@@ -296,7 +300,7 @@ fn distinct_as(found: &Found, column: &str, to: &str) -> Vec<Assertion> {
 }
 
 /// Takes the old column away, by the reverse of the steps that would build it. Its sequences go over to the other one.
-fn retire(rule: &Rule<'_>, found: &Found, shown: &str, old: Shadow<'_>) -> Result<Retirement, Refused> {
+fn retire(rule: &RuleContext<'_>, found: &TableInfo, shown: &str, old: Shadow<'_>) -> Result<Retirement, Refused> {
     let (column, going, staying) = (old.original, old.new, old.there);
     let mut built = shadow::build(rule, found, shown, old)?;
     move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);

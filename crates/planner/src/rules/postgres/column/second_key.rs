@@ -9,7 +9,7 @@ use crate::draft::{Draft, statements_of};
 use crate::name::joined;
 use crate::rules::postgres::column::conversion::is_citext;
 use crate::rules::postgres::column::move_sequence::is_numbered;
-use crate::rules::postgres::dialect::{Found, is_key};
+use crate::rules::postgres::dialect::{TableInfo, is_key};
 use crate::rules::postgres::references;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::wording::{Hazard, hazard};
@@ -26,20 +26,20 @@ pub(crate) fn comes_first(key: &Constraint, new: &Column) -> bool {
 }
 
 /// The hazard of racing upserts, if a key that `ON CONFLICT` can name is on the column.
-pub(crate) fn racing_upserts(found: &Found, column: &str) -> Option<Hazard> {
+pub(crate) fn racing_upserts(found: &TableInfo, column: &str) -> Option<Hazard> {
     let keys = found.table.constraints.values().filter(|key| is_key(key) && !is_deferrable(key));
     let indexes = found.table.indexes.values().filter(|index| index.unique).map(|index| &index.definition);
     let is_unique = keys.map(|key| &key.definition).chain(indexes).any(|key| references::mentions(key, column));
-    is_unique.then(|| hazard!(UpsertsRace { column: found.shown(column) }))
+    is_unique.then(|| hazard!(UpsertsRace { column: found.display_name(column) }))
 }
 
 /// The same, if it needs an approval. Sessions do not race for one new value of a column that the server numbers, unless they choose it.
-pub(crate) fn likely_racing_upserts(found: &Found, column: &Column) -> Option<Hazard> {
+pub(crate) fn likely_racing_upserts(found: &TableInfo, column: &Column) -> Option<Hazard> {
     racing_upserts(found, &column.name).filter(|_| !is_numbered(column))
 }
 
 /// The hazards of the deferrable keys of a column that is replaced by one like `wanted`.
-pub(crate) fn undeferred(found: &Found, column: &str, wanted: &Column) -> Vec<Hazard> {
+pub(crate) fn undeferred(found: &TableInfo, column: &str, wanted: &Column) -> Vec<Hazard> {
     let new = Column { name: column.to_owned(), ..wanted.clone() };
     let mut hazards = Vec::new();
     for (name, key) in &found.table.constraints {

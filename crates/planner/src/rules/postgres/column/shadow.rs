@@ -10,12 +10,12 @@ use crate::rules::postgres::column::{key_swap, misfits, not_null, second_key};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Postgres, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, is_key, literal, regclass,
+    ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, clause, is_key, literal,
+    regclass,
 };
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references, users};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};
@@ -56,7 +56,7 @@ pub(crate) struct Carried {
 }
 
 /// What is on `column`, for a column `other`: under the same names, or as twins under names of our own.
-pub(crate) fn carried(found: &Found, column: &str, other: &str, as_twins: bool) -> Result<Carried, Refused> {
+pub(crate) fn carried(found: &TableInfo, column: &str, other: &str, as_twins: bool) -> Result<Carried, Refused> {
     let naming = |name: &str| if as_twins { found.name.own("twin", name) } else { name.to_owned() };
     let mut carried = Carried::default();
     for (name, known) in &found.table.indexes {
@@ -79,7 +79,7 @@ pub(crate) fn carried(found: &Found, column: &str, other: &str, as_twins: bool) 
 }
 
 /// What the column `new` gets under names of our own, and what the old column keeps once it is called `old`.
-pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[Carried; 2], Refused> {
+pub(crate) fn both(rule: &RuleContext<'_>, found: &TableInfo, names: [&str; 3]) -> Result<[Carried; 2], Refused> {
     let [column, new, old] = names;
     let key = key_swap::key(rule, found, column);
     let mut come = carried(found, column, new, true)?;
@@ -102,7 +102,7 @@ pub(crate) fn both(rule: &Rule<'_>, found: &Found, names: [&str; 3]) -> Result<[
 }
 
 /// What holds for any second column beside this one.
-pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
+pub(crate) fn hazards(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Vec<Hazard> {
     let mut hazards = vec![hazard!(PreparedSelectAll { table: found })];
     hazards.extend(second_key::racing_upserts(found, column));
     // The backfill writes every row, so the server applies these checks to rows that were exempt.
@@ -113,19 +113,24 @@ pub(crate) fn hazards(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazar
 }
 
 /// Asserts that the plan knows all that depends on one of the two forms of `column`, which is called `present` when the step runs.
-pub(crate) fn all_known(rule: &Rule<'_>, found: &Found, column: &str, present: &str) -> Assertion {
+pub(crate) fn all_known(rule: &RuleContext<'_>, found: &TableInfo, column: &str, present: &str) -> Assertion {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
     let known = KnownObjects::of(rule, found).and(pointing.into_iter().map(|key| key.name));
-    known.only_on_column(&found.shown(column), present)
+    known.only_on_column(&found.display_name(column), present)
 }
 
 /// Makes the step check [`all_known`] under its lock.
-pub(crate) fn guard_unknown(rule: &Rule<'_>, found: &Found, [column, present]: [&str; 2], draft: &mut Draft) {
+pub(crate) fn guard_unknown(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    [column, present]: [&str; 2],
+    draft: &mut Draft,
+) {
     guard::protect::<Postgres>(draft, &found.name, all_known(rule, found, column, present));
 }
 
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
-pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> Vec<Hazard> {
+pub(crate) fn deferred_by_name(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Vec<Hazard> {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
     let own =
         found.table.constraints.iter().filter(|(_, own)| references::mentions(foreign_key::own_part(own), column));
@@ -136,9 +141,9 @@ pub(crate) fn deferred_by_name(rule: &Rule<'_>, found: &Found, column: &str) -> 
 }
 
 /// Refuses what cannot have a shadow of the type `to`.
-pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -> Result<(), Refused> {
+pub(crate) fn check(rule: &RuleContext<'_>, found: &TableInfo, column: &Column, to: &str) -> Result<(), Refused> {
     if column.generated.is_some() {
-        return Err(refusal!(ComputedColumn { column: found.shown(&column.name) }));
+        return Err(refusal!(ComputedColumn { column: found.display_name(&column.name) }));
     }
     key_swap::check(rule, found, column, to)?;
     refuse_within_partitions(rule, found, &column.name)?;
@@ -153,7 +158,7 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
     {
         return Err(refusal!(ComparedAsOldType {
             name,
-            column: found.shown(&column.name),
+            column: found.display_name(&column.name),
             from: column.data_type,
             to
         }));
@@ -162,7 +167,12 @@ pub(crate) fn check(rule: &Rule<'_>, found: &Found, column: &Column, to: &str) -
 }
 
 /// What a partition has on a column, and its parent has not, would be dropped with the old column.
-fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: &Column) -> Result<(), Refused> {
+fn refuse_own_of_partitions(
+    rule: &RuleContext<'_>,
+    name: &str,
+    whole: &Table,
+    column: &Column,
+) -> Result<(), Refused> {
     for (partition, table) in children(rule.catalog, name) {
         let indexes = table.indexes.iter().map(|(own, index)| (own, &index.definition));
         let constraints = table.constraints.iter().filter(|(own, _)| !whole.constraints.contains_key(*own));
@@ -182,12 +192,12 @@ fn refuse_own_of_partitions(rule: &Rule<'_>, name: &str, whole: &Table, column: 
 }
 
 /// Refuses a column that something else is made of.
-pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
-    let shown = found.shown(column);
+pub(crate) fn refuse_used(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Result<(), Refused> {
+    let shown = found.display_name(column);
     if let Some(computed) = users::generated_from(rule.catalog, found, column) {
         let (table, name) = (found.sql(), quote(&computed));
         return Err(refusal!(SourceOfComputed {
-            computed: found.shown(&computed),
+            computed: found.display_name(&computed),
             column: shown,
             table_sql: table,
             computed_sql: name
@@ -198,8 +208,12 @@ pub(crate) fn refuse_used(rule: &Rule<'_>, found: &Found, column: &str) -> Resul
 }
 
 /// What belongs to a whole of several tables cannot be built online, and a trigger of one does not work for the others.
-pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &str) -> Result<(), Refused> {
-    let shown = found.shown(column);
+pub(crate) fn refuse_within_partitions(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+) -> Result<(), Refused> {
+    let shown = found.display_name(column);
     if let Some(whole) = found.table.parents().next() {
         return Err(refusal!(InheritedColumn { column: shown, whole }));
     }
@@ -219,7 +233,12 @@ pub(crate) fn refuse_within_partitions(rule: &Rule<'_>, found: &Found, column: &
 }
 
 /// The steps that add the second column, fill it, and build everything on it. `shown` stands for it in messages.
-pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>) -> Result<ShadowColumn, Refused> {
+pub(crate) fn build(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    shown: &str,
+    of: Shadow<'_>,
+) -> Result<ShadowColumn, Refused> {
     let Shadow { original, there, new, using, trigger, carried } = of;
     // Triggers fire in the order of their names, byte by byte; ours begin with the last character of ASCII.
     if let Some(later) = found.table.triggers.keys().find(|name| name.trim_matches('"').as_bytes() > &b"~m"[..]) {
@@ -263,12 +282,13 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
         step.scans(found.rows).why("What the old form has, the new one has too; built online.")
     };
     let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
-    let constrained = |table: &Found, name: &str, constraint: &Constraint| {
+    let constrained = |table: &TableInfo, name: &str, constraint: &Constraint| {
         drop_constraint::added_online(table, name, constraint)
             .why("What holds of the old form holds of the new one; proven online.")
     };
     attach.extend(constraints.iter().map(|(name, constraint)| constrained(found, name, constraint)));
-    let incoming = |key: &IncomingKey| constrained(&Found::unknown(key.of.clone()), &key.name, &key.constraint);
+    let incoming =
+        |key: &IncomingKey| constrained(&TableInfo::unknown(key.of.clone()), &key.name, &key.constraint);
     attach.extend(pointing.iter().map(incoming));
     // The key is on the existing column.
     let in_force = |column: String| if column == original { there.name.clone() } else { column };
@@ -281,15 +301,20 @@ pub(crate) fn build(rule: &Rule<'_>, found: &Found, shown: &str, of: Shadow<'_>)
 }
 
 /// Proof that both columns hold the same.
-pub(crate) fn proof(found: &Found, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
+pub(crate) fn proof(found: &TableInfo, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
     shadow_column::compare(shown, found.no_row(format!("every row has the same in {column} and {other}"), differs))
 }
 
 /// Renames the old column to a name that applications do not know. Its trigger goes on keeping it in sync.
-pub(crate) fn hide(found: &Found, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
+pub(crate) fn hide(found: &TableInfo, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
     let rename =
         |from, to, trigger: &Trigger| [vec![found.name.rename_column(from, to)], trigger.replace()].concat();
-    removal::hiding(found, found.shown(column), rename(column, hidden, after), rename(hidden, column, before))
+    removal::hiding(
+        found,
+        found.display_name(column),
+        rename(column, hidden, after),
+        rename(hidden, column, before),
+    )
 }
 
 /// The names of each index and constraint on the new column and on the old one, and true for an index.
@@ -301,7 +326,7 @@ fn pairs<'a>(come: &'a Carried, kept: &'a Carried) -> Vec<(&'a str, &'a str, boo
 
 /// In the transaction that exchanges the columns, what is on the new one takes over the replica identity, CLUSTER ON and the comments;
 /// and back.
-pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
+pub(crate) fn hand_over(found: &TableInfo, [come, kept]: [&Carried; 2], exchange: &mut Draft) {
     let (pairs, identity) = (pairs(come, kept), Options::of(&found.table).replica_identity);
     if let Some((new, old, _)) = pairs.iter().find(|(_, old, _)| identity == Identity::Index(old)) {
         let set = |index| found.name.alter_part("REPLICA IDENTITY USING INDEX", index);
@@ -316,7 +341,7 @@ pub(crate) fn hand_over(found: &Found, [come, kept]: [&Carried; 2], exchange: &m
 }
 
 /// The comment and the CLUSTER ON of an index or constraint, for another one.
-fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
+fn commented(found: &TableInfo, from: &str, to: &str, is_index: bool) -> String {
     let table = found.sql();
     let (remark, target) = if is_index {
         let [from, to] = [from, to].map(|index| found.name.beside(index).sql());
@@ -345,14 +370,14 @@ fn commented(found: &Found, from: &str, to: &str, is_index: bool) -> String {
 }
 
 /// See [`shadow_column::fits`]. `again` is what becomes of a value that goes back and comes again.
-pub(crate) fn fits(found: &Found, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
+pub(crate) fn fits(found: &TableInfo, column: &str, back: &str, data_type: &str, again: Option<&str>) -> Draft {
     let changes = clause("OR", again.map(|again| sync::differs(&quote(column), again)));
     let misfits = format!("{} IS NOT NULL AND ((({back})::{data_type}) IS NULL{changes})", quote(column));
     shadow_column::fits(found, column, data_type, &misfits)
 }
 
 /// Gives what was carried its own names, now that they are free.
-pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<Draft> {
+pub(crate) fn renamed(found: &TableInfo, own: &Carried, wanted: &Carried) -> Option<Draft> {
     let rename = |from: &str, to: &str, is_index: bool| match is_index {
         true => found.name.beside(from).rename_index(to),
         false => found.name.rename_constraint(from, to),
@@ -375,15 +400,20 @@ pub(crate) fn renamed(found: &Found, own: &Carried, wanted: &Carried) -> Option<
 
 /// Rights on a column, its comment and its statistics target, for another one: they stand in the server's catalog only.
 /// Each partition has its own.
-pub(crate) fn copy_of_grants(found: &Found, from: &str, to: &str) -> String {
+pub(crate) fn copy_of_grants(found: &TableInfo, from: &str, to: &str) -> String {
     let [table, from, to] = [&found.sql(), from, to].map(literal);
     let (variable, body) = if found.table.is_partitioned() {
         let parts = format!("SELECT relid::text FROM pg_catalog.pg_partition_tree({table}) ORDER BY level");
-        ("  part text;\n", format!("  FOR part IN {parts} LOOP\n{}  END LOOP;\n", copying_grants("part", &from, &to)))
+        (
+            "  part text;\n",
+            format!("  FOR part IN {parts} LOOP\n{}  END LOOP;\n", copying_grants("part", &from, &to)),
+        )
     } else {
         ("", copying_grants(&table, &from, &to))
     };
-    sync::do_block(&format!("\nDECLARE\n  given record;\n  remark text;\n  setting text;\n{variable}BEGIN\n{body}END "))
+    sync::do_block(&format!(
+        "\nDECLARE\n  given record;\n  remark text;\n  setting text;\n{variable}BEGIN\n{body}END "
+    ))
 }
 
 /// The statements for one table. The arguments are SQL for the names.
@@ -444,7 +474,7 @@ impl Misfit {
 }
 
 /// The trigger between two columns. `ways` give the new form and the old one, over the columns of the row.
-pub(crate) fn trigger(found: &Found, columns: [&Column; 2], ways: [&str; 2], of: &str, flow: Flow) -> Trigger {
+pub(crate) fn trigger(found: &TableInfo, columns: [&Column; 2], ways: [&str; 2], of: &str, flow: Flow) -> Trigger {
     let [there, new] = columns;
     let (old_form, new_form) = (format!("NEW.{}", quote(&there.name)), format!("NEW.{}", quote(&new.name)));
     let is_column = |sql: &str| found.table.columns.iter().chain(columns).any(|known| quote(&known.name) == sql);

@@ -11,7 +11,7 @@ use crate::rules::postgres::constraint::{
     self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint,
 };
 use crate::rules::postgres::dialect::{
-    self, ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, clause,
+    self, ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause,
 };
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::table_name::has_own_index;
@@ -22,7 +22,7 @@ use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, Deferral};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql::Constraint) -> Planned {
     let (outgoing, found) = &replace_key::take(rule, found, written);
     match &written.rule {
         ConstraintRule::KeyUsingIndex { is_primary, index } => {
@@ -80,7 +80,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint
     Ok(drafts)
 }
 
-fn at_once(found: &Found, new: &NewConstraint) -> Draft {
+fn at_once(found: &TableInfo, new: &NewConstraint) -> Draft {
     let add = found.name.add_constraint(&new.name, new.sql());
     let parent = new.refers_to.iter().map(|(target, _)| target).filter(|target| **target != found.name);
     let mut drop = vec![found.name.drop_constraint(&new.name)];
@@ -94,7 +94,7 @@ fn at_once(found: &Found, new: &NewConstraint) -> Draft {
 }
 
 /// Adds a check or foreign key as NOT VALID, and then validates it.
-fn validated_later(found: &Found, new: &NewConstraint, lock: Mode, holds: Assertion) -> Drafts {
+fn validated_later(found: &TableInfo, new: &NewConstraint, lock: Mode, holds: Assertion) -> Drafts {
     let parent = new.refers_to.as_ref().map(|(target, _)| target);
     let add = found.name.add_constraint(&new.name, format!("{} NOT VALID", new.definition));
     let drop = found.name.drop_constraint(&new.name);
@@ -109,7 +109,7 @@ fn validated_later(found: &Found, new: &NewConstraint, lock: Mode, holds: Assert
     drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail { name: new.name }))
 }
 
-fn foreign_key(found: &Found, new: &NewConstraint) -> Planned {
+fn foreign_key(found: &TableInfo, new: &NewConstraint) -> Planned {
     if found.table.is_partitioned() {
         return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
@@ -117,7 +117,7 @@ fn foreign_key(found: &Found, new: &NewConstraint) -> Planned {
 }
 
 /// Asserts that every row has its parent. A period may be covered by several rows of the parent together.
-pub(crate) fn no_orphans(found: &Found, key: &NewConstraint) -> Result<Assertion, Refused> {
+pub(crate) fn no_orphans(found: &TableInfo, key: &NewConstraint) -> Result<Assertion, Refused> {
     let (parent, parent_columns) = key.refers_to.as_ref().ok_or(Unreadable)?;
     let mut pairs: Vec<(String, String)> =
         key.columns.iter().zip(parent_columns).map(|(own, referenced)| (quote(own), quote(referenced))).collect();
@@ -134,7 +134,7 @@ pub(crate) fn no_orphans(found: &Found, key: &NewConstraint) -> Result<Assertion
 }
 
 /// The step that validates a constraint. Its revert adds the constraint again as NOT VALID.
-pub(crate) fn validation(found: &Found, constraint: &str, definition: &str) -> Draft {
+pub(crate) fn validation(found: &TableInfo, constraint: &str, definition: &str) -> Draft {
     let forward = found.name.alter_part("VALIDATE CONSTRAINT", constraint);
     let not_valid = found.name.add_constraint(constraint, format!("{definition} NOT VALID"));
     let revert = vec![found.name.drop_constraint(constraint), not_valid];
@@ -151,7 +151,7 @@ pub(crate) fn validation(found: &Found, constraint: &str, definition: &str) -> D
 }
 
 /// VALIDATE CONSTRAINT as a person writes it.
-pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, name: &str) -> Planned {
+pub(crate) fn validate(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str) -> Planned {
     if not_null_constraint::may_be(rule, found, name) {
         return Ok(not_null_constraint::validate(found, name));
     }
@@ -167,7 +167,7 @@ pub(crate) fn validate(rule: &mut Rule<'_>, found: &Found, name: &str) -> Planne
     Ok(on(found, vec![validation(found, name, checking.validated)]))
 }
 
-fn key(rule: &Rule<'_>, found: &Found, new: &NewConstraint, outgoing: &[Key]) -> Planned {
+fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing: &[Key]) -> Planned {
     let (mut steps, partitions) = (Vec::new(), partition_index::partitions(rule, found)?);
     if new.kind == ConstraintKind::PrimaryKey {
         if let Some((name, _)) = dialect::primary_key(&found.table) {
@@ -204,7 +204,7 @@ fn key(rule: &Rule<'_>, found: &Found, new: &NewConstraint, outgoing: &[Key]) ->
 }
 
 /// The index is built while the old keys are in force.
-fn by_swap(found: &Found, new: &NewConstraint, outgoing: &[Key]) -> (Draft, Option<Draft>) {
+fn by_swap(found: &TableInfo, new: &NewConstraint, outgoing: &[Key]) -> (Draft, Option<Draft>) {
     let over = |index: &str| new.key_statements(found, &new.name, index);
     let index = &found.name.own("new_key", &new.name);
     let [create, add] = over(index);
@@ -225,7 +225,7 @@ struct IndexAsKey<'a> {
     deferral: Deferral,
 }
 
-fn using_index(rule: &mut Rule<'_>, found: &Found, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
+fn using_index(rule: &mut RuleContext<'_>, found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
     let IndexAsKey { name, index, is_primary, deferral } = key;
     let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey { table: found, index }))?;
     let (columns, head, deferral) =

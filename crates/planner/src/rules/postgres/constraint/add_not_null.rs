@@ -4,7 +4,7 @@ use crate::draft::Draft;
 use crate::name::quote;
 use crate::rules::postgres::column::alter_column;
 use crate::rules::postgres::constraint::not_null_constraint::{SINCE, exists, naming};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::wording::refusal;
@@ -12,11 +12,16 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres as sql;
 
 /// `ADD [CONSTRAINT name] NOT NULL column [NOT VALID]`.
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, column: &str, written: &sql::Constraint) -> Planned {
+pub(crate) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    written: &sql::Constraint,
+) -> Planned {
     if rule.target.version < SINCE {
         return Err(refusal!(NotNullConstraint { version: SINCE, quoted: quote(column) }));
     }
-    let (is_nullable, shown) = (found.column(column)?.nullable, found.shown(column));
+    let (is_nullable, shown) = (found.column(column)?.nullable, found.display_name(column));
     let mut drafts = if written.not_valid && is_nullable {
         rule.edit_column(found, column, |mine| mine.nullable = false);
         let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));

@@ -4,7 +4,7 @@ use crate::catalog::postgres::Checking;
 use crate::draft::{Drafts, one_by_one, together};
 use crate::name::quote;
 use crate::rules::postgres::constraint::{add_constraint, foreign_key};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, literal};
 use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
@@ -12,7 +12,7 @@ use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
 
-pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -> Planned {
+pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     rule.rename_index_or_constraint(found, from, to);
     if let Some(column) = rule.catalog.not_null_names.remove(&(found.name.key(), from.to_owned())) {
         rule.catalog.not_null_names.insert((found.name.key(), to.to_owned()), column);
@@ -25,8 +25,8 @@ pub(crate) fn rename(rule: &mut Rule<'_>, found: &Found, from: &str, to: &str) -
 
 /// Changes when a foreign key is checked, and whether it is.
 pub(crate) fn plan(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     name: &str,
     deferral: Option<Deferral>,
     is_enforced: Option<bool>,
@@ -41,7 +41,7 @@ pub(crate) fn plan(
     Ok(drafts)
 }
 
-fn defer(rule: &mut Rule<'_>, found: &Found, name: &str, deferral: Deferral) -> Planned {
+fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: Deferral) -> Planned {
     let known = found.constraint(name)?;
     let before = Checking::of(&known.definition);
     let validity = &known.definition[before.bare.len() + before.deferral.map_or(0, str::len)..];
@@ -60,7 +60,7 @@ fn defer(rule: &mut Rule<'_>, found: &Found, name: &str, deferral: Deferral) -> 
 }
 
 /// As written, ENFORCED reads every row under its lock. So the key is added again as NOT VALID, and then validated online.
-fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) -> Planned {
+fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforced: bool) -> Planned {
     let known = found.constraint(name)?;
     // The server can change this of foreign keys only.
     let parent = foreign_key::target_of(known).ok_or(Unreadable)?;
@@ -108,7 +108,12 @@ fn enforce(rule: &mut Rule<'_>, found: &Found, name: &str, is_enforced: bool) ->
 }
 
 /// A constraint of the catalog, as if a statement added it.
-fn as_new(rule: &Rule<'_>, found: &Found, name: &str, definition: &str) -> Result<super::NewConstraint, Refused> {
+fn as_new(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    name: &str,
+    definition: &str,
+) -> Result<super::NewConstraint, Refused> {
     if let Ok(sql::Statement::AlterTable(alter)) = sql::parse(&found.name.add_constraint(name, definition))
         && let [TableAction::AddConstraint(written)] = alter.actions.as_slice()
     {
@@ -118,7 +123,7 @@ fn as_new(rule: &Rule<'_>, found: &Found, name: &str, definition: &str) -> Resul
 }
 
 /// One statement that drops a constraint and adds it with another definition. It keeps its comment.
-fn added_again(found: &Found, name: &str, definition: &str) -> String {
+fn added_again(found: &TableInfo, name: &str, definition: &str) -> String {
     let replace = found.name.alter(format!("DROP CONSTRAINT {0}, ADD CONSTRAINT {0} {definition}", quote(name)));
     let (table, name) = (literal(&found.sql()), literal(name));
     sync::do_block(&format!(

@@ -5,7 +5,7 @@ use crate::draft::{Draft, one_by_one};
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, target_of};
 use crate::rules::postgres::constraint::{self, not_null_constraint, replace_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, is_key};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key};
 use crate::rules::postgres::index::build::concurrently;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
@@ -13,7 +13,13 @@ use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool, cascade: bool) -> Planned {
+pub(crate) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    name: &str,
+    if_exists: bool,
+    cascade: bool,
+) -> Planned {
     if not_null_constraint::may_be(rule, found, name) {
         return Ok(not_null_constraint::drop(rule, found, name, if_exists));
     }
@@ -46,7 +52,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
 }
 
 /// The step that drops it.
-pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
+pub(crate) fn dropped(found: &TableInfo, name: &str, known: &Constraint) -> Draft {
     let forward = vec![found.name.drop_constraint(name)];
     let phase = if is_key(known) { Phase::Contract } else { Phase::Expand };
     let mut step = found
@@ -61,7 +67,7 @@ pub(crate) fn dropped(found: &Found, name: &str, known: &Constraint) -> Draft {
 }
 
 /// See [`removal::detach`]. What a rollback could not restore online stays.
-pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&str>) -> Vec<Draft> {
+pub(crate) fn before_hiding(rule: &RuleContext<'_>, found: &mut TableInfo, column: Option<&str>) -> Vec<Draft> {
     if found.is_in_partition_tree() {
         return Vec::new();
     }
@@ -79,7 +85,7 @@ pub(crate) fn before_hiding(rule: &Rule<'_>, found: &mut Found, column: Option<&
 }
 
 /// The step that adds a constraint by [`back`].
-pub(crate) fn added_online(found: &Found, name: &str, constraint: &Constraint) -> Draft {
+pub(crate) fn added_online(found: &TableInfo, name: &str, constraint: &Constraint) -> Draft {
     let (add, mut revert) = (back(found, name, constraint), vec![found.name.drop_constraint(name)]);
     if is_key(constraint) {
         // Left by work that stopped half-way.
@@ -91,7 +97,7 @@ pub(crate) fn added_online(found: &Found, name: &str, constraint: &Constraint) -
 }
 
 /// The statements that bring a constraint back without a lock across a scan.
-pub(crate) fn back(found: &Found, name: &str, known: &Constraint) -> Vec<String> {
+pub(crate) fn back(found: &TableInfo, name: &str, known: &Constraint) -> Vec<String> {
     match known.kind {
         ConstraintKind::Check | ConstraintKind::ForeignKey if Checking::of(&known.definition).is_valid => vec![
             found.name.add_constraint(name, format!("{} NOT VALID", known.definition)),

@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::constraint::list;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
 use crate::wording::{Refused, refusal};
@@ -97,7 +97,12 @@ pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&s
 }
 
 /// Refuses to drop `what`, which makes the columns `key` unique, while a foreign key points at them.
-pub(crate) fn refuse_relying(rule: &Rule<'_>, found: &Found, key: &[String], what: &str) -> Result<(), Refused> {
+pub(crate) fn refuse_relying(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    key: &[String],
+    what: &str,
+) -> Result<(), Refused> {
     let keys = pointing_at(rule.catalog, &found.name, |columns| columns == list(key));
     keys.first().map_or(Ok(()), |key| Err(refusal!(DropReferenced { key: key.name, child: key.of, column: what })))
 }

@@ -11,7 +11,7 @@ pub(crate) mod replace_key;
 use crate::catalog::Catalog;
 use crate::catalog::postgres::{Checking, IndexDefinition, outside_quotes};
 use crate::name::{joined, quote};
-use crate::rules::postgres::dialect::{self, Found};
+use crate::rules::postgres::dialect::{self, TableInfo};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
@@ -63,7 +63,7 @@ impl NewConstraint {
     }
 
     /// As [`key_statements`], with the storage of its index.
-    pub(crate) fn key_statements(&self, found: &Found, name: &str, index: &str) -> [String; 2] {
+    pub(crate) fn key_statements(&self, found: &TableInfo, name: &str, index: &str) -> [String; 2] {
         let [create, add] = key_statements(found, name, index, &self.definition);
         [create + &build::storage_clauses(&self.storage, "TABLESPACE"), add]
     }
@@ -89,7 +89,10 @@ pub(crate) fn read(
     written: &sql::Constraint,
 ) -> Result<NewConstraint, Refused> {
     let named = |columns: &[String], label: &str| {
-        written.name.clone().unwrap_or_else(|| table.default_index_name(catalog, existing, &columns.join("_"), label))
+        written
+            .name
+            .clone()
+            .unwrap_or_else(|| table.default_index_name(catalog, existing, &columns.join("_"), label))
     };
     let mut new = match &written.rule {
         ConstraintRule::Key(key) => {
@@ -188,7 +191,7 @@ pub(crate) fn list(columns: &[String]) -> String {
 }
 
 /// How a key is added to a table in use: the concurrent build of its `index`, and the statement by which it takes that over.
-pub(crate) fn key_statements(found: &Found, name: &str, index: &str, definition: &str) -> [String; 2] {
+pub(crate) fn key_statements(found: &TableInfo, name: &str, index: &str, definition: &str) -> [String; 2] {
     let (head, rest) = definition.split_once('(').unwrap_or((definition, ""));
     let (columns, rest) = outside_quotes(rest, ")").map_or((rest, ""), |end| (&rest[..end], &rest[end + 1..]));
     let deferring = Checking::of(rest).deferral.unwrap_or_default();
@@ -206,7 +209,7 @@ pub(crate) fn key_statements(found: &Found, name: &str, index: &str, definition:
 }
 
 /// The plain columns of an index.
-pub(crate) fn columns_of(index: &Index, found: &Found) -> Vec<String> {
+pub(crate) fn columns_of(index: &Index, found: &TableInfo) -> Vec<String> {
     let known = |key: &str| Some(found.column(&sql::fold(key)).ok()?.name.clone());
     IndexDefinition::of(index).iter().flat_map(IndexDefinition::columns).filter_map(known).collect()
 }

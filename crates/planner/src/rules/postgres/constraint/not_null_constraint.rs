@@ -5,7 +5,7 @@
 
 use crate::draft::{Draft, Drafts, Role, catalog_assertion, one_by_one, together};
 use crate::name::joined;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{sync, undo_log};
 use crate::rules::rule::on;
@@ -18,7 +18,7 @@ use lockstep_sql::postgres::{self as sql, ConstraintRule, TableAction};
 pub(crate) const SINCE: u32 = 18;
 
 /// True when a name that the catalog lacks may be that of a NOT NULL constraint. Those of a primary key cannot be dropped.
-pub(crate) fn may_be(rule: &Rule<'_>, found: &Found, name: &str) -> bool {
+pub(crate) fn may_be(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> bool {
     let is_candidate = |column: &Column| !column.nullable && found.primary_key_over(&column.name).is_none();
     let is_possible =
         column_of(rule, found, name).is_some() || (!found.is_new && found.table.columns.iter().any(is_candidate));
@@ -26,12 +26,12 @@ pub(crate) fn may_be(rule: &Rule<'_>, found: &Found, name: &str) -> bool {
 }
 
 /// The column, if a statement gave its constraint this name, or if the server would choose it.
-fn column_of(rule: &Rule<'_>, found: &Found, name: &str) -> Option<String> {
+fn column_of(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> Option<String> {
     let named = rule.catalog.not_null_names.get(&(found.name.key(), name.to_owned()));
     named.cloned().or_else(|| by_default_name(found, name))
 }
 
-fn by_default_name(found: &Found, name: &str) -> Option<String> {
+fn by_default_name(found: &TableInfo, name: &str) -> Option<String> {
     let has_it = |column: &&Column| {
         !column.nullable && found.name.default_name(&column.name, "not_null", |_| false) == name
     };
@@ -44,7 +44,7 @@ pub(crate) fn is_decided_on_node(drafts: &Drafts) -> bool {
 }
 
 /// FROM and WHERE of a query for the table's NOT NULL constraints and their columns.
-fn constraints_of(found: &Found) -> String {
+fn constraints_of(found: &TableInfo) -> String {
     format!(
         "FROM pg_catalog.pg_constraint JOIN pg_catalog.pg_attribute ON attrelid = conrelid AND attnum = conkey[1] \
          WHERE conrelid = {}::pg_catalog.regclass AND contype = 'n'",
@@ -52,7 +52,7 @@ fn constraints_of(found: &Found) -> String {
     )
 }
 
-pub(super) fn exists(found: &Found, name: &str) -> Assertion {
+pub(super) fn exists(found: &TableInfo, name: &str) -> Assertion {
     let query = format!(
         "SELECT 'there is no such constraint' AS problem, 'correct the name' AS remedy WHERE NOT EXISTS (SELECT {} AND conname = {})",
         constraints_of(found),
@@ -62,7 +62,7 @@ pub(super) fn exists(found: &Found, name: &str) -> Assertion {
 }
 
 /// The step that names the constraint which earlier steps gave a column. Their reverts drop it under any name.
-pub(crate) fn naming(found: &Found, column: &str, name: &str) -> Draft {
+pub(crate) fn naming(found: &TableInfo, column: &str, name: &str) -> Draft {
     let rename = sync::do_block(&format!(
         "\nDECLARE\n  given name := (SELECT conname {} AND attname = {});\nBEGIN\n  IF given <> {name} THEN\n    \
          EXECUTE pg_catalog.format('ALTER TABLE %s RENAME CONSTRAINT %I TO %I', {}, given, {name});\n  END IF;\nEND ",
@@ -78,7 +78,7 @@ pub(crate) fn naming(found: &Found, column: &str, name: &str) -> Draft {
 }
 
 /// VALIDATE CONSTRAINT. It only proves what is so, and a rollback keeps the proof.
-pub(crate) fn validate(found: &Found, name: &str) -> Drafts {
+pub(crate) fn validate(found: &TableInfo, name: &str) -> Drafts {
     let step = Draft::traceless(
         format!("validate {name}"),
         Phase::Validate,
@@ -93,7 +93,7 @@ pub(crate) fn validate(found: &Found, name: &str) -> Drafts {
 }
 
 /// DROP CONSTRAINT. A rollback adds it again as NOT VALID, and validates it online if it was valid.
-pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bool) -> Drafts {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Drafts {
     let (drop, validate) = (found.name.drop_constraint(name), found.name.alter_part("VALIDATE CONSTRAINT", name));
     let this = format!("{} AND conname = {}", constraints_of(found), literal(name));
     let add_again = format!(
@@ -122,7 +122,12 @@ pub(crate) fn drop(rule: &mut Rule<'_>, found: &Found, name: &str, if_exists: bo
 }
 
 /// The rest of the file is planned for columns that stay NOT NULL. Fails on a node where the constraint is that of one which it alters.
-fn spares_altered_columns(rule: &Rule<'_>, found: &Found, name: &str, constraint: &str) -> Option<Assertion> {
+fn spares_altered_columns(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    name: &str,
+    constraint: &str,
+) -> Option<Assertion> {
     let mut columns = Vec::new();
     for statement in [rule.statement].into_iter().chain(rule.later) {
         let Some(sql::Statement::AlterTable(alter)) = statement.parsed() else { continue };

@@ -5,7 +5,7 @@ use crate::catalog::postgres::is_temporal_key;
 use crate::draft::{Draft, one_by_one};
 use crate::name;
 use crate::rules::postgres::constraint;
-use crate::rules::postgres::dialect::{Found, Rule, regclass};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, regclass};
 
 use crate::rules::postgres::sync::unless;
 use crate::rules::postgres::table_name::Name;
@@ -18,7 +18,7 @@ use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAct
 pub(crate) type Key = (String, Constraint);
 
 /// Puts the drop of a key off, if the change replaces it and nothing before that needs it gone. False: it is dropped now.
-pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
+pub(crate) fn postpone(rule: &mut RuleContext<'_>, found: &TableInfo, old: &Key) -> bool {
     let is_plain = !found.is_new && !found.is_in_partition_tree() && !is_temporal_key(&old.1.definition);
     let mut statements = [rule.statement].into_iter().chain(rule.later);
     let is_replaced = is_plain && statements.find_map(|statement| fate(found, old, statement)) == Some(true);
@@ -29,7 +29,7 @@ pub(crate) fn postpone(rule: &mut Rule<'_>, found: &Found, old: &Key) -> bool {
 }
 
 /// True: the statement replaces the key. False: it may need the key gone. `None`: neither.
-fn fate(found: &Found, old: &Key, statement: &Statement) -> Option<bool> {
+fn fate(found: &TableInfo, old: &Key, statement: &Statement) -> Option<bool> {
     let is_of_key = |column: &String| old.1.columns.contains(column);
     let actions = match statement.parsed().filter(|_| !statement.says(&Directive::Opaque)) {
         Some(sql::Statement::AlterTable(alter)) if Name::of(&alter.table) == found.name => &alter.actions,
@@ -89,7 +89,11 @@ fn replaces(written: &sql::Constraint, (name, old): &Key) -> bool {
 }
 
 /// Takes the postponed keys that a constraint replaces out of the catalog. Returns them, and the table without them.
-pub(crate) fn take(rule: &mut Rule<'_>, found: &Found, written: &sql::Constraint) -> (Vec<Key>, Found) {
+pub(crate) fn take(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    written: &sql::Constraint,
+) -> (Vec<Key>, TableInfo) {
     let (mut outgoing, mut without) = (Vec::new(), found.clone());
     for old in found.table.constraints.clone() {
         if replaces(written, &old) && rule.catalog.outgoing_keys.remove(&(found.name.key(), old.0.clone())) {
@@ -112,7 +116,7 @@ pub(crate) struct Incoming<'a> {
 }
 
 /// The step that swaps the keys. Its revert builds both indexes first, since a key takes its index along.
-pub(crate) fn swap(found: &Found, outgoing: &[Key], new: Incoming<'_>) -> Draft {
+pub(crate) fn swap(found: &TableInfo, outgoing: &[Key], new: Incoming<'_>) -> Draft {
     let spare = found.name.own("spare_key", new.name);
     let drop_index = |index: &str| format!("DROP INDEX IF EXISTS {}", found.name.beside(index).sql());
     let (mut revert, mut back) = (Vec::new(), vec![found.name.drop_constraint(new.name)]);

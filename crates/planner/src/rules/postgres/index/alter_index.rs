@@ -1,7 +1,7 @@
 //! ALTER INDEX and REINDEX.
 
 use crate::draft::{Draft, EVERYTHING, one_by_one};
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::index::partition_index;
 use crate::rules::postgres::object::expand;
 use crate::rules::postgres::table_name::Name;
@@ -12,7 +12,7 @@ use crate::wording::{notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AlterObject, ObjectChange, ReindexTarget};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
     let name = Name::of(&alter.object.name);
     let table = rule.table_of_index(&name);
     if table.is_none() && alter.if_exists && rule.catalog.is_complete {
@@ -40,7 +40,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
 }
 
 /// REINDEX, always online.
-pub(crate) fn reindex(rule: &mut Rule<'_>, target: &ReindexTarget) -> Planned {
+pub(crate) fn reindex(rule: &mut RuleContext<'_>, target: &ReindexTarget) -> Planned {
     let (what, name) = match target {
         ReindexTarget::Index(index) => ("INDEX", Name::of(index)),
         ReindexTarget::Table(table) => ("TABLE", Name::of(table)),

@@ -4,12 +4,12 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 pub(crate) mod partition_index;
 
-use crate::catalog::{Catalog, Known};
 use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, Role, assertion, one_by_one, step};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE, clause, is_key,
+    ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause, is_key,
 };
 use crate::rules::postgres::index::build::{Manner, body, columns_in_name, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
@@ -21,7 +21,7 @@ use lockstep_core::schema::Index;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
 
-pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateIndex) -> Planned {
     let found = rule.assumed(Name::of(&create.table));
     if found.is_new && !found.is_known {
         let index = found.name.beside(create.name.as_ref().ok_or(Refused::UnnamedIndex)?);
@@ -36,7 +36,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateIndex) -> Planned {
     kept::created_index(rule, &found, create).map_or_else(|| create_on(rule, &found, create), Ok)
 }
 
-fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planned {
+fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex) -> Planned {
     let unnamed = || found.name.default_index_name(rule.catalog, &found.table, &columns_in_name(create), "idx");
     let index = found.name.beside(&create.name.clone().unwrap_or_else(unnamed));
     let known = found.table.indexes.get(&index.name);
@@ -71,7 +71,7 @@ fn create_on(rule: &mut Rule<'_>, found: &Found, create: &CreateIndex) -> Planne
 }
 
 /// An index whose build did not finish: the server does not use it, and keeps no two rows apart by it.
-fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Drafts {
+fn rebuilt(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &Index) -> Drafts {
     rule.table_mut(found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
     let forward = format!("REINDEX INDEX CONCURRENTLY {}", index.sql());
     let step = Draft::traceless(format!("rebuild index {index}"), Phase::Expand, one_by_one(forward))
@@ -81,7 +81,14 @@ fn rebuilt(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> D
     on(found, vec![step])
 }
 
-fn drafts(catalog: &Catalog, found: &Found, partitions: &[Found], index: &Name, made: &Index, written: &CreateIndex) -> Drafts {
+fn drafts(
+    catalog: &Catalog,
+    found: &TableInfo,
+    partitions: &[TableInfo],
+    index: &Name,
+    made: &Index,
+    written: &CreateIndex,
+) -> Drafts {
     // A whole without partitions has no row.
     if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
         let forward = build::statement(written, index, &found.name, Manner::Plain);
@@ -119,7 +126,7 @@ fn drafts(catalog: &Catalog, found: &Found, partitions: &[Found], index: &Name, 
 }
 
 /// DROP INDEX. One that the statement drops alone may be kept.
-pub(crate) fn drop(rule: &mut Rule<'_>, index: &Name, if_exists: bool, is_alone: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, index: &Name, if_exists: bool, is_alone: bool) -> Planned {
     if let Some(found) = rule.table_of_index(index)
         && let Some(known) = found.table.indexes.get(&index.name)
     {
@@ -134,7 +141,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, index: &Name, if_exists: bool, is_alone:
     Ok(anywhere(vec![step.why("Dropped online.")]))
 }
 
-fn drop_known(rule: &mut Rule<'_>, found: &Found, index: &Name, known: &Index) -> Planned {
+fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &Index) -> Planned {
     dependents::refuse_identity(found, &index.name)?;
     // A foreign key may point at columns that only a unique index makes unique.
     let columns = constraint::columns_of(known, found);

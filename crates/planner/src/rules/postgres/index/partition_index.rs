@@ -7,7 +7,7 @@ use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Lock, Role, one_by_one, step};
 use crate::name::{self, quote};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE, SHARE_UPDATE_EXCLUSIVE, children, literal,
+    ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, literal,
 };
 use crate::rules::postgres::index::build::{self, Manner};
 use crate::rules::postgres::table_name::Name;
@@ -19,7 +19,7 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
 
 /// The partitions, all of which must be known; none of a plain table.
-pub(crate) fn partitions(rule: &Rule<'_>, whole: &Found) -> Result<Vec<Found>, Refused> {
+pub(crate) fn partitions(rule: &RuleContext<'_>, whole: &TableInfo) -> Result<Vec<TableInfo>, Refused> {
     if !whole.table.is_partitioned() {
         return Ok(Vec::new());
     }
@@ -63,7 +63,7 @@ struct Part {
 }
 
 /// The step that builds an index, or with `is_key` a key, over all partitions. `head` makes it over the whole alone.
-fn built(whole: &Found, index: &Name, is_key: bool, head: String, parts: &[Part]) -> Draft {
+fn built(whole: &TableInfo, index: &Name, is_key: bool, head: String, parts: &[Part]) -> Draft {
     let (name, phase, unmake, [of_whole, of_parts]) = if is_key {
         let unmake = whole.name.alter_part("DROP CONSTRAINT IF EXISTS", &index.name);
         (format!("add {} of {whole}", index.name), Phase::Validate, unmake, [ACCESS_EXCLUSIVE; 2])
@@ -108,23 +108,27 @@ fn in_place_of(index: &Name, again: &Name) -> String {
 /// An index over all partitions; one that a partition has already is taken in, as the server does it.
 pub(crate) fn create(
     catalog: &Catalog,
-    whole: &Found,
-    partitions: &[Found],
+    whole: &TableInfo,
+    partitions: &[TableInfo],
     (index, made): (&Name, &Index),
     written: &CreateIndex,
 ) -> Draft {
     // Another index of the whole has taken in what the partitions have.
     let mut others = whole.table.indexes.iter().filter(|(name, _)| **name != index.name);
     let is_taken = others.any(|(_, other)| IndexDefinition::are_alike(other, made));
-    let part = |partition: &Found| {
+    let part = |partition: &TableInfo| {
         let table = partition.name.clone();
         if let Some((own, there)) = part_of(partition, made).filter(|_| !is_taken) {
             let again = table.beside(&name::own("again", &[&table.schema, own]));
             let build = build::again_as(there, &again.name);
             return Part { index: table.beside(own), table, make: Vec::new(), kept: Some((again, build)) };
         }
-        let index =
-            table.beside(&table.default_index_name(catalog, &partition.table, &build::columns_in_name(written), "idx"));
+        let index = table.beside(&table.default_index_name(
+            catalog,
+            &partition.table,
+            &build::columns_in_name(written),
+            "idx",
+        ));
         Part {
             make: vec![build::statement(written, &index, &table, Manner::Concurrent)],
             index,
@@ -142,7 +146,7 @@ pub(crate) fn create(
 }
 
 /// `CREATE INDEX ... ON ONLY`: the file goes on with the partitions by itself.
-pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) -> Drafts {
+pub(crate) fn create_only(whole: &TableInfo, index: &Name, written: &CreateIndex) -> Drafts {
     let revert = vec![format!("DROP INDEX {}", index.sql())];
     let step = step(
         format!("index {index}"),
@@ -156,7 +160,7 @@ pub(crate) fn create_only(whole: &Found, index: &Name, written: &CreateIndex) ->
 }
 
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
-pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
+pub(crate) fn attach(rule: &RuleContext<'_>, whole: &Name, part: &Name) -> Planned {
     let revert = rule.statement.revert_or(refusal!(AttachIndex { part, whole }))?;
     let step = step(format!("attach {part} to {whole}"), Phase::Validate, attaching(whole, part), revert)
         .why("The server compares the two definitions, and reads no row.");
@@ -165,7 +169,7 @@ pub(crate) fn attach(rule: &Rule<'_>, whole: &Name, part: &Name) -> Planned {
 }
 
 /// Notes the index of each partition.
-pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, columns_in_name: &str) {
+pub(crate) fn put(rule: &mut RuleContext<'_>, partitions: &[TableInfo], made: &Index, columns_in_name: &str) {
     for partition in partitions.iter().filter(|partition| part_of(partition, made).is_none()) {
         let own = partition.name.default_index_name(rule.catalog, &partition.table, columns_in_name, "idx");
         let (name, table) = (quote_if_needed(&own), partition.name.key());
@@ -176,10 +180,15 @@ pub(crate) fn put(rule: &mut Rule<'_>, partitions: &[Found], made: &Index, colum
 }
 
 /// A key over all partitions.
-pub(crate) fn key(catalog: &Catalog, whole: &Found, partitions: &[Found], new: &constraint::NewConstraint) -> Draft {
+pub(crate) fn key(
+    catalog: &Catalog,
+    whole: &TableInfo,
+    partitions: &[TableInfo],
+    new: &constraint::NewConstraint,
+) -> Draft {
     let is_primary = new.kind == ConstraintKind::PrimaryKey;
     let (columns, label) = if is_primary { (String::new(), "pkey") } else { (new.columns.join("_"), "key") };
-    let part = |partition: &Found| {
+    let part = |partition: &TableInfo| {
         let own = partition.name.default_index_name(catalog, &partition.table, &columns, label);
         let make = new.key_statements(partition, &own, &own).to_vec();
         Part { table: partition.name.clone(), index: partition.name.beside(&own), make, kept: None }
@@ -189,12 +198,17 @@ pub(crate) fn key(catalog: &Catalog, whole: &Found, partitions: &[Found], new: &
 }
 
 /// The index of a partition that belongs to an index of the whole: what follows the table's name is the same.
-pub(crate) fn part_of<'a>(partition: &'a Found, whole: &Index) -> Option<(&'a String, &'a Index)> {
+pub(crate) fn part_of<'a>(partition: &'a TableInfo, whole: &Index) -> Option<(&'a String, &'a Index)> {
     partition.table.indexes.iter().find(|(_, index)| IndexDefinition::are_alike(index, whole))
 }
 
 /// DROP INDEX over all partitions: the server cannot do it online, and it reads no row.
-pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &Index) -> Result<Draft, Refused> {
+pub(crate) fn drop(
+    whole: &TableInfo,
+    partitions: &[TableInfo],
+    index: &Name,
+    known: &Index,
+) -> Result<Draft, Refused> {
     let mut revert = vec![known.definition.clone()];
     for partition in partitions {
         let (own, part) =
@@ -210,7 +224,7 @@ pub(crate) fn drop(whole: &Found, partitions: &[Found], index: &Name, known: &In
 }
 
 /// Refuses an index of a partition that belongs to one of the whole.
-pub(crate) fn refuse_part(rule: &Rule<'_>, found: &Found, index: &Name) -> Result<(), Refused> {
+pub(crate) fn refuse_part(rule: &RuleContext<'_>, found: &TableInfo, index: &Name) -> Result<(), Refused> {
     let whole = found.table.parents().next().filter(|_| found.table.is_partition());
     let Some(whole) = whole.and_then(Name::from_key) else { return Ok(()) };
     let whole = rule.found(whole)?;

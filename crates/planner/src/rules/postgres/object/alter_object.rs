@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, step, switch};
 use crate::name::quote;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::alter_index;
 use crate::rules::postgres::object::{self, NOTED, Object, one_step, sequence, user_type};
 use crate::rules::postgres::table::rename_table;
@@ -15,7 +15,7 @@ use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AlterObject, ObjectChange, ObjectKind};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
     let old = &Object::of(rule.catalog, &alter.object, alter.if_exists);
     match old.kind {
         ObjectKind::Index => return alter_index::plan(rule, alter),
@@ -52,7 +52,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterObject) -> Planned {
 }
 
 /// Another name or schema for an object whose name clients say, unless this change itself made it.
-fn renamed(rule: &mut Rule<'_>, old: &Object, new: &Object) -> Planned {
+fn renamed(rule: &mut RuleContext<'_>, old: &Object, new: &Object) -> Planned {
     let is_moved = old.name.schema != new.name.schema;
     let rename = |from: &Object, to: &Object| match is_moved {
         true => from.alter(format!("SET SCHEMA {}", quote(&to.name.schema))),
@@ -95,7 +95,7 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
 }
 
 /// Columns follow a type to its new name, and defaults follow a type or a sequence.
-fn rename_in_catalog(rule: &mut Rule<'_>, old: &Object, new: &Object) {
+fn rename_in_catalog(rule: &mut RuleContext<'_>, old: &Object, new: &Object) {
     if old.is_table() {
         return rename_table::rename_in_catalog(rule, &old.name, &new.name);
     }

@@ -1,7 +1,7 @@
 //! No step says CASCADE, so a DROP that needs it to take columns, defaults or heirs along is refused.
 
 use crate::catalog::table::Options;
-use crate::rules::postgres::dialect::{Rule, children};
+use crate::rules::postgres::dialect::{RuleContext, children};
 use crate::rules::postgres::object::Object;
 use crate::tokens::{Token, opened};
 use crate::wording::{Refused, refusal};
@@ -10,7 +10,7 @@ use lockstep_core::schema::Column;
 use lockstep_sql::postgres::ObjectKind;
 
 /// Checks the objects of one `DROP ... CASCADE`. Views, triggers and foreign keys are the matter of the rule for each kind.
-pub(crate) fn refuse_needed(rule: &Rule<'_>, dropped: &[Object]) -> Result<(), Refused> {
+pub(crate) fn refuse_needed(rule: &RuleContext<'_>, dropped: &[Object]) -> Result<(), Refused> {
     let has_dependents = |old: &&Object| match old.kind {
         // Partitions go with their table anyway.
         ObjectKind::Table => children(rule.catalog, &old.key())

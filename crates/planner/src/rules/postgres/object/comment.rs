@@ -1,7 +1,7 @@
 //! COMMENT ON: a remark for people, on which nothing depends.
 
 use crate::draft::{Draft, Role, step, together};
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere};
@@ -9,7 +9,7 @@ use crate::wording::Hazard;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::CommentTarget;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, target: &CommentTarget) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, target: &CommentTarget) -> Planned {
     let table = if let CommentTarget::Table(table) = target { Some(Name::of(table)) } else { None };
     // What belongs to the whole server is not noted in one of its databases.
     let is_shared = *target == CommentTarget::Server;

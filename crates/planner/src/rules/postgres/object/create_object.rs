@@ -6,7 +6,7 @@ use crate::catalog::table::FOREIGN;
 use crate::draft::{Draft, Drafts, together};
 use crate::name::joined;
 use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::{Rule, clause};
+use crate::rules::postgres::dialect::{RuleContext, clause};
 use crate::rules::postgres::object::{self, Object, function, statistics, view};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
@@ -16,7 +16,7 @@ use lockstep_sql::postgres::{self as sql, CreateObject, Definition, ObjectKind, 
 
 const UNUSED: &str = "Nobody uses what was not there.";
 
-pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateObject) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
     let new = &Object::of(rule.catalog, &create.object, create.if_not_exists);
     match create.persistence {
         Persistence::Permanent => {}
@@ -73,7 +73,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateObject) -> Planned {
 }
 
 /// CREATE CAST. `types` has its brackets.
-pub(crate) fn cast(rule: &mut Rule<'_>, types: &str) -> Planned {
+pub(crate) fn cast(rule: &mut RuleContext<'_>, types: &str) -> Planned {
     object::put(rule, "cast", types, String::new());
     Ok(object::one_step(format!("cast {types}"), rule.sql(), format!("DROP CAST {types}"), UNUSED)?
         .with_hazard(Hazard::CastApplies))
@@ -88,7 +88,7 @@ fn printed_domain(catalog: &Catalog, domain: &sql::Domain) -> String {
 }
 
 /// A table of another server. Servers and mappings of users are made by hand on each node.
-fn foreign_table(rule: &mut Rule<'_>, new: &Object, forward: String) -> Drafts {
+fn foreign_table(rule: &mut RuleContext<'_>, new: &Object, forward: String) -> Drafts {
     object::put_table(rule, new, FOREIGN.to_owned());
     let key = new.key();
     let why = "Nobody uses a table that was not there; no row is read.";

@@ -1,7 +1,7 @@
 //! DROP of one or several objects of a kind.
 
 use crate::draft::{Drafts, step};
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index;
 use crate::rules::postgres::object::{self, Object, cascade, function, statistics, view};
 use crate::rules::postgres::table::drop_table;
@@ -13,7 +13,7 @@ use crate::wording::{Hazard, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{DropObjects, ObjectKind};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, drop: &DropObjects) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, drop: &DropObjects) -> Planned {
     let all: Vec<Object> =
         drop.objects.iter().map(|written| Object::of(rule.catalog, written, drop.if_exists)).collect();
     let cascade = drop.cascade;
@@ -33,7 +33,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, drop: &DropObjects) -> Planned {
     all.iter().map(one).collect()
 }
 
-fn existing(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {
+fn existing(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> Planned {
     let (key, create) = (old.key(), |rest: String| vec![format!("CREATE {}{rest}", old.sql())]);
     let drafts = match old.kind {
         ObjectKind::Function => function::drop(rule, old, cascade)?,
@@ -61,7 +61,7 @@ fn existing(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {
 }
 
 /// Its rows stay where they are: there is nothing to hide, only what the server notes of it is gone.
-fn foreign_table(rule: &mut Rule<'_>, old: &Object) -> Drafts {
+fn foreign_table(rule: &mut RuleContext<'_>, old: &Object) -> Drafts {
     let (key, reverts) = (old.key(), rule.statement.directed_revert());
     rule.catalog.drop_table(&key);
     let drop = |phase, revert| step(format!("drop {key}"), phase, old.drop(), revert);

@@ -1,7 +1,7 @@
 //! Functions and procedures.
 
 use crate::draft::{Drafts, Sql};
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object::{self, Object, expand, trigger};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::users;
@@ -10,7 +10,7 @@ use crate::wording::refusal;
 use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_sql::postgres::CreateObject;
 
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject) -> Planned {
     let (sql, replaces) = (create.sql.clone(), create.or_replace);
     let revert =
         new.replaced(rule, replaces)?.map_or_else(|| new.unmade(rule, replaces), |old| Ok(Some(vec![old])))?;
@@ -22,7 +22,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject) -
     Ok(anywhere(vec![new.made_by(expand(new, sql, revert, why))]))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object, cascade: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> Planned {
     let (key, mut all) = (old.key(), Drafts::default());
     for user in rule.catalog.users(&[ObjectKind::Trigger], &ObjectRef::whole(ObjectKind::Function, &key)) {
         let Some(table) = user.relation.as_deref().and_then(Name::from_key) else { continue };

@@ -22,7 +22,7 @@ use crate::catalog::table::DEFINITION;
 use crate::draft::{Draft, Drafts, Revert, Sql, step};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::{conversion, types};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
@@ -142,7 +142,7 @@ impl Object {
     }
 
     /// What the catalog has of it.
-    pub(crate) fn definition(&self, rule: &Rule<'_>) -> Option<String> {
+    pub(crate) fn definition(&self, rule: &RuleContext<'_>) -> Option<String> {
         rule.object(self.catalog_kind(), &self.key())
     }
 
@@ -152,21 +152,21 @@ impl Object {
     }
 
     /// True when this change made it.
-    pub(crate) fn is_new(&self, rule: &Rule<'_>) -> bool {
+    pub(crate) fn is_new(&self, rule: &RuleContext<'_>) -> bool {
         let key = &self.key();
         rule.catalog.is_object_created_here(self.catalog_kind(), key)
             || (self.is_table() && rule.catalog.is_created_here(key))
     }
 
     /// The plan, if IF EXISTS passes over it.
-    pub(crate) fn skipped(&self, rule: &Rule<'_>) -> Option<Drafts> {
+    pub(crate) fn skipped(&self, rule: &RuleContext<'_>) -> Option<Drafts> {
         let is_there = self.definition(rule).is_some() || (self.is_table() && rule.has_table(&self.name));
         let is_skipped = self.is_optional && !is_there && rule.catalog.is_complete;
         is_skipped.then(|| nothing_at_all(notice!(Absent { kind: self.noun(), name: self.key() })))
     }
 
     /// What CREATE OR REPLACE replaces, if that is known.
-    pub(crate) fn replaced(&self, rule: &Rule<'_>, replaces: bool) -> Result<Option<String>, Refused> {
+    pub(crate) fn replaced(&self, rule: &RuleContext<'_>, replaces: bool) -> Result<Option<String>, Refused> {
         match self.definition(rule) {
             Some(_) if !replaces => Err(refusal!(NeedsReplace { kind: self.catalog_kind(), name: self.key() })),
             old => Ok(old),
@@ -174,7 +174,7 @@ impl Object {
     }
 
     /// What reverts its creation, where it replaces nothing that is known.
-    pub(crate) fn unmade(&self, rule: &Rule<'_>, replaces: bool) -> Result<Back, Refused> {
+    pub(crate) fn unmade(&self, rule: &RuleContext<'_>, replaces: bool) -> Result<Back, Refused> {
         // Only the server knows which type `%TYPE` stands for.
         let may_exist = !rule.catalog.is_complete || self.arguments.to_ascii_lowercase().contains("%type");
         if replaces && may_exist {
@@ -229,7 +229,7 @@ pub(crate) fn one_step(name: impl Display, forward: impl Sql, revert: impl Rever
 }
 
 /// Nobody must need it, then it goes. `back` makes it again; without one nothing does.
-pub(crate) fn dropping(rule: &mut Rule<'_>, what: impl Display, forward: String, back: Back) -> Drafts {
+pub(crate) fn dropping(rule: &mut RuleContext<'_>, what: impl Display, forward: String, back: Back) -> Drafts {
     match (rule.statement.directed_revert(), back) {
         (None, Some(back)) => {
             let (keep, back) = undo_log::keeping(rule, &forward, back);
@@ -249,7 +249,13 @@ pub(crate) fn dropping_by(what: impl Display, forward: Vec<String>, back: Back) 
 }
 
 /// As [`dropping`], for an object of the catalog: one that this change made goes at once.
-pub(crate) fn dropping_known(rule: &mut Rule<'_>, kind: &str, key: &str, sql: String, back: Back) -> Drafts {
+pub(crate) fn dropping_known(
+    rule: &mut RuleContext<'_>,
+    kind: &str,
+    key: &str,
+    sql: String,
+    back: Back,
+) -> Drafts {
     let mut drafts = dropping(rule, format!("{kind} {key}"), sql, back);
     if rule.catalog.is_object_created_here(kind, key) {
         drafts.steps = drafts.steps.pop().into_iter().map(at_once).collect();
@@ -271,7 +277,7 @@ pub(crate) fn at_once(mut draft: Draft) -> Draft {
 }
 
 /// Notes an object.
-pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String) {
+pub(crate) fn put(rule: &mut RuleContext<'_>, kind: &str, key: &str, definition: String) {
     if rule.catalog.is_complete && rule.object(kind, key).is_none() {
         rule.catalog.create_object(kind, key);
     }
@@ -279,7 +285,7 @@ pub(crate) fn put(rule: &mut Rule<'_>, kind: &str, key: &str, definition: String
 }
 
 /// Notes a materialized view or a foreign table.
-pub(crate) fn put_table(rule: &mut Rule<'_>, new: &Object, definition: String) {
+pub(crate) fn put_table(rule: &mut RuleContext<'_>, new: &Object, definition: String) {
     let options = [(DEFINITION.to_owned(), definition)].into();
     rule.catalog.create_table(&new.key(), Table { options, ..Table::default() });
 }

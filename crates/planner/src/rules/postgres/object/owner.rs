@@ -4,7 +4,7 @@
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Role, catalog_assertion, together};
 use crate::name::quote;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Rule, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, literal};
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{body, column, undo_log};
@@ -17,7 +17,7 @@ use lockstep_sql::postgres::{
 };
 
 /// The object and the role of `ALTER ... OWNER TO role`.
-fn handed_over<'a>(rule: &Rule<'_>, statement: &'a sql::Statement) -> Option<(Object, &'a sql::Role)> {
+fn handed_over<'a>(rule: &RuleContext<'_>, statement: &'a sql::Statement) -> Option<(Object, &'a sql::Role)> {
     match statement {
         sql::Statement::AlterObject(AlterObject { object, change: ObjectChange::SetOwner(role), .. }) => {
             Some((Object::of(rule.catalog, object, false), role))
@@ -32,7 +32,7 @@ fn handed_over<'a>(rule: &Rule<'_>, statement: &'a sql::Statement) -> Option<(Ob
 }
 
 /// True when this change made it, also as the sequence of a new table.
-fn is_new(rule: &Rule<'_>, owned: &Object) -> bool {
+fn is_new(rule: &RuleContext<'_>, owned: &Object) -> bool {
     let has_sequence = |table: Name| {
         let columns = rule.assumed(table.clone()).table.columns;
         columns.iter().any(|known| column::sequence_of(&table, &known.name) == owned.name)
@@ -42,7 +42,7 @@ fn is_new(rule: &Rule<'_>, owned: &Object) -> bool {
 }
 
 /// The plan, if the statement gives another owner to an object that this change created.
-pub(crate) fn of_new(rule: &Rule<'_>, statement: &sql::Statement) -> Option<Drafts> {
+pub(crate) fn of_new(rule: &RuleContext<'_>, statement: &sql::Statement) -> Option<Drafts> {
     let (owned, role) = handed_over(rule, statement)?;
     (is_new(rule, &owned) && rule.statement.directed_revert().is_none()).then_some(())?;
     let (key, forward) = (&owned.key(), together(owned.alter(format!("OWNER TO {}", role.sql))));
@@ -58,7 +58,7 @@ pub(crate) fn of_new(rule: &Rule<'_>, statement: &sql::Statement) -> Option<Draf
 
 /// Keeps a view or routine that begins to act as its owner from bypassing row security. A new one gets the owner that the file names in
 /// the same transaction. Otherwise the agent's role must not bypass any policy, and a materialized view keeps the owner who refreshes it.
-pub(crate) fn guard(rule: &mut Rule<'_>, statement: &sql::Statement, drafts: &mut Drafts) {
+pub(crate) fn guard(rule: &mut RuleContext<'_>, statement: &sql::Statement, drafts: &mut Drafts) {
     let (Some((acting, exists)), Some(draft)) = (acting_as_owner(rule, statement), drafts.steps.last_mut()) else {
         return;
     };
@@ -86,7 +86,7 @@ pub(crate) fn guard(rule: &mut Rule<'_>, statement: &sql::Statement, drafts: &mu
 }
 
 /// The object that the statement lets act with its owner's rights, and true if it existed before this change.
-fn acting_as_owner(rule: &Rule<'_>, statement: &sql::Statement) -> Option<(Object, bool)> {
+fn acting_as_owner(rule: &RuleContext<'_>, statement: &sql::Statement) -> Option<(Object, bool)> {
     let (acting, existed) = match statement {
         sql::Statement::CreateObject(create) => match create.definition {
             Definition::MaterializedView { .. }
@@ -137,7 +137,7 @@ fn enables_row_security(statement: &Statement) -> bool {
 }
 
 /// The query that finds an agent whose role bypasses row security, in a database that has some or is about to.
-fn bypassing(rule: &Rule<'_>, acting: &Object, exists: bool) -> String {
+fn bypassing(rule: &RuleContext<'_>, acting: &Object, exists: bool) -> String {
     let is_planned = rule.catalog.schema.tables.values().any(|table| Options::of(table).has_row_security)
         || rule.later.iter().any(enables_row_security);
     let in_use =

@@ -3,7 +3,7 @@
 use crate::catalog::derive;
 use crate::catalog::policy::{Policy, option};
 use crate::name::quote;
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::object::{self, NOTED};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{Hazard, notice};
@@ -11,11 +11,11 @@ use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{AlterPolicy, CreatePolicy, TableObject};
 
-fn reference(found: &Found, policy: &str) -> ObjectRef {
+fn reference(found: &TableInfo, policy: &str) -> ObjectRef {
     ObjectRef::part(ObjectKind::Policy, &found.name.key(), policy)
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreatePolicy) -> Planned {
     let (policy, found) = (&create.policy.name, rule.table_of(&create.policy)?);
     rule.table_mut(&found).options.insert(option(policy), create.clauses.clone());
     rule.catalog.bind(reference(&found, policy));
@@ -26,7 +26,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreatePolicy) -> Planned {
     Ok(anywhere(vec![step.makes("policy", policy, Some(&found.name.key()))]).with_hazard(Hazard::OtherRowsVisible))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
     let (policy, found) = (&dropped.name, rule.table_of(dropped)?);
     if rule.table_mut(&found).options.remove(&option(policy)).is_none() && if_exists {
         return Ok(nothing_at_all(notice!(Absent { kind: "policy", name: format!("{policy} of {found}") })));
@@ -36,7 +36,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) 
     Ok(object::locking(drafts, &found.name).drop_object("policy", policy, Some(&found.name.key())))
 }
 
-pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPolicy) -> Planned {
+pub(crate) fn alter(rule: &mut RuleContext<'_>, alter: &AlterPolicy) -> Planned {
     let (policy, found) = (&alter.policy.name, rule.table_of(&alter.policy)?);
     let forward = found.name.on_table("ALTER POLICY", policy) + &alter.change_sql;
     let revert = if let Some(to) = &alter.new_name {
@@ -54,7 +54,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPolicy) -> Planned {
 }
 
 /// Gives a policy of the catalog the conditions that ALTER POLICY has.
-fn replace_conditions(rule: &mut Rule<'_>, found: &Found, policy: &str, given: Policy) {
+fn replace_conditions(rule: &mut RuleContext<'_>, found: &TableInfo, policy: &str, given: Policy) {
     let (object, known) = (reference(found, policy), found.table.options.get(&option(policy)));
     let Some(old) = known.filter(|_| given.conditions().next().is_some()) else { return };
     let derived = |definition: &str| derive::uses(rule.catalog, &object, definition);

@@ -1,14 +1,14 @@
 //! Publications: what subscribers get.
 
 use crate::name::quote;
-use crate::rules::postgres::dialect::{Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::Hazard;
 use lockstep_sql::postgres::{AlterPublication, QualifiedName};
 
-pub(crate) fn create(rule: &mut Rule<'_>, name: &str, tables: &[QualifiedName]) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, name: &str, tables: &[QualifiedName]) -> Planned {
     let revert = format!("DROP PUBLICATION {}", quote(name));
     let step =
         expand(format!("publication {name}"), rule.sql(), revert, "Nobody subscribes to what was not there.");
@@ -16,7 +16,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, name: &str, tables: &[QualifiedName]) 
     Ok(anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]).with_hazard(Hazard::PublishedWithoutKey))
 }
 
-pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPublication) -> Planned {
+pub(crate) fn alter(rule: &mut RuleContext<'_>, alter: &AlterPublication) -> Planned {
     let verb = if alter.is_add { "ADD" } else { "DROP" };
     let change = |verb: &str| format!("ALTER PUBLICATION {} {verb} {}", quote(&alter.name), alter.objects_sql);
     // Which rows and columns of a dropped table were published is not known.
@@ -33,7 +33,7 @@ pub(crate) fn alter(rule: &mut Rule<'_>, alter: &AlterPublication) -> Planned {
         .with_hazards((!alter.is_add).then_some(Hazard::SubscribersMissRows)))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, name: &str, if_exists: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, name: &str, if_exists: bool) -> Planned {
     let condition = if if_exists { "IF EXISTS " } else { "" };
 
     let (forward, revert) =

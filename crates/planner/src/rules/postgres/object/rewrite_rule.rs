@@ -1,6 +1,6 @@
 //! CREATE RULE and DROP RULE: what the server makes of clients' statements before it runs them.
 
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::wording::{notice, refusal};
@@ -8,7 +8,7 @@ use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::TableObject;
 
-pub(crate) fn create(rule: &mut Rule<'_>, created: &TableObject) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, created: &TableObject) -> Planned {
     let (name, found) = (&created.name, rule.table_of(created)?);
     if !found.is_new {
         return Err(refusal!(RuleOnUsedTable { name, table: found }));
@@ -20,7 +20,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, created: &TableObject) -> Planned {
     Ok(anywhere(vec![step.why("The table is new: nobody waits for it.")]))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
     let (name, found) = (&dropped.name, rule.table_of(dropped)?);
     let (key, drop) = (format!("{name} of {found}"), found.name.on_table("DROP RULE", name));
     let back = match rule.catalog.drop_object("rule", &key) {

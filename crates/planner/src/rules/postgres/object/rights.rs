@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, Drafts, Effect, Role, together};
 use crate::name::joined;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object::{self, Object};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
@@ -15,7 +15,7 @@ use std::slice;
 /// The schema of the agents' own tables.
 const OWN_SCHEMA: &str = "lockstep";
 
-pub(crate) fn plan(rule: &mut Rule<'_>, written: &Privileges) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, written: &Privileges) -> Planned {
     refuse_scope(&written.objects.scope)?;
     refuse_cascade(&written.grantees)?;
     let named = if let PrivilegeScope::Named(named) = &written.objects.scope { named.as_slice() } else { &[] };
@@ -37,7 +37,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, written: &Privileges) -> Planned {
 }
 
 /// The plan for the statement with other objects: `named` has those that `objects_sql` names.
-fn on_objects(rule: &mut Rule<'_>, written: &Privileges, named: &[ObjectName], objects_sql: &str) -> Drafts {
+fn on_objects(
+    rule: &mut RuleContext<'_>,
+    written: &Privileges,
+    named: &[ObjectName],
+    objects_sql: &str,
+) -> Drafts {
     let objects = qualified(named).unwrap_or_else(|| objects_sql.to_owned());
     let verb = if written.is_revoke { "REVOKE" } else { "GRANT" };
     let statement = format!("{verb} {} ON {objects} {}", written.privileges, written.grantees_sql);
@@ -74,7 +79,7 @@ fn qualified(named: &[ObjectName]) -> Option<String> {
 }
 
 /// The key of a table, view, sequence or routine that this change created.
-fn new_key(rule: &Rule<'_>, written: &ObjectName) -> Option<String> {
+fn new_key(rule: &RuleContext<'_>, written: &ObjectName) -> Option<String> {
     if matches!(written.kind, ObjectKind::Domain | ObjectKind::Schema | ObjectKind::Type) {
         return None;
     }
@@ -83,7 +88,7 @@ fn new_key(rule: &Rule<'_>, written: &ObjectName) -> Option<String> {
 }
 
 /// ALTER DEFAULT PRIVILEGES: rights of objects that are made from here on.
-pub(crate) fn defaults(rule: &mut Rule<'_>, grantees: &Grantees, statement: &str) -> Planned {
+pub(crate) fn defaults(rule: &mut RuleContext<'_>, grantees: &Grantees, statement: &str) -> Planned {
     refuse_cascade(grantees)?;
     let (forward, revert) = undo_log::rights(rule, statement);
     let name = format!("rights of {} on what is made from here on", grantees.roles);

@@ -2,7 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::step;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object::{self, Object};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere};
@@ -12,7 +12,7 @@ use lockstep_sql::postgres::SequenceOption;
 
 /// What a sequence counts by, and to whom it belongs.
 pub(crate) fn alter(
-    rule: &mut Rule<'_>,
+    rule: &mut RuleContext<'_>,
     sequence: &Object,
     options: &[SequenceOption],
     forward: String,
@@ -33,7 +33,7 @@ pub(crate) fn alter(
 }
 
 /// True for the sequence of a serial or identity column: inserts use it without naming it.
-pub(crate) fn numbers_a_column(rule: &Rule<'_>, sequence: &Name) -> bool {
+pub(crate) fn numbers_a_column(rule: &RuleContext<'_>, sequence: &Name) -> bool {
     rule.catalog.schema.tables.values().flat_map(|table| &table.columns).any(|column| match &column.default {
         Some(default) => default.contains(&format!("nextval('{sequence}'::")),
         None => {

@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, one_by_one};
 use crate::name::{self, quote};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE, literal};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal};
 use crate::rules::postgres::object::{self, Object};
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
@@ -54,8 +54,8 @@ impl Statistics {
 
 /// All that use the column, over `new` under a name of our own, and over `old` under theirs.
 pub(crate) fn of(
-    rule: &Rule<'_>,
-    found: &Found,
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
     column: &str,
     [new, old]: [&str; 2],
 ) -> Result<Vec<[Statistics; 2]>, Refused> {
@@ -84,7 +84,7 @@ pub(crate) fn of(
     Ok(all)
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, table: &QualifiedName) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, table: &QualifiedName) -> Planned {
     object::put(rule, new.catalog_kind(), &new.key(), rule.sql());
     let step =
         object::expand(new, rule.sql(), new.drop(), "The server notes it in its catalog; ANALYZE fills it.");
@@ -93,7 +93,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, table: &QualifiedName) -
 }
 
 /// Nobody says the name of statistics; queries may be planned in another way.
-pub(crate) fn drop(rule: &mut Rule<'_>, old: &Object) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, old: &Object) -> Planned {
     let (keep, back) = match old.definition(rule).filter(|definition| !definition.is_empty()) {
         Some(definition) if rule.statement.directed_revert().is_none() => {
             let (keep, back) = undo_log::keeping(rule, &old.drop(), vec![definition]);

@@ -3,7 +3,7 @@
 use crate::catalog::trigger::State;
 use crate::draft::Drafts;
 use crate::name::quote;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::{hazard, notice, refusal};
@@ -11,11 +11,11 @@ use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{CreateTrigger, TableObject, quote_if_needed};
 
-fn reference(found: &Found, trigger: &str) -> ObjectRef {
+fn reference(found: &TableInfo, trigger: &str) -> ObjectRef {
     ObjectRef::part(ObjectKind::Trigger, &found.name.key(), trigger)
 }
 
-pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Planned {
     let (trigger, found) = (&create.trigger.name, rule.table_of(&create.trigger)?);
     let revert = match found.table.triggers.get(trigger) {
         // From PostgreSQL 14 on.
@@ -35,7 +35,7 @@ pub(crate) fn create(rule: &mut Rule<'_>, create: &CreateTrigger) -> Planned {
         .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll { table: found }))))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, dropped: &TableObject, if_exists: bool) -> Planned {
     let (trigger, found) = (&dropped.name, rule.table_of(dropped)?);
     match found.table.triggers.get(trigger) {
         Some(_) => Ok(without(rule, &found, trigger)),
@@ -47,14 +47,14 @@ pub(crate) fn drop(rule: &mut Rule<'_>, dropped: &TableObject, if_exists: bool) 
 }
 
 /// The statements that create a trigger of the catalog, in its state.
-fn restored(found: &Found, trigger: &str, definition: &str) -> Vec<String> {
+fn restored(found: &TableInfo, trigger: &str, definition: &str) -> Vec<String> {
     let (create, state) = State::split(definition);
     let switch = found.name.alter_part(&format!("{} TRIGGER", state.keywords()), trigger);
     [create.to_owned()].into_iter().chain((state != State::Enabled).then_some(switch)).collect()
 }
 
 /// Takes away a trigger that is known.
-pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Drafts {
+pub(crate) fn without(rule: &mut RuleContext<'_>, found: &TableInfo, trigger: &str) -> Drafts {
     let revert = rule.table_mut(found).triggers.remove(trigger).map(|old| restored(found, trigger, &old));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
     let drop = found.name.on_table("DROP TRIGGER", trigger);
@@ -64,7 +64,7 @@ pub(crate) fn without(rule: &mut Rule<'_>, found: &Found, trigger: &str) -> Draf
 }
 
 /// No client says a trigger's name.
-pub(crate) fn rename(rule: &mut Rule<'_>, renamed: &TableObject, to: &str) -> Planned {
+pub(crate) fn rename(rule: &mut RuleContext<'_>, renamed: &TableObject, to: &str) -> Planned {
     let (from, found) = (&renamed.name, rule.table_of(renamed)?);
     rule.catalog.renaming(&reference(&found, from), &reference(&found, to), |catalog| {
         let triggers = &mut catalog.schema.tables.entry(found.name.key()).or_default().triggers;
@@ -82,8 +82,8 @@ pub(crate) fn rename(rule: &mut Rule<'_>, renamed: &TableObject, to: &str) -> Pl
 
 /// ENABLE and DISABLE TRIGGER. `written` is its name, ALL or USER; the last two have no `name`.
 pub(crate) fn switch(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     name: Option<&str>,
     written: &str,
     after: State,

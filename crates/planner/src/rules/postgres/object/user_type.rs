@@ -3,7 +3,7 @@
 
 use crate::draft::{Draft, step, together};
 use crate::name::quote;
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object::{self, NOTED, Object, one_step};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
@@ -15,7 +15,7 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{DomainChange, ObjectChange};
 
 /// Refuses a type that a column has, or that another type is made of.
-fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused) -> Result<(), Refused> {
+fn refuse_used(rule: &RuleContext<'_>, name: &Name, refusal: impl Fn(String) -> Refused) -> Result<(), Refused> {
     if !rule.catalog.is_complete {
         return Err(refusal!(UnknownTypeUsers { name }));
     }
@@ -29,7 +29,12 @@ fn refuse_used(rule: &Rule<'_>, name: &Name, refusal: impl Fn(String) -> Refused
 }
 
 /// ALTER DOMAIN. `forward` is the statement.
-pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, change: &DomainChange, forward: String) -> Planned {
+pub(crate) fn domain(
+    rule: &mut RuleContext<'_>,
+    domain: &Object,
+    change: &DomainChange,
+    forward: String,
+) -> Planned {
     let name = &domain.name;
     let back = |change: &str| Some(vec![domain.alter(change)]);
     let revert = match change {
@@ -71,7 +76,7 @@ pub(crate) fn domain(rule: &mut Rule<'_>, domain: &Object, change: &DomainChange
 }
 
 /// ALTER TYPE. `forward` is the statement.
-pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, change: &ObjectChange, forward: String) -> Planned {
+pub(crate) fn alter(rule: &mut RuleContext<'_>, of: &Object, change: &ObjectChange, forward: String) -> Planned {
     let key = of.key();
     match change {
         ObjectChange::AddValue { value, if_not_exists } => value_added(rule, of, value, *if_not_exists, forward),
@@ -98,7 +103,13 @@ pub(crate) fn alter(rule: &mut Rule<'_>, of: &Object, change: &ObjectChange, for
 }
 
 /// The server cannot take a value out of an enum again.
-fn value_added(rule: &mut Rule<'_>, of: &Object, value: &str, if_not_exists: bool, forward: String) -> Planned {
+fn value_added(
+    rule: &mut RuleContext<'_>,
+    of: &Object,
+    value: &str,
+    if_not_exists: bool,
+    forward: String,
+) -> Planned {
     let key = of.key();
     if if_not_exists && rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&value)) {
         return Ok(nothing_at_all(notice!(HasValue { name: key, value })));
@@ -113,7 +124,7 @@ fn value_added(rule: &mut Rule<'_>, of: &Object, value: &str, if_not_exists: boo
 }
 
 /// No client can say both labels at once: the rename waits until older releases have left.
-fn value_renamed(rule: &mut Rule<'_>, of: &Object, from: &str, to: &str) -> Planned {
+fn value_renamed(rule: &mut RuleContext<'_>, of: &Object, from: &str, to: &str) -> Planned {
     let (key, what) = (of.key(), format!("value {from} of {}", of.key()));
     if let Some(labels) = of.definition(rule) {
         object::put(rule, "type", &key, labels.replacen(from, to, 1));

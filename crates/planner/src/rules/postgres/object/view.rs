@@ -2,7 +2,7 @@
 
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Role, catalog_assertion};
-use crate::rules::postgres::dialect::{Rule, literal};
+use crate::rules::postgres::dialect::{RuleContext, literal};
 use crate::rules::postgres::object::{self, Object, expand};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
@@ -13,7 +13,7 @@ use lockstep_core::step::{Action, Assertion, Phase};
 use lockstep_sql::postgres::{CreateObject, QualifiedName};
 use std::collections::BTreeSet;
 
-pub(crate) fn create(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
     let (key, old) = (new.key(), new.replaced(rule, create.or_replace)?);
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     // The server takes no column away from a view, and drops no view that another one reads.
@@ -49,13 +49,18 @@ fn may_recreate(view: &Name) -> Assertion {
 }
 
 /// The triggers and rules of a view, which are dropped with it: kind, key and definition.
-fn attached(rule: &Rule<'_>, view: &Name) -> Vec<(&'static str, String, String)> {
+fn attached(rule: &RuleContext<'_>, view: &Name) -> Vec<(&'static str, String, String)> {
     let suffix = format!(" of {view}");
     let of_kind = |kind| rule.catalog.objects(kind).map(move |(key, text)| (kind, key.clone(), text.clone()));
     ["trigger", "rule"].into_iter().flat_map(of_kind).filter(|(_, key, _)| key.ends_with(&suffix)).collect()
 }
 
-pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
+pub(crate) fn materialized(
+    rule: &mut RuleContext<'_>,
+    new: &Object,
+    create: &CreateObject,
+    query: &str,
+) -> Planned {
     object::put_table(rule, new, query.to_owned());
     rule.catalog.bind(reference(&new.name));
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
@@ -64,7 +69,7 @@ pub(crate) fn materialized(rule: &mut Rule<'_>, new: &Object, create: &CreateObj
     Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }
 
-pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> Planned {
+pub(crate) fn drop(rule: &mut RuleContext<'_>, together: &[Object], cascade: bool) -> Planned {
     let (mut all, mut gone) = (Drafts::default(), Vec::new());
     for old in together {
         if gone.contains(&old.name) {
@@ -91,7 +96,7 @@ pub(crate) fn drop(rule: &mut Rule<'_>, together: &[Object], cascade: bool) -> P
 }
 
 /// A view, those that read it, and those that read these: each after those that it reads.
-fn with_users(rule: &Rule<'_>, name: &Name) -> Vec<Name> {
+fn with_users(rule: &RuleContext<'_>, name: &Name) -> Vec<Name> {
     let readers = |read: &Name| rule.catalog.users(&[ObjectKind::Relation], &reference(read));
     let (mut found, mut level) = (vec![name.clone()], vec![name.clone()]);
     let mut depth = 0;
@@ -111,7 +116,7 @@ fn reference(view: &Name) -> ObjectRef {
 }
 
 /// The statement that drops a view, and those that create it again if it is known. The catalog may not know that it is `materialized`.
-fn drop_and_back(rule: &Rule<'_>, name: &Name, materialized: bool) -> (String, Option<Vec<String>>) {
+fn drop_and_back(rule: &RuleContext<'_>, name: &Name, materialized: bool) -> (String, Option<Vec<String>>) {
     let table = rule.assumed(name.clone()).table;
     let is_stored = Options::of(&table).query.is_some();
     let drop = format!("DROP {}VIEW {}", if materialized || is_stored { "MATERIALIZED " } else { "" }, name.sql());
@@ -122,7 +127,7 @@ fn drop_and_back(rule: &Rule<'_>, name: &Name, materialized: bool) -> (String, O
     (drop, is_known.then_some(back))
 }
 
-fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
+fn drop_one(rule: &mut RuleContext<'_>, name: &Name, materialized: bool) -> Drafts {
     let (key, (drop, back)) = (name.key(), drop_and_back(rule, name, materialized));
     let drafts = object::dropping_known(rule, "view", &key, drop, back);
     let drafts = if materialized || rule.has_table(name) { object::locking(drafts, name) } else { drafts };
@@ -135,7 +140,7 @@ fn drop_one(rule: &mut Rule<'_>, name: &Name, materialized: bool) -> Drafts {
 }
 
 /// REFRESH MATERIALIZED VIEW.
-pub(crate) fn refresh(rule: &mut Rule<'_>, name: &QualifiedName) -> Planned {
+pub(crate) fn refresh(rule: &mut RuleContext<'_>, name: &QualifiedName) -> Planned {
     let view = rule.assumed(Name::of(name));
     let (label, sql) = (format!("refresh {view}"), view.sql());
     let step = if view.is_new {

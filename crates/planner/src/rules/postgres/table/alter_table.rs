@@ -4,7 +4,7 @@ use crate::catalog::Known;
 use crate::catalog::postgres::is_temporal_key;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
-use crate::rules::postgres::dialect::{Found, Rule, children};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo, children};
 use crate::rules::postgres::kept;
 use crate::rules::postgres::object::trigger;
 use crate::rules::postgres::table::{partition, rename_table, row_security, table_option, unknown_columns};
@@ -14,7 +14,7 @@ use crate::wording::{Refused, notice, refusal};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, alter: &AlterTable) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterTable) -> Planned {
     let found = rule.assumed(Name::of(&alter.table));
 
     // The server accepts ALTER TABLE for a sequence, a view or an index, too.
@@ -86,7 +86,7 @@ impl Pass {
     }
 }
 
-fn plan_action(rule: &mut Rule<'_>, alter: &AlterTable, name: &Name, action: &TableAction) -> Planned {
+fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, action: &TableAction) -> Planned {
     if suits_any_table(action) && rule.catalog.table(&name.key()) == Known::Unknown {
         return rule.on_unknown(name, |rule, found| dispatch(rule, alter, found, action));
     }
@@ -113,7 +113,7 @@ fn suits_any_table(action: &TableAction) -> bool {
 }
 
 /// No step says ONLY. Refuses an action whose steps would reach partitions or heirs. Those of a new table get the same from a dump.
-fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(), Refused> {
+fn refuse_only(rule: &RuleContext<'_>, found: &TableInfo, action: &TableAction) -> Result<(), Refused> {
     let is_setting = match action {
         TableAction::AlterColumn {
             change: ColumnChange::Statistics(_) | ColumnChange::Storage(_) | ColumnChange::Parameters(_),
@@ -142,7 +142,7 @@ fn refuse_only(rule: &Rule<'_>, found: &Found, action: &TableAction) -> Result<(
 }
 
 /// Heirs share the columns and the checks of their parent, and so the NOT NULL that a primary key brings.
-fn reaches_heirs(found: &Found, action: &TableAction) -> bool {
+fn reaches_heirs(found: &TableInfo, action: &TableAction) -> bool {
     let is_nullable = |column: &String| found.column(column).is_ok_and(|known| known.nullable);
     match action {
         TableAction::AddConstraint(constraint) => match &constraint.rule {
@@ -163,7 +163,7 @@ fn reaches_heirs(found: &Found, action: &TableAction) -> bool {
 }
 
 /// A second column would need a twin of the key, which cannot be built online.
-fn refuse_temporal_key(found: &Found, action: &TableAction) -> Result<(), Refused> {
+fn refuse_temporal_key(found: &TableInfo, action: &TableAction) -> Result<(), Refused> {
     let (TableAction::RenameColumn { from: column, .. }
     | TableAction::AlterColumn { column, change: ColumnChange::SetType { .. } }) = action
     else {
@@ -176,7 +176,7 @@ fn refuse_temporal_key(found: &Found, action: &TableAction) -> Result<(), Refuse
     }
 }
 
-fn dispatch(rule: &mut Rule<'_>, alter: &AlterTable, found: &Found, action: &TableAction) -> Planned {
+fn dispatch(rule: &mut RuleContext<'_>, alter: &AlterTable, found: &TableInfo, action: &TableAction) -> Planned {
     match action {
         TableAction::AddColumn { column, if_not_exists, sql } => {
             add_column::plan(rule, found, column, *if_not_exists, sql)

@@ -7,7 +7,7 @@ use crate::name::joined;
 use crate::rules::postgres::column::{self, types};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, is_key, literal,
+    ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key, literal,
 };
 use crate::rules::postgres::sync;
 use crate::rules::postgres::table::partition;
@@ -20,7 +20,7 @@ use lockstep_sql::postgres::{self as sql, ConstraintRule, CreateTable, CreateTab
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
-pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateTable) -> Planned {
     let name = Name::of(&create.name);
     let mut drafts = match check_name(rule, &name, create.if_not_exists, create.persistence)? {
         ControlFlow::Continue(drafts) => drafts,
@@ -46,7 +46,7 @@ pub(crate) fn plan(rule: &mut Rule<'_>, create: &CreateTable) -> Planned {
 }
 
 /// CREATE TABLE AS.
-pub(crate) fn from_query(rule: &mut Rule<'_>, create: &CreateTableAs) -> Planned {
+pub(crate) fn from_query(rule: &mut RuleContext<'_>, create: &CreateTableAs) -> Planned {
     let name = Name::of(&create.name);
     let drafts = match check_name(rule, &name, create.if_not_exists, create.persistence)? {
         ControlFlow::Continue(drafts) => drafts,
@@ -64,7 +64,7 @@ pub(crate) fn from_query(rule: &mut Rule<'_>, create: &CreateTableAs) -> Planned
 
 /// The whole plan if IF NOT EXISTS skips the statement, and otherwise its beginning.
 fn check_name(
-    rule: &Rule<'_>,
+    rule: &RuleContext<'_>,
     name: &Name,
     if_not_exists: bool,
     persistence: Persistence,
@@ -84,7 +84,7 @@ fn check_name(
 }
 
 /// Clients of every release write to a new partition through its parent, so a revert drops it only while it is empty.
-fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
+fn keeping_rows(name: &Name, parent: &TableInfo, mut step: Draft) -> Draft {
     if parent.is_new {
         return step;
     }
@@ -102,13 +102,18 @@ fn keeping_rows(name: &Name, parent: &Found, mut step: Draft) -> Draft {
 }
 
 /// A table whose columns the statement does not say: it is made as written, and nothing is known of its form.
-fn formless(rule: &mut Rule<'_>, name: &Name, drafts: Drafts, step: Draft) -> Drafts {
+fn formless(rule: &mut RuleContext<'_>, name: &Name, drafts: Drafts, step: Draft) -> Drafts {
     rule.catalog.create_formless_table(&name.key());
     Drafts { steps: vec![step], ..drafts }.touching([EVERYTHING])
 }
 
 /// The table as it will be. Constraints are named as the server names them.
-fn in_catalog(rule: &mut Rule<'_>, name: &Name, create: &CreateTable, bases: &[Found]) -> Result<Table, Refused> {
+fn in_catalog(
+    rule: &mut RuleContext<'_>,
+    name: &Name,
+    create: &CreateTable,
+    bases: &[TableInfo],
+) -> Result<Table, Refused> {
     let mut table = inherited(name, bases);
     // Columns first: a constraint may name one that comes after it.
     for written in &create.columns {
@@ -156,7 +161,7 @@ fn in_catalog(rule: &mut Rule<'_>, name: &Name, create: &CreateTable, bases: &[F
 }
 
 /// Columns and constraints of the parents, named as the server names them here.
-fn inherited(name: &Name, parents: &[Found]) -> Table {
+fn inherited(name: &Name, parents: &[TableInfo]) -> Table {
     let mut table = Table::default();
     for parent in parents {
         table.columns.extend(parent.table.columns.iter().cloned());
@@ -175,7 +180,7 @@ fn creating(name: &Name, forward: impl Sql) -> Draft {
 }
 
 /// Adds the locks on the tables that the new one references, or belongs to.
-fn locking(step: Draft, name: &Name, create: &CreateTable, parents: &[Found]) -> Draft {
+fn locking(step: Draft, name: &Name, create: &CreateTable, parents: &[TableInfo]) -> Draft {
     let referenced: BTreeSet<Name> =
         constraints(create).filter_map(constraint::parent).filter(|parent| parent != name).collect();
     let mut step = step.holds_all(referenced, SHARE_ROW_EXCLUSIVE);

@@ -4,7 +4,7 @@ use crate::catalog::Known;
 
 use crate::name;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dialect::Rule;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::object::Object;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, users};
@@ -13,7 +13,7 @@ use crate::rules::strategy::removal;
 use crate::wording::{Refused, notice, refusal};
 
 /// One of the tables that a statement drops `together`.
-pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade: bool) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, old: &Object, together: &[Name], cascade: bool) -> Planned {
     let name = &old.name;
     if old.is_optional && rule.lacks_table(name) {
         return Ok(nothing(name, notice!(Absent { kind: "table", name })));
@@ -33,7 +33,12 @@ pub(crate) fn plan(rule: &mut Rule<'_>, old: &Object, together: &[Name], cascade
     Ok(removal::DropTable { hidden, hide, show, parents, precondition, detach, hazards }.plan(rule, &found))
 }
 
-fn refuse_dependents(rule: &Rule<'_>, name: &Name, together: &[Name], cascade: bool) -> Result<(), Refused> {
+fn refuse_dependents(
+    rule: &RuleContext<'_>,
+    name: &Name,
+    together: &[Name],
+    cascade: bool,
+) -> Result<(), Refused> {
     let keys = foreign_key::pointing_at(rule.catalog, name, |_| true);
     if let Some(key) = keys.iter().find(|key| !together.contains(&key.of)) {
         return Err(refusal!(DropParent {

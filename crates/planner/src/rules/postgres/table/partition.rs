@@ -5,7 +5,7 @@ use crate::catalog::table::{INHERITS, Options, PARTITION_FOR};
 use crate::draft::{Draft, assertion};
 use crate::name::{self, joined, quote};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Found, Rule, SHARE_UPDATE_EXCLUSIVE, children, clause, literal,
+    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, clause, literal,
 };
 use crate::rules::postgres::sync;
 use crate::rules::postgres::table_name::Name;
@@ -20,8 +20,8 @@ use lockstep_sql::postgres::{
 
 /// ATTACH PARTITION.
 pub(crate) fn attach(
-    rule: &mut Rule<'_>,
-    found: &Found,
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
     partition: &QualifiedName,
     bound: &PartitionBound,
 ) -> Planned {
@@ -54,24 +54,24 @@ pub(crate) fn attach(
     Ok(on(found, vec![step]).touching([&child]))
 }
 
-fn attached(parent: &Found, child: &Found, bound: &str) -> String {
+fn attached(parent: &TableInfo, child: &TableInfo, bound: &str) -> String {
     parent.name.alter(format!("ATTACH PARTITION {} {bound}", child.name.sql()))
 }
 
-fn detached(parent: &Found, child: &Found) -> String {
+fn detached(parent: &TableInfo, child: &TableInfo) -> String {
     parent.name.alter(format!("DETACH PARTITION {}", child.name.sql()))
 }
 
-fn check_of(child: &Found) -> String {
+fn check_of(child: &TableInfo) -> String {
     quote(&name::own("bounds", &[&child.name.schema, &child.name.name]))
 }
 
-fn without_check(child: &Found) -> String {
+fn without_check(child: &TableInfo) -> String {
     child.name.alter(format!("DROP CONSTRAINT IF EXISTS {}", check_of(child)))
 }
 
 /// A check of the bounds, its proof, the partition taken in, and the check away again.
-fn proven(parent: &Found, child: &Found, bound: &str, condition: &str) -> Vec<String> {
+fn proven(parent: &TableInfo, child: &TableInfo, bound: &str, condition: &str) -> Vec<String> {
     let (table, check) = (child.name.sql(), check_of(child));
     vec![
         format!("ALTER TABLE {table} ADD CONSTRAINT {check} CHECK ({condition}) NOT VALID"),
@@ -82,20 +82,20 @@ fn proven(parent: &Found, child: &Found, bound: &str, condition: &str) -> Vec<St
 }
 
 /// The default partition must have no row that belongs elsewhere, and the server reads it to see.
-pub(crate) fn with_default(rule: &Rule<'_>, parent: &Found, step: Draft) -> Draft {
+pub(crate) fn with_default(rule: &RuleContext<'_>, parent: &TableInfo, step: Draft) -> Draft {
     let Some(name) = default_of(rule, parent) else { return step };
     let is_empty =
         assertion(format!("the default partition {name} is empty"), format!("SELECT * FROM {}", name.sql()));
     step.with_precondition(is_empty).holds(&name, ACCESS_EXCLUSIVE)
 }
 
-fn default_of(rule: &Rule<'_>, parent: &Found) -> Option<Name> {
+fn default_of(rule: &RuleContext<'_>, parent: &TableInfo) -> Option<Name> {
     let mut parts = children(rule.catalog, &parent.name.key()).into_iter();
     Name::from_key(parts.find(|(_, table)| Options::of(table).is_default_partition)?.0)
 }
 
 /// An index that the partition lacks would be built while it is locked.
-fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> {
+fn refuse_without_indexes(parent: &TableInfo, child: &TableInfo) -> Result<(), Refused> {
     let has = |index| child.table.indexes.values().any(|other| IndexDefinition::are_alike(index, other));
     let lacks_index = parent.table.indexes.iter().find(|(_, index)| !has(index));
     let is_same = |one: &Constraint, other: &Constraint| one.kind == other.kind && one.columns == other.columns;
@@ -106,7 +106,7 @@ fn refuse_without_indexes(parent: &Found, child: &Found) -> Result<(), Refused> 
 }
 
 /// What holds of the rows within the bounds: of one column, by list or range.
-fn condition(parent: &Found, bound: &PartitionBound) -> Option<String> {
+fn condition(parent: &TableInfo, bound: &PartitionBound) -> Option<String> {
     let key = sql::fold(Options::of(&parent.table).partitioning?.key?);
     let column = quote(&parent.column(&key).ok()?.name);
     let is_null = |value: &Expression| value.kind == ExpressionKind::Literal(Literal::Null);
@@ -126,7 +126,7 @@ fn condition(parent: &Found, bound: &PartitionBound) -> Option<String> {
 }
 
 /// DETACH PARTITION.
-pub(crate) fn detach(rule: &mut Rule<'_>, found: &Found, partition: &QualifiedName) -> Planned {
+pub(crate) fn detach(rule: &mut RuleContext<'_>, found: &TableInfo, partition: &QualifiedName) -> Planned {
     let child = rule.found(Name::of(partition))?;
     let bound = Options::of(&child.table).bound.ok_or_else(|| refusal!(NotAPartition { child }))?;
     let mut back = match PartitionBound::parse(bound).ok().and_then(|bound| condition(found, &bound)) {

@@ -7,7 +7,7 @@ use crate::catalog::table::Options;
 use crate::draft::{Drafts, catalog_assertion, step, switch};
 use crate::name::quoted_list;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, Found, Rule, children, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, children, literal};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
@@ -16,7 +16,7 @@ use crate::wording::{Hazard, refusal};
 use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::{Assertion, Phase};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, to: &Name) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, to: &Name) -> Planned {
     let from = &found.name;
     if rule.has_table(to) {
         return Err(refusal!(TableExists { name: to }));
@@ -37,7 +37,13 @@ fn moves(from: &Name, to: &Name) -> Vec<String> {
     moved.into_iter().chain(renamed).collect()
 }
 
-fn both_names(rule: &Rule<'_>, found: &Found, to: &Name, mut forward: Vec<String>, back: Vec<String>) -> Planned {
+fn both_names(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    to: &Name,
+    mut forward: Vec<String>,
+    back: Vec<String>,
+) -> Planned {
     let from = &found.name;
     if !found.table.is_partitioned() && !children(rule.catalog, &from.key()).is_empty() {
         return Err(refusal!(RenameWithHeirs { table: from }));
@@ -110,7 +116,7 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
     ))
 }
 
-pub(crate) fn rename_in_catalog(rule: &mut Rule<'_>, from: &Name, to: &Name) {
+pub(crate) fn rename_in_catalog(rule: &mut RuleContext<'_>, from: &Name, to: &Name) {
     let [old, new] = [from, to].map(|table| ObjectRef::whole(ObjectKind::Relation, &table.key()));
     rule.catalog.renaming(&old, &new, |catalog| rename_in_schema(catalog, from, to));
 }

@@ -3,7 +3,7 @@
 use crate::catalog::table::ROW_SECURITY;
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Effect, switch};
-use crate::rules::postgres::dialect::{Found, Rule};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::table::table_option::set_option;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
@@ -14,7 +14,7 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::RowSecurity::{self, Disable, Enable, Force, NoForce};
 use lockstep_sql::postgres::{self as sql, ObjectKind, TableAction};
 
-pub(crate) fn plan(rule: &mut Rule<'_>, found: &Found, change: RowSecurity) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSecurity) -> Planned {
     let before = found.table.options.get(ROW_SECURITY).map(String::as_str);
     let after = match (change, before) {
         (Enable, None) | (NoForce, Some("forced")) => Some("enabled"),

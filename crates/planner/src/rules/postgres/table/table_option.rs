@@ -1,7 +1,7 @@
 //! ALTER TABLE: its owner, its replica identity, and its settings.
 
 use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_UPDATE_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, on};
@@ -10,14 +10,14 @@ use lockstep_sql::postgres::{self as sql, ReplicaIdentity};
 use std::fmt::Display;
 
 /// CLUSTER ON and SET WITHOUT CLUSTER, as written.
-pub(crate) fn cluster(rule: &Rule<'_>, found: &Found, change: &str) -> Planned {
+pub(crate) fn cluster(rule: &RuleContext<'_>, found: &TableInfo, change: &str) -> Planned {
     let revert = rule.revert_of("the clustering of", found)?;
     let step = expand(format!("settings of {found}"), found.name.alter(change), revert, NOTED);
     Ok(on(found, vec![step.holds(found, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// `SET (...)` and `RESET (...)`, as written.
-pub(crate) fn parameters(rule: &mut Rule<'_>, found: &Found, change: &str) -> Planned {
+pub(crate) fn parameters(rule: &mut RuleContext<'_>, found: &TableInfo, change: &str) -> Planned {
     let (forward, revert) = undo_log::settings(rule, "TABLE", &found.name, change);
     let step = expand(
         format!("settings of {found}"),
@@ -28,7 +28,7 @@ pub(crate) fn parameters(rule: &mut Rule<'_>, found: &Found, change: &str) -> Pl
     Ok(on(found, vec![step.holds(found, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
-pub(crate) fn owner(rule: &Rule<'_>, found: &Found, role: &sql::Role) -> Planned {
+pub(crate) fn owner(rule: &RuleContext<'_>, found: &TableInfo, role: &sql::Role) -> Planned {
     let revert = match rule.revert_of("the owner of", found) {
         Err(_) if found.is_new => Some(vec![found.name.alter("OWNER TO CURRENT_USER")]),
         revert => revert?,
@@ -38,13 +38,17 @@ pub(crate) fn owner(rule: &Rule<'_>, found: &Found, role: &sql::Role) -> Planned
 }
 
 /// Sets or removes an option of the table in the catalog.
-pub(crate) fn set_option(rule: &mut Rule<'_>, found: &Found, name: &str, value: Option<impl Display>) {
+pub(crate) fn set_option(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, value: Option<impl Display>) {
     let options = &mut rule.table_mut(found).options;
     options.remove(name);
     options.extend(value.map(|value| (name.to_owned(), value.to_string())));
 }
 
-pub(crate) fn replica_identity(rule: &mut Rule<'_>, found: &Found, written: &ReplicaIdentity) -> Planned {
+pub(crate) fn replica_identity(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    written: &ReplicaIdentity,
+) -> Planned {
     let (after, option) = match written {
         ReplicaIdentity::Default => (Identity::Default, None),
         ReplicaIdentity::Full => (Identity::Full, Some("full".to_owned())),

@@ -3,7 +3,7 @@
 
 use crate::draft::{Drafts, EVERYTHING, Revert};
 use crate::rules::postgres::constraint;
-use crate::rules::postgres::dialect::{Found, Rule, SHARE_ROW_EXCLUSIVE};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::wording::Refused;
@@ -12,14 +12,19 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{ColumnChange, TableAction};
 
 /// The statement as written. It locks the tables that its new foreign keys point at.
-pub(crate) fn as_written(rule: &Rule<'_>, found: &Found, revert: impl Revert, targets: Vec<Name>) -> Drafts {
+pub(crate) fn as_written(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    revert: impl Revert,
+    targets: Vec<Name>,
+) -> Drafts {
     let step = found.ddl(format!("complete {found}"), Phase::Expand, rule.sql(), revert);
     let step = step.holds_all(targets, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.");
     on(found, vec![step]).touching([EVERYTHING])
 }
 
 /// ALTER TABLE.
-pub(crate) fn alter(rule: &mut Rule<'_>, found: &Found, actions: &[TableAction]) -> Planned {
+pub(crate) fn alter(rule: &mut RuleContext<'_>, found: &TableInfo, actions: &[TableAction]) -> Planned {
     let drafts = as_written(rule, found, undone(rule, &found.name, actions)?, targets(actions));
     if let Some(to) = actions.iter().find_map(new_name) {
         rule.catalog.drop_table(&found.name.key());
@@ -34,7 +39,7 @@ fn new_name(action: &TableAction) -> Option<&str> {
 }
 
 /// What reverts the actions, the last one first; `None` when that is not known of one.
-fn undone(rule: &Rule<'_>, name: &Name, all: &[TableAction]) -> Result<Option<Vec<String>>, Refused> {
+fn undone(rule: &RuleContext<'_>, name: &Name, all: &[TableAction]) -> Result<Option<Vec<String>>, Refused> {
     let mut reverts = Vec::new();
     for action in all.iter().rev() {
         match action {

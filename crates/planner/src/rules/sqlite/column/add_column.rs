@@ -24,7 +24,7 @@ pub(crate) fn statement(found: &TableInfo, column: &Column) -> Result<String, Re
 pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> Planned {
     let NewColumn { column, constraints } = new;
     let found = rule.table(table)?;
-    let (name, shown) = (&column.name, found.shown(&column.name));
+    let (name, shown) = (&column.name, found.display_name(&column.name));
     let has = |kind| constraints.values().any(|constraint| constraint.kind == kind);
     found.refuse_taken(name)?;
     if has(ConstraintKind::Unique) || has(ConstraintKind::PrimaryKey) {
@@ -69,13 +69,13 @@ fn fill(found: &TableInfo, column: &Column, expression: &str) -> Result<Draft, R
     let has_key = found.batch_key().is_ok() && whole_key(found).is_none();
     let key = if has_key || found.column("rowid").is_ok() { found.batch_key()? } else { vec!["rowid".to_owned()] };
     let batches = found.batches(key, write, Some(format!("{name} IS {default}")));
-    Ok(backfill::fill(found, &found.shown(&column.name), batches))
+    Ok(backfill::fill(found, &found.display_name(&column.name), batches))
 }
 
 /// The steps to a column that SQLite cannot add to a table with rows: one with a default that is another for each row, or one that
 /// must be filled.
 fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Column, becomes: Table) -> Planned {
-    let (name, shown, directed) = (&column.name, found.shown(&column.name), rule.backfill_of(&column.name));
+    let (name, shown, directed) = (&column.name, found.display_name(&column.name), rule.backfill_of(&column.name));
     let (mut values, mut steps) = (values_with_rowid(&becomes), Vec::new());
     values.retain(|value| value.column != *name);
     let expression = if is_mandatory(column) {

@@ -40,7 +40,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Pla
 
 /// Clients leave the column, it is hidden, and then it is dropped.
 fn steps(rule: &RuleContext<'_>, found: &TableInfo, known: &Column) -> Result<Vec<Draft>, Refused> {
-    let shown = found.shown(&known.name);
+    let shown = found.display_name(&known.name);
     let mut steps = if is_mandatory(known) { give_default(rule, found, known)? } else { Vec::new() };
     steps.push(removal::do_without(&shown));
     // What the same change made has no values that anybody misses.
@@ -117,5 +117,5 @@ fn check_uses(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), 
         .or_else(|| generated.map(|other| format!("generated column {}", other.name)))
         .or_else(|| user_of(catalog, &[&found.name, column], |_, _| true))
         .or_else(|| child.map(|(name, ..)| format!("a foreign key of table {name}")));
-    user.map_or(Ok(()), |user| Err(refusal!(DropUsed { user, name: found.shown(column) })))
+    user.map_or(Ok(()), |user| Err(refusal!(DropUsed { user, name: found.display_name(column) })))
 }

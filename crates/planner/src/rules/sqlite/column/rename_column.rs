@@ -56,7 +56,7 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
             found.refuse_taken(to)?;
         }
     }
-    let title = format!("rename {}", joined(&renamed, ", ", |(column, _)| found.shown(&column.name)));
+    let title = format!("rename {}", joined(&renamed, ", ", |(column, _)| found.display_name(&column.name)));
     let forth = Vec::from_iter(renamed.iter().map(|(column, to)| found.rename_column(&column.name, to)));
     let back = Vec::from_iter(renamed.iter().rev().map(|(column, to)| found.rename_column(to, &column.name)));
     // Nobody uses the table; or only the spelling changes, which SQLite does not tell apart.
@@ -66,7 +66,7 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
         let mut hazards = Vec::new();
         for (column, to) in &renamed {
             check(rule.catalog, found, column)?;
-            let (from, shown) = (&column.name, found.shown(to));
+            let (from, shown) = (&column.name, found.display_name(to));
             hazards.extend([
                 hazard!(StaleReturning { name: from }),
                 hazard!(InsertOfBothNames { old: from, new: to }),
@@ -84,7 +84,7 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
 }
 
 fn check(catalog: &Catalog, found: &TableInfo, column: &Column) -> Result<(), Refused> {
-    let name = found.shown(&column.name);
+    let name = found.display_name(&column.name);
     if definition::primary_key(&found.table).is_some_and(|key| includes(key, &column.name)) {
         return Err(refusal!(RenameKeyColumn { name }));
     }
@@ -147,7 +147,7 @@ impl Rename<'_> {
             hidden: a rollback copies the table again.";
         let come_back = keeping.last_step(found, title, [Vec::new(), forward.concat()], revert.concat()).why(why);
 
-        let offers = copy::offers(&joined(names, ", ", |(_, new)| found.shown(new)));
+        let offers = copy::offers(&joined(names, ", ", |(_, new)| found.display_name(new)));
         Ok([filling.steps(found, make).steps(), vec![stand_in], offers, vec![come_back]].concat())
     }
 

@@ -12,7 +12,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, catalog_assertion};
 use crate::name::{has_word, joined};
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::{Found, Rule};
+use crate::rules::rule::{RuleContext, TableInfo};
 use crate::rules::strategy::guard;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
@@ -27,24 +27,24 @@ const ROLLBACK_REMEDY: &str = "drop it, and create it again after the rollback i
 pub(crate) struct KnownObjects<'a, D: Dialect> {
     /// Unlike the dialect, it tells MariaDB from MySQL.
     engine: Engine,
-    found: &'a Found<D>,
+    found: &'a TableInfo<D>,
     names: BTreeSet<String>,
     remedy: &'static str,
 }
 
 impl<'a, D: Dialect> KnownObjects<'a, D> {
     /// None of the table's own.
-    pub(crate) fn none(found: &'a Found<D>) -> Self {
+    pub(crate) fn none(found: &'a TableInfo<D>) -> Self {
         Self { engine: D::ENGINE, found, names: BTreeSet::new(), remedy: REMEDY }
     }
 
     /// What the table's own definition has.
-    pub(crate) fn of_table(found: &'a Found<D>) -> Self {
+    pub(crate) fn of_table(found: &'a TableInfo<D>) -> Self {
         Self::none(found).and(parts(&found.table))
     }
 
     /// Also what its partitions have, what is no part of a table, and what goes with an earlier statement of the change.
-    pub(crate) fn of(rule: &Rule<'_, D>, found: &'a Found<D>) -> Self {
+    pub(crate) fn of(rule: &RuleContext<'_, D>, found: &'a TableInfo<D>) -> Self {
         let statistics = rule.catalog.objects("statistics").map(|(key, _)| key.clone());
         Self::of_views(rule, found)
             .and(parts(&found.table))
@@ -53,7 +53,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
     }
 
     /// The views of the table on MariaDB and MySQL, whose catalogs do not say exactly which columns a view uses.
-    fn of_views(rule: &Rule<'_, D>, found: &'a Found<D>) -> Self {
+    fn of_views(rule: &RuleContext<'_, D>, found: &'a TableInfo<D>) -> Self {
         let views = rule.catalog.objects("view").filter(|_| lockstep_sql::is_mysql(D::ENGINE));
         let views = views.filter(|(_, text)| has_word(text, &found.to_string())).map(|(name, _)| name.clone());
         Self { engine: rule.target.engine, ..Self::none(found) }.and(views)
@@ -118,8 +118,8 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
 /// The guard of a revert that drops a column which the change added. All later steps are reverted by then, so whatever is on the column
 /// is somebody else's. `shown` is its name for people.
 pub(crate) fn on_new_column<D: Dialect>(
-    rule: &Rule<'_, D>,
-    found: &Found<D>,
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
     shown: &str,
     column: &str,
 ) -> String {
@@ -128,9 +128,14 @@ pub(crate) fn on_new_column<D: Dialect>(
 }
 
 /// Gives [that guard](on_new_column) to the step that adds a column to a table in use.
-pub(crate) fn guard_added_column<D: Dialect>(rule: &Rule<'_, D>, found: &Found<D>, column: &str, add: &mut Draft) {
+pub(crate) fn guard_added_column<D: Dialect>(
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
+    column: &str,
+    add: &mut Draft,
+) {
     if !found.is_new {
-        guard::protect_revert(add, on_new_column(rule, found, &found.shown(column), column));
+        guard::protect_revert(add, on_new_column(rule, found, &found.display_name(column), column));
     }
 }
 
