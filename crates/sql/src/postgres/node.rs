@@ -183,7 +183,7 @@ impl<'a> Node<'a> {
 
     /// True when the parser saw other text than the user wrote. See [`masking`].
     pub(super) fn is_masked(&self) -> bool {
-        self.syntax.text() != &self.source()[self.range()]
+        self.syntax.text() != self.source()[self.range()]
     }
 
     /// The text of the whole statement.
