@@ -48,16 +48,18 @@ const PARTS: &str = "only the whole, which has no rows of its own: its parts are
 const NO_CLIENT: &str = "no statement of a client says this name";
 const EXCHANGED: &str = "another one of the same name takes its place in the same transaction";
 const UNENFORCED: &str = "it is NOT ENFORCED: no row is looked at";
+const UNKNOWN_CLAUSE: &str = "the linter does not know this clause in ADD COLUMN; the server runs it";
 const MORE: &str = "more is accepted from there on; readers that rely on it are the author's to know";
 
 /// A rule, why what it finds is safe, and the goldens in which it finds it.
-const ALLOWED: [(&str, &str, &[&str]); 44] = [
+const ALLOWED: [(&str, &str, &[&str]); 48] = [
     (
         "ban-drop-constraint",
         OWN,
         &[
             "add_column_fill_beside_trigger",
             "add_column_identity",
+            "add_column_identity_goes_on",
             "add_column_identity_options",
             "add_column_not_null_empty",
             "add_column_primary_key",
@@ -104,12 +106,21 @@ const ALLOWED: [(&str, &str, &[&str]); 44] = [
     ),
     ("ban-drop-function", EXCHANGED, &["exchange"]),
     ("ban-drop-not-null", MORE, &["drop_column", "drop_column_revert", "drop_not_null"]),
-    ("ban-drop-default", OWN, &["add_column_identity", "add_column_identity_options"]),
+    (
+        "ban-drop-default",
+        OWN,
+        &["add_column_identity", "add_column_identity_goes_on", "add_column_identity_options"],
+    ),
     ("ban-drop-default", EXCHANGED, &["serial_to_identity"]),
     (
         "ban-drop-sequence",
         OWN,
-        &["add_column_identity", "add_column_identity_options", "drop_what_the_change_made"],
+        &[
+            "add_column_identity",
+            "add_column_identity_goes_on",
+            "add_column_identity_options",
+            "drop_what_the_change_made",
+        ],
     ),
     (
         "ban-drop-table",
@@ -121,7 +132,11 @@ const ALLOWED: [(&str, &str, &[&str]); 44] = [
             "update_from_table_of_the_change",
         ],
     ),
-    ("ban-alter-identity", OWN, &["add_column_identity", "add_column_identity_options"]),
+    (
+        "ban-alter-identity",
+        OWN,
+        &["add_column_identity", "add_column_identity_goes_on", "add_column_identity_options"],
+    ),
     ("ban-set-schema", STILL_THERE, &["set_schema"]),
     (
         "renaming-table",
@@ -224,8 +239,12 @@ const ALLOWED: [(&str, &str, &[&str]); 44] = [
     (
         "require-concurrent-partition-detach",
         "PostgreSQL 13 has no other way, and the lock is held for a moment only",
-        &["partition_detach"],
+        &["partition_detach", "restored_partition_of_null"],
     ),
+    ("ban-char-field", "the column that is renamed has this type already", &["restored_defaults"]),
+    ("ban-drop-not-null", "the domain accepts NULL already", &["restored_what_was_there"]),
+    ("syntax-error", UNKNOWN_CLAUSE, &["typed_column_compression", "typed_column_storage"]),
+    ("syntax-error", "the linter knows only one order of the options", &["typed_extension_options"]),
 ];
 
 /// Plans for the oldest and the newest release that Lockstep knows differ.
