@@ -10,7 +10,7 @@
 //! * `-- nowhere`: queries that return no row in the end. `-- back`: the same after a rollback.
 //!
 //! Lines before the first part say what else is expected: `-- refused: TEXT` of the planner, `-- blocked: TEXT` of the first step on every node,
-//! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile, `-- fails anyway: TEXT` of its statements if they run all the same,
+//! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile, `-- fails anyway: TEXT` of its guard if it runs all the same,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
 //! `-- since: VERSION` says that older servers cannot do what the case is about.
@@ -24,9 +24,9 @@ use crate::suite::{Outcome, all_hold, picked, run_at_once};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::drift::Ignored;
-use lockstep_core::step::{Action, ClientRequirement};
-use lockstep_database::Limits;
+use lockstep_core::step::{ClientRequirement, Phase, Step};
 use lockstep_database::plain::Connection;
+use lockstep_database::{Error, Limits};
 use lockstep_planner::{Catalog, Target};
 use std::path::Path;
 use std::sync::Arc;
@@ -76,6 +76,37 @@ impl Case {
         Ok(())
     }
 
+    /// The step that has the precondition of `-- blocked later`.
+    fn blocked_later<'a>(&self, steps: &'a [Step]) -> Result<&'a Step> {
+        let blocked = self.expected("blocked later").next().context("no line `-- blocked later`")?;
+        let has_it = |step: &&Step| step.preconditions.iter().any(|one| one.name.contains(blocked));
+        steps.iter().rfind(has_it).context("no step has that precondition")
+    }
+
+    /// The step is blocked by its precondition, and by its own guard when it runs all the same.
+    async fn waits_under_the_lock(
+        &self,
+        mut stand: Stand,
+        application: &Connection,
+        steps: &[Step],
+        reason: &str,
+    ) -> Result<()> {
+        stand.claim().await?;
+        for step in steps.iter().take_while(|step| step.phase != Phase::Contract) {
+            stand.execute(&step.name, &step.forward).await?;
+        }
+        run(&stand, application, part(&self.text, "meanwhile").unwrap_or_default()).await.context("meanwhile")?;
+        let step = self.blocked_later(steps)?;
+        for blocked in self.expected("blocked later") {
+            is_blocked(&stand, step, blocked).await?;
+        }
+        let error = stand.execute(&step.name, &step.forward).await.err().context("it runs")?;
+        let waits =
+            matches!(error.downcast_ref(), Some(Error::Blocked { problem, .. }) if problem.contains(reason));
+        ensure!(waits, "it fails for another reason: {error:#}");
+        Ok(())
+    }
+
     async fn run(&self, ground: &Ground) -> Result<()> {
         let golden = &self.golden;
         let stand = ground.stand(&format!("{}_case", golden.name())).await?;
@@ -110,6 +141,9 @@ impl Case {
             stand.claim().await?;
             return is_blocked(&stand, &plan.change.steps[0], blocked).await;
         }
+        if let Some(reason) = self.expected("fails anyway").next() {
+            return self.waits_under_the_lock(stand, &application, &plan.change.steps, reason).await;
+        }
 
         let node = Solo::start(Arc::clone(&stand.database)).await?;
         let desk = node.desk();
@@ -118,18 +152,7 @@ impl Case {
             desk.apply_up_to_contract(plan.change.clone()).await?;
             write(meanwhile).await.context("meanwhile")?;
             if let Some(blocked) = self.expected("blocked later").next() {
-                let mut steps = plan.change.steps.iter();
-                let step = steps.rfind(|step| step.preconditions.iter().any(|one| one.name.contains(blocked)));
-                let step = step.context("no step has that precondition")?;
-                is_blocked(&stand, step, blocked).await?;
-                if let (Some(reason), Action::Statements { statements, .. }) =
-                    (self.expected("fails anyway").next(), &step.forward)
-                {
-                    let error =
-                        stand.owner().await?.batch(&statements.join(";\n")).await.err().context("it runs")?;
-                    ensure!(error.to_string().contains(reason), "it fails for another reason: {error}");
-                }
-                return Ok(());
+                return is_blocked(&stand, self.blocked_later(&plan.change.steps)?, blocked).await;
             }
             desk.settle(&name).await?;
         } else if let Some(old_release) = part(&self.text, "old release") {
@@ -206,7 +229,7 @@ pub async fn run_all(target: Target) {
     all_hold(outcomes);
 }
 
-async fn is_blocked(stand: &Stand, step: &lockstep_core::Step, by: &str) -> Result<()> {
+async fn is_blocked(stand: &Stand, step: &Step, by: &str) -> Result<()> {
     let obstacles = stand.database.preflight(step, &Limits::default()).await;
     ensure!(format!("{obstacles:?}").contains(by), "not blocked by `{by}`: {obstacles:?}");
     Ok(())

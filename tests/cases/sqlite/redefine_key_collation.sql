@@ -1,6 +1,6 @@
 -- Two keys are one to the copy.
 -- blocked later: every row of t is in its copy
--- fails anyway: the same number of rows
+-- fails anyway: different numbers of rows
 CREATE TABLE t (id TEXT PRIMARY KEY, a TEXT);
 INSERT INTO t VALUES ('k', 'x');
 -- change

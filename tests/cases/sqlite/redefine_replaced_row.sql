@@ -1,6 +1,6 @@
 -- OR REPLACE removes a row from the copy only.
 -- blocked later: every row of t is in its copy
--- fails anyway: the same number of rows
+-- fails anyway: different numbers of rows
 CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT);
 INSERT INTO t VALUES (1, 'x'), (2, 'y');
 -- change

@@ -1,6 +1,6 @@
 -- OR IGNORE keeps a row out of the table that waits aside.
 -- blocked later: every row of t is in its copy
--- fails anyway: the same number of rows
+-- fails anyway: different numbers of rows
 CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT, g AS (upper(a)) STORED UNIQUE);
 INSERT INTO t VALUES (1, 'x');
 -- change

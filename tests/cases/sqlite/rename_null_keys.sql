@@ -1,6 +1,6 @@
 -- A DELETE takes all rows without a key from the table that waits aside.
 -- blocked later: every row of t is in its copy
--- fails anyway: the same number of rows
+-- fails anyway: different numbers of rows
 CREATE TABLE t (k TEXT PRIMARY KEY, a TEXT);
 INSERT INTO t VALUES ('k', 'x');
 -- change

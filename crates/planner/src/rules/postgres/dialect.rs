@@ -174,6 +174,12 @@ pub(crate) fn children<'a>(catalog: &'a Catalog, parent: &str) -> Vec<(&'a Strin
     catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|key| key == parent)).collect()
 }
 
+/// A table, and its partitions and heirs at any depth: all that `LOCK TABLE` locks.
+pub(crate) fn with_descendants(catalog: &Catalog, table: &str) -> Vec<String> {
+    let descendants = children(catalog, table).into_iter().flat_map(|(child, _)| with_descendants(catalog, child));
+    [table.to_owned()].into_iter().chain(descendants).collect()
+}
+
 /// ` KEYWORD value`, or nothing without a value.
 pub(crate) fn clause(keyword: &str, value: Option<impl Display>) -> String {
     value.map(|value| format!(" {keyword} {value}")).unwrap_or_default()

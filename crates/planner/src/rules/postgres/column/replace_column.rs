@@ -8,7 +8,7 @@ use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zon
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column, second_key};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, TableInfo, is_key};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, TableInfo, is_key, with_descendants};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::references::with_column;
 use crate::rules::postgres::sync::{self, Trigger};
@@ -243,7 +243,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         let seal = misfits::seal(found, &after_swap);
         let mut lenient = step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), seal)
             .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
-        lenient.add_targets(&[found.to_string()]);
+        lenient.add_targets(&with_descendants(rule.catalog, &found.name.key()));
         steps.extend([lenient.restored_at_once(), fits.clone()]);
     }
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
