@@ -326,7 +326,8 @@ impl Around<'_> {
             for lead in ["set ", "set new.", "set new . ", "backfill ", "new."] {
                 for (position, _) in text.match_indices(lead) {
                     let rest = text[position + lead.len()..].trim_start();
-                    let name = rest.split([' ', '=', ':', ';', ',', ')']).next().unwrap_or_default();
+                    let word = rest.split([' ', '=', ':', ';', ',', ')']).next().unwrap_or_default();
+                    let name = leading_quoted(rest).unwrap_or(word);
                     let is_assigned = rest[name.len()..].trim_start().trim_start_matches(':').starts_with('=');
                     if is_assigned {
                         names.insert(name.trim_matches(['"', '`']).to_owned());
@@ -538,7 +539,14 @@ fn points_at(constraint: &Constraint) -> Option<(String, String)> {
     let start = constraint.definition.to_lowercase().find("references ")?;
     let (table, rest) = constraint.definition[start + "references ".len()..].split_once('(')?;
     let bare = |name: &str| name.trim().trim_matches('`').to_owned();
-    Some((bare(table), bare(rest.split(')').next()?.trim().trim_matches('"'))))
+    let column = leading_quoted(rest).or_else(|| rest.split(')').next())?;
+    Some((bare(table), bare(column.trim().trim_matches('"'))))
+}
+
+/// The name in double quotes with which a text begins, with its quotes.
+fn leading_quoted(text: &str) -> Option<&str> {
+    let length = text.strip_prefix('"')?.find('"')?;
+    Some(&text[..length + 2])
 }
 
 fn columns(table: &Table) -> Vec<String> {

@@ -89,6 +89,6 @@ impl Around<'_> {
 /// A value that a partition takes, of `FOR VALUES IN (1)` or `FOR VALUES FROM ('2020-01-01') TO ('2021-01-01')`.
 fn first_value(bound: &str) -> Option<String> {
     let inside = bound.split_once('(')?.1;
-    let value = inside.split([',', ')']).next()?.trim().trim_matches('\'');
+    let value = inside.split([',', ')']).map(str::trim).find(|value| *value != "NULL")?.trim_matches('\'');
     (!bound.contains("WITH") && value != "MINVALUE").then(|| value.to_owned())
 }

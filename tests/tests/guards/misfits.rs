@@ -67,6 +67,20 @@ async fn postgres_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
     commit_during_lock_wait(&ground, Golden::of("swap", PARTS, SWAPPED), "take only", "'XL'", "size").await;
 }
 
+/// The triggers go after the old column. That they cannot read it any more is no sign of a misfit.
+#[tokio::test(flavor = "multi_thread")]
+async fn mariadb_or_mysql_keeps_a_default_that_is_written_while_the_old_column_is_dropped() {
+    let ground = ground(chosen()).await;
+    let golden = Golden::of("default", MYSQL_PARTS, &MYSQL_RENAMED.replace("tinyint", "tinyint DEFAULT 5"));
+    let (mut stand, plan) = golden.stand(&ground, golden.name()).await.unwrap();
+    execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "drop")]).await;
+    stand.owner().await.unwrap().batch("ALTER TABLE parts DROP COLUMN size").await.unwrap();
+
+    let client = stand.application().await.unwrap();
+    client.batch("INSERT INTO parts (id) VALUES (2); INSERT INTO parts (id, mm) VALUES (3, 5)").await.unwrap();
+    assert_eq!(number(&client, "SELECT count(*) FROM parts WHERE mm = 5").await, Some(2));
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
     let ground = ground(chosen()).await;

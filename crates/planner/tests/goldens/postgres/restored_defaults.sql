@@ -1,4 +1,4 @@
-CREATE TABLE prices (id bigint PRIMARY KEY, amount int, total int, currency char(3) DEFAULT 'USD');
+CREATE TABLE prices (id bigint PRIMARY KEY, amount int, total int, currency char(12) DEFAULT 'USD');
 INSERT INTO prices VALUES (1, 2, 3, 'EUR');
 -- change
 ALTER TABLE prices RENAME COLUMN currency TO unit;

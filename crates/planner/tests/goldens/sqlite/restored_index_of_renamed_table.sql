@@ -1,4 +1,4 @@
-CREATE TABLE tag (id integer PRIMARY KEY, tag text);
+CREATE TABLE tag (id integer PRIMARY KEY, tag text NOT NULL);
 CREATE INDEX by_tag ON tag (tag);
 INSERT INTO tag VALUES (1, 'a');
 -- change
