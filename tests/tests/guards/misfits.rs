@@ -74,7 +74,7 @@ async fn mariadb_or_mysql_keeps_a_default_that_is_written_while_the_old_column_i
     let golden = Golden::of("default", MYSQL_PARTS, &MYSQL_RENAMED.replace("tinyint", "tinyint DEFAULT 5"));
     let (mut stand, plan) = golden.stand(&ground, golden.name()).await.unwrap();
     execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "drop")]).await;
-    stand.owner().await.unwrap().batch("ALTER TABLE parts DROP COLUMN size").await.unwrap();
+    stand.agent().await.unwrap().batch("ALTER TABLE parts DROP COLUMN size").await.unwrap();
 
     let client = stand.application().await.unwrap();
     client.batch("INSERT INTO parts (id) VALUES (2); INSERT INTO parts (id, mm) VALUES (3, 5)").await.unwrap();
