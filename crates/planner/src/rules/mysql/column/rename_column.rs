@@ -356,7 +356,8 @@ impl<'a> Both<'a> {
             let mark = format!(
                 "BEGIN SET {new} = NULL; IF {using} IS NULL OR {old} <=> {back} THEN RESIGNAL; END IF; END"
             );
-            set_new = sync::attempt(&coming.data_type, &set_new, &mark);
+            // The innermost handler wins: without its own, an old column that is dropped would count as a misfit.
+            set_new = sync::attempt(&coming.data_type, &format!("BEGIN {outlives}{set_new}; END"), &mark);
         }
         let on_insert = format!(
             "BEGIN {declared}{outlives}IF {is_left_out} THEN {set_new}; ELSEIF NOT {agree} THEN {set_old}; END IF; END"
