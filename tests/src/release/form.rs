@@ -539,7 +539,8 @@ fn points_at(constraint: &Constraint) -> Option<(String, String)> {
     let start = constraint.definition.to_lowercase().find("references ")?;
     let (table, rest) = constraint.definition[start + "references ".len()..].split_once('(')?;
     let bare = |name: &str| name.trim().trim_matches('`').to_owned();
-    let column = leading_quoted(rest).or_else(|| rest.split(')').next())?;
+    // SQLite's names stand there without quotes, and may have parentheses.
+    let column = rest.split_once(") on update ").map(|(column, _)| column).or_else(|| rest.split(')').next())?;
     Some((bare(table), bare(column.trim().trim_matches('"'))))
 }
 

@@ -152,7 +152,9 @@ fn move_default(found: &TableInfo, [from, to]: [&Column; 2], is_volatile: bool) 
 
 /// The new column takes the name over.
 fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
-    let Replacement { there, wanted, ways, .. } = change;
+    let Replacement { there, wanted: in_the_end, ways, .. } = change;
+    let holds_more = !conversion::keeps_every_value(rule.catalog, &in_the_end.data_type, &there.data_type);
+    let wanted = &if holds_more { with_interim_default(change) } else { in_the_end.clone() };
     let (name, to, shown) = (&*there.name, &*wanted.data_type, found.display_name(&there.name));
     let [coming, going] = &["new", "old"].map(|form| found.name.own(form, name));
     // A volatile default stands on one of the two only.
@@ -169,7 +171,6 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         |misfit| shadow::trigger(found, [&old, &after], [&forth_from_old, &ways.back], name, Flow::Back(misfit));
     let at_first = if ways.again.is_none() { Misfit::BecomesNull } else { Misfit::of_new(there, &new) };
     let (first, before_swap, after_swap) = (forward(at_first), forward(Misfit::Fails), back(Misfit::Fails));
-    let holds_more = !conversion::keeps_every_value(rule.catalog, to, &there.data_type);
     let last = back(if holds_more { Misfit::BecomesNull } else { Misfit::Fails });
     let [carried, kept] = shadow::both(rule, found, [name, coming, going])?;
 
@@ -244,7 +245,9 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         let mut lenient = step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), seal)
             .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
         lenient.add_targets(&with_descendants(rule.catalog, &found.name.key()));
-        steps.extend([lenient.restored_at_once(), fits.clone()]);
+        steps.push(lenient.restored_at_once());
+        steps.extend(final_default(found, [wanted, in_the_end]));
+        steps.push(fits.clone());
     }
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
     let only_widens = ways.again.is_some() && conversion::widens_within_family(&there.data_type, to);
@@ -257,7 +260,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     };
     steps.extend(retired.steps(shadow::renamed(found, &carried, &kept)).chain([fits]).map(Draft::housekeeping));
 
-    rule.edit_column(found, name, |mine| mine.default.clone_from(&wanted.default));
+    rule.edit_column(found, name, |mine| mine.default.clone_from(&in_the_end.default));
     Ok(on(found, steps)
         .can_follow_release_if(only_widens)
         .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap { column: shown, data_type: there.data_type })))
@@ -268,6 +271,28 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         .with_hazards([hazard!(PreparedResultType { column: shown }), duty])
         .with_hazard(dependents::subscribers(found, &[coming, going]))
         .of_columns(&[name]))
+}
+
+/// The wider column at the swap. The old column must still take every value then, so a default that the statement sets comes later.
+fn with_interim_default(Replacement { there, wanted, ways, keeps_default }: Replacement<'_>) -> Column {
+    // No cast stands for a directive's conversion.
+    let is_castable = ways.again.is_some() || there.default.is_none();
+    if keeps_default || wanted.default.is_none() || !is_castable {
+        return wanted.clone();
+    }
+    let default = there.default.as_ref().map(|default| format!("({default})::{}", wanted.data_type));
+    Column { default, ..wanted.clone() }
+}
+
+/// Replaces the default of [`with_interim_default`].
+fn final_default(found: &TableInfo, [interim, wanted]: [&Column; 2]) -> Option<Draft> {
+    let set = |column: &Column| match &column.default {
+        Some(default) => vec![found.name.set_default(&column.name, default)],
+        None => vec![found.name.drop_default(&column.name)],
+    };
+    let name = format!("set the default of {}", found.display_name(&wanted.name));
+    let step = found.ddl(name, Phase::Contract, set(wanted), set(interim)).restored_at_once();
+    (interim.default != wanted.default).then(|| step.why("The old column need not hold it from here on."))
 }
 
 /// Both names move in one transaction, and the trigger with them. The old column is called `going` afterwards.
