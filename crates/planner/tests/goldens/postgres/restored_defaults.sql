@@ -2,4 +2,4 @@ CREATE TABLE prices (id bigint PRIMARY KEY, amount int, total int, currency char
 INSERT INTO prices VALUES (1, 2, 3, 'EUR');
 -- change
 ALTER TABLE prices RENAME COLUMN currency TO unit;
-ALTER TABLE prices ALTER COLUMN total TYPE bigint, ALTER COLUMN total SET DEFAULT -5000000000;
+ALTER TABLE prices ALTER COLUMN total TYPE bigint, ALTER COLUMN total SET DEFAULT -5;

@@ -1,4 +1,0 @@
-CREATE TABLE stock (id bigint PRIMARY KEY, count integer NOT NULL DEFAULT 0);
-INSERT INTO stock VALUES (1, 3);
--- change
-ALTER TABLE stock ALTER COLUMN count TYPE bigint, ALTER COLUMN count SET DEFAULT 5000000000;
