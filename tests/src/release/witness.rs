@@ -42,8 +42,6 @@ const LEFT_OFF: &[(Engine, Attachment, &[&str])] = &[
     ),
     // The partition would have its own triggers and those of its table, as with the plain statement.
     (Engine::Postgres, Attachment::Triggers, &["partition_attach"]),
-    // A write to the partition that is detached fires the triggers of its table, which is written too.
-    (Engine::Postgres, Attachment::Triggers, &["restored_partition_of_null"]),
     // Blocked: the publication needs the key.
     (Engine::Postgres, Attachment::Publication, &["drop_column_of_key"]),
 ];
