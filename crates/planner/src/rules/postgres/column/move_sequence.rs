@@ -59,7 +59,7 @@ fn identity_moved(table: &Name, kind: Generation, from: &Column, to: &Column) ->
     };
     format!(
         "\nDECLARE\n  numbers text := {owned};\n  it pg_catalog.pg_sequence;\n  last bigint;\n  called boolean;\n  given text[];\n  line text;\nBEGIN\n  \
-         given := {given};\n  SELECT * INTO STRICT it FROM pg_catalog.pg_sequence WHERE seqrelid = numbers::pg_catalog.regclass;\n  \
+         given := {given}\n    || {comment};\n  SELECT * INTO STRICT it FROM pg_catalog.pg_sequence WHERE seqrelid = numbers::pg_catalog.regclass;\n  \
          EXECUTE 'SELECT last_value, is_called FROM ' || numbers INTO last, called;\n  \
          {drop} DROP IDENTITY;\n  \
          EXECUTE pg_catalog.format({add} || ' (SEQUENCE NAME %s START WITH %s INCREMENT BY %s MINVALUE %s MAXVALUE %s CACHE %s %s)',\n    \
@@ -71,6 +71,7 @@ fn identity_moved(table: &Name, kind: Generation, from: &Column, to: &Column) ->
         given = said_of_sequence(
             "pg_catalog.format('GRANT %s ON SEQUENCE %s TO %s%s', one.privilege_type, numbers, whom, CASE WHEN one.is_grantable THEN ' WITH GRANT OPTION' ELSE '' END)"
         ),
+        comment = "pg_catalog.format('COMMENT ON SEQUENCE %s IS %L', numbers, pg_catalog.obj_description(numbers::pg_catalog.regclass, 'pg_class'))",
         taken = said_of_sequence("pg_catalog.format('REVOKE ALL ON SEQUENCE %s FROM %s', numbers, whom)"),
         drop = alter(&from.name),
         // Percent signs of names are none of the format's.
