@@ -114,6 +114,14 @@ impl Name {
         self.alter(format!("ALTER COLUMN {} {change}", quote(column)))
     }
 
+    /// With [`Reach::Only`], partitions and heirs stay as they are.
+    pub(crate) fn alter_column_within(&self, reach: Reach, column: &str, change: impl Display) -> String {
+        match reach {
+            Reach::Descendants => self.alter_column(column, change),
+            Reach::Only => format!("ALTER TABLE ONLY {} ALTER COLUMN {} {change}", self.sql(), quote(column)),
+        }
+    }
+
     pub(crate) fn set_default(&self, column: &str, default: &str) -> String {
         self.alter_column(column, format!("SET DEFAULT {default}"))
     }
@@ -152,6 +160,15 @@ impl Name {
     pub(crate) fn alter_part(&self, words: &str, name: &str) -> String {
         self.alter(format!("{words} {}", quote(name)))
     }
+}
+
+/// The tables that an `ALTER TABLE` changes.
+#[derive(Clone, Copy)]
+pub(crate) enum Reach {
+    /// The table, its partitions and its heirs.
+    Descendants,
+    /// The table alone.
+    Only,
 }
 
 /// Cuts the longer of the two names until all fits, as `makeObjectName` does in the server's source.

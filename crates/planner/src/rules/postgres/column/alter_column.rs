@@ -7,6 +7,7 @@ use crate::rules::postgres::column::column_option::{self, Collating, Setting};
 use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo};
+use crate::rules::postgres::table_name::Reach;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused::Unreadable;
@@ -21,11 +22,12 @@ pub(crate) fn plan(
     column: &str,
     change: &ColumnChange,
     all: &[TableAction],
+    reach: Reach,
 ) -> Planned {
     let existing = found.column(column)?;
     match change {
-        ColumnChange::SetDefault(value) => set_default(rule, found, column, Some(value)),
-        ColumnChange::DropDefault => set_default(rule, found, column, None),
+        ColumnChange::SetDefault(value) => set_default(rule, found, column, Some(value), reach),
+        ColumnChange::DropDefault => set_default(rule, found, column, None, reach),
         ColumnChange::SetNotNull => set_not_null(rule, found, column),
         ColumnChange::DropNotNull => drop_not_null(rule, found, column),
         ColumnChange::SetType { data_type, .. } if types::is_serial(data_type) => Err(Unreadable),
@@ -35,7 +37,7 @@ pub(crate) fn plan(
             let (mut drafts, takes_default_along) = alter_type::plan(rule, change)?;
             if !takes_default_along && !matches!(default, NewDefault::Kept) {
                 let value = if let NewDefault::Set(value) = default { Some(value) } else { None };
-                drafts.append(set_default(rule, &rule.found(found.name.clone())?, column, value)?);
+                drafts.append(set_default(rule, &rule.found(found.name.clone())?, column, value, reach)?);
             }
             Ok(drafts)
         }
@@ -56,9 +58,15 @@ pub(crate) fn plan(
             Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "not computed" })))
         }
         ColumnChange::DropExpression { .. } => column_option::no_longer_computed(rule, found, column),
-        ColumnChange::Statistics(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Statistics)),
-        ColumnChange::Storage(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Storage)),
-        ColumnChange::Parameters(sql) => Ok(column_option::setting(rule, found, column, sql, Setting::Parameters)),
+        ColumnChange::Statistics(sql) => {
+            Ok(column_option::setting(rule, found, column, sql, Setting::Statistics, reach))
+        }
+        ColumnChange::Storage(sql) => {
+            Ok(column_option::setting(rule, found, column, sql, Setting::Storage, reach))
+        }
+        ColumnChange::Parameters(sql) => {
+            Ok(column_option::setting(rule, found, column, sql, Setting::Parameters, reach))
+        }
     }
 }
 
@@ -67,6 +75,7 @@ fn set_default(
     found: &TableInfo,
     column: &str,
     value: Option<&Expression>,
+    reach: Reach,
 ) -> Planned {
     let known = found.column(column)?.clone();
     if known.generated.is_some() {
@@ -75,8 +84,8 @@ fn set_default(
     let after = value.and_then(|value| types::kept_default(value, &known.data_type));
     rule.edit_column(found, column, |mine| mine.default = after);
     let change = |default: Option<String>| match default {
-        Some(default) => found.name.set_default(column, &default),
-        None => found.name.drop_default(column),
+        Some(default) => found.name.alter_column_within(reach, column, format!("SET DEFAULT {default}")),
+        None => found.name.alter_column_within(reach, column, "DROP DEFAULT"),
     };
     let shown = found.display_name(column);
     let verb = if value.is_some() { "default" } else { "no default" };

@@ -6,6 +6,7 @@ use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children,
 };
+use crate::rules::postgres::table_name::Reach;
 use crate::rules::postgres::{references, undo_log};
 use crate::rules::rule::{Planned, on};
 use crate::wording::{hazard, refusal};
@@ -27,6 +28,7 @@ pub(crate) fn setting(
     column: &str,
     change: &str,
     setting: Setting,
+    reach: Reach,
 ) -> Drafts {
     let rows_to_come = "It counts for rows that are written from here on, or for the next ANALYZE.";
     let (lock, why) = match setting {
@@ -34,7 +36,8 @@ pub(crate) fn setting(
         Setting::Storage => (ACCESS_EXCLUSIVE, rows_to_come),
         Setting::Parameters => (SHARE_UPDATE_EXCLUSIVE, "It counts from the next ANALYZE on."),
     };
-    let (forward, revert) = undo_log::column(rule, &found.name, column, &found.name.alter_column(column, change));
+    let statement = found.name.alter_column_within(reach, column, change);
+    let (forward, revert) = undo_log::column(rule, &found.name, column, &statement);
     let step = step(format!("settings of {}", found.display_name(column)), Phase::Expand, forward, revert);
     on(found, vec![step.holds(found, lock).why(why)])
 }

@@ -4,14 +4,13 @@ use crate::catalog::Known;
 use crate::catalog::postgres::is_temporal_key;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, children};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::kept;
 use crate::rules::postgres::object::trigger;
-use crate::rules::postgres::table::{partition, rename_table, row_security, table_option, unknown_columns};
+use crate::rules::postgres::table::{only, partition, rename_table, row_security, table_option, unknown_columns};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::wording::{Refused, notice, refusal};
-use lockstep_core::schema::ConstraintKind;
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterTable) -> Planned {
@@ -92,7 +91,7 @@ fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, acti
     }
     let found = rule.found(name.clone())?;
     if alter.is_only {
-        refuse_only(rule, &found, action)?;
+        only::refuse(rule, &found, action)?;
     }
     refuse_temporal_key(&found, action)?;
     kept::foreign_key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
@@ -108,56 +107,6 @@ fn suits_any_table(action: &TableAction) -> bool {
                 | ConstraintRule::ForeignKey(_)
                 | ConstraintRule::Key(sql::Key { is_primary: false, .. })
         ),
-        _ => false,
-    }
-}
-
-/// No step says ONLY. Refuses an action whose steps would reach partitions or heirs. Those of a new table get the same from a dump.
-fn refuse_only(rule: &RuleContext<'_>, found: &TableInfo, action: &TableAction) -> Result<(), Refused> {
-    let is_setting = match action {
-        TableAction::AlterColumn {
-            change: ColumnChange::Statistics(_) | ColumnChange::Storage(_) | ColumnChange::Parameters(_),
-            ..
-        } => true,
-        TableAction::AddColumn { .. }
-        | TableAction::AlterColumn { .. }
-        | TableAction::DropColumn { .. }
-        | TableAction::RenameColumn { .. }
-        | TableAction::AddConstraint(_)
-        | TableAction::AlterConstraint { .. }
-        | TableAction::ValidateConstraint(_)
-        | TableAction::DropConstraint { .. }
-        | TableAction::RenameConstraint { .. }
-        | TableAction::SetTrigger { .. } => false,
-        _ => return Ok(()),
-    };
-    if found.table.is_partitioned() && !(is_setting && found.is_new) {
-        return Err(refusal!(OnlyOnPartitioned { name: found }));
-    }
-
-    if reaches_heirs(found, action) && !found.is_new && !children(rule.catalog, &found.name.key()).is_empty() {
-        return Err(refusal!(OnlyWithHeirs { table: found }));
-    }
-    Ok(())
-}
-
-/// Heirs share the columns and the checks of their parent, and so the NOT NULL that a primary key brings.
-fn reaches_heirs(found: &TableInfo, action: &TableAction) -> bool {
-    let is_nullable = |column: &String| found.column(column).is_ok_and(|known| known.nullable);
-    match action {
-        TableAction::AddConstraint(constraint) => match &constraint.rule {
-            ConstraintRule::Check { no_inherit, .. } => !no_inherit,
-            ConstraintRule::Key(key) => key.is_primary && key.columns.iter().any(is_nullable),
-            rule => matches!(rule, ConstraintRule::NotNull { .. }),
-        },
-        TableAction::ValidateConstraint(name) | TableAction::RenameConstraint { from: name, .. } => {
-            found.constraint(name).is_ok_and(|known| known.kind == ConstraintKind::Check)
-        }
-        TableAction::AddColumn { .. }
-        | TableAction::AlterColumn { .. }
-        | TableAction::DropColumn { .. }
-        | TableAction::DropConstraint { .. }
-        | TableAction::RenameColumn { .. } => true,
         _ => false,
     }
 }
@@ -182,7 +131,7 @@ fn dispatch(rule: &mut RuleContext<'_>, alter: &AlterTable, found: &TableInfo, a
             add_column::plan(rule, found, column, *if_not_exists, sql)
         }
         TableAction::AlterColumn { column, change } => {
-            alter_column::plan(rule, found, column, change, &alter.actions)
+            alter_column::plan(rule, found, column, change, &alter.actions, only::reach(rule, alter, found))
         }
         TableAction::DropColumn { column, if_exists, cascade } => {
             drop_column::plan(rule, found, column, *if_exists, *cascade)

@@ -3,6 +3,7 @@
 pub(crate) mod alter_table;
 pub(crate) mod create_table;
 pub(crate) mod drop_table;
+mod only;
 pub(crate) mod partition;
 pub(crate) mod rename_table;
 pub(crate) mod row_security;
