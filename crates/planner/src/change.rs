@@ -5,6 +5,7 @@ use crate::plan::{self, Error, Plan, Target};
 use crate::plan_file;
 use crate::script::{Directive, Script};
 use crate::source::{Change, File, Language};
+use std::sync::Arc;
 
 /// Plans a change. The catalog is moved on to what it will be after it; after a plan file whose steps were written by hand,
 /// nothing is known any more, because only their author knows what they make.
@@ -28,10 +29,53 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     let spec = plan_file::parse(&change.file.shown, &change.name, &change.file.text)?;
     *catalog = Catalog::unknown();
     let remarks = vec!["its steps were written by hand: nothing is known of what they cost".to_owned()];
-    Ok(Plan { change: spec, notes: Vec::new(), statements: Vec::new(), left_out: Vec::new(), remarks })
+    Ok(Plan {
+        change: spec,
+        notes: Vec::new(),
+        statements: Vec::new(),
+        gaps: Vec::new(),
+        left_out: Vec::new(),
+        remarks,
+    })
+}
+
+/// Plans SQL files as one change, called `name`. No release runs between two of them, so what they create is built in its final shape,
+/// and all steps that the new release needs come first. The catalog is moved on to what it will be after them.
+///
+/// # Errors
+///
+/// See [`Error`]; never retryable. A plan file is refused.
+pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
+    let (mut all, mut remarks) = (Script::default(), Vec::new());
+    for change in changes {
+        let shown = &change.file.shown;
+        if change.language == Language::Toml {
+            let problem =
+                "a plan file cannot be part of an upgrade: apply it by itself, with `lockstep change apply`";
+            return Err(Error::invalid(shown, problem));
+        }
+        let (mut script, own) = read(target, change)?;
+        remarks.extend(own);
+        remarks.extend(script.is_blank.then(|| format!("{shown} is empty")));
+
+        let file: Arc<str> = shown.as_str().into();
+        let lines = script.statements.iter_mut().map(|statement| &mut statement.line);
+        for line in lines.chain(script.left_out.iter_mut().map(|left_out| &mut left_out.line)) {
+            line.file = Some(Arc::clone(&file));
+        }
+        all.statements.extend(script.statements);
+        all.left_out.extend(script.left_out);
+    }
+    Ok(Plan { remarks, ..plan::plan_script(target, name, name, &all, catalog)? })
 }
 
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
+    let (script, remarks) = read(target, change)?;
+    Ok(Plan { remarks, ..plan::plan_script(target, &change.file.shown, &change.name, &script, catalog)? })
+}
+
+/// The statements of a change, and the remarks on its files.
+fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error> {
     let File { shown, text, .. } = &change.file;
     let mut script = plan::read(target, shown, text)?;
     let mut remarks = Vec::new();
@@ -52,7 +96,7 @@ fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<P
     if !change.file.path.contains(name) {
         remarks.push(format!("the change is called {name}: a name has letters, digits, `_`, `-` and `.` only"));
     }
-    Ok(Plan { remarks, ..plan::plan_script(target, shown, name, &script, catalog)? })
+    Ok((script, remarks))
 }
 
 /// True for a single opaque statement that has no revert and is not marked irreversible.

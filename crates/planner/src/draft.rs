@@ -187,8 +187,8 @@ pub(crate) struct Draft {
     pub(crate) drops: Option<String>,
     /// What it does to an object that holds no rows.
     pub(crate) effect: Option<Effect>,
-    /// Lines of the statements that it is for. Rules leave it empty.
-    pub(crate) lines: BTreeSet<usize>,
+    /// Positions of the statements that it is for, among those that are planned. Rules leave it empty.
+    pub(crate) statements: BTreeSet<usize>,
     /// Set on the first step of each later part of a statement, such as a second clause of ALTER TABLE.
     pub(crate) begins: Option<Begins>,
     /// The table that the foreign key of its `effect` points at.
@@ -197,6 +197,23 @@ pub(crate) struct Draft {
     pub(crate) role: Option<Role>,
     /// Set when it does nothing but build or drop one index of a table in use.
     pub(crate) index: Option<IndexWork>,
+    /// What it does after older releases have left, if later statements may run before it.
+    pub(crate) finish: Option<Finish>,
+}
+
+/// A step after older releases have left that takes no table or column away, so that few statements depend on it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Finish {
+    /// It makes a column NOT NULL.
+    NotNull { table: String, column: String },
+    /// It drops the default of a column.
+    NoDefault { table: String, column: String, is_nullable: bool },
+    /// It ends the filling of columns that older releases leave out.
+    Fill { table: String, columns: Vec<String> },
+    /// It drops the view that has the old name of a table.
+    OldTableName,
+    /// It drops an index or a unique constraint.
+    DropIndex,
 }
 
 /// The build or the drop of an index.
@@ -266,7 +283,7 @@ pub(crate) struct Drafts {
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
-    /// The line that creates the object whose rights or row security it sets.
+    /// The position of the statement that creates the object whose rights or row security it sets.
     pub(crate) protects: Option<usize>,
     /// As [`crate::plan::Explained::renames`].
     pub(crate) renames: Vec<String>,
@@ -299,11 +316,12 @@ impl Draft {
             creates: None,
             drops: None,
             effect: None,
-            lines: BTreeSet::new(),
+            statements: BTreeSet::new(),
             begins: None,
             parent: None,
             role: None,
             index: None,
+            finish: None,
         }
     }
 
@@ -366,6 +384,11 @@ impl Draft {
     /// Says what it is for.
     pub(crate) fn role(self, role: Role) -> Self {
         Self { role: Some(role), ..self }
+    }
+
+    /// Says what it does after older releases have left.
+    pub(crate) fn finishes(self, finish: Finish) -> Self {
+        Self { finish: Some(finish), ..self }
     }
 
     /// Gives it another revert.
@@ -537,7 +560,10 @@ impl Drafts {
 
     /// Says which index all its steps are there to build or drop.
     pub(crate) fn of_index(mut self, index: Option<IndexWork>) -> Self {
-        self.steps.iter_mut().for_each(|draft| draft.index.clone_from(&index));
+        for draft in &mut self.steps {
+            draft.index.clone_from(&index);
+            draft.finish = index.as_ref().is_some_and(|work| work.is_drop).then_some(Finish::DropIndex);
+        }
         self
     }
 

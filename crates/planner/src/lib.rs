@@ -18,7 +18,7 @@ mod tokens;
 mod wording;
 
 pub use catalog::Catalog;
-pub use change::plan_change;
+pub use change::{plan_change, plan_upgrade};
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
 pub use wording::{Hazard, Notice, codes};

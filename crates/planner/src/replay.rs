@@ -40,7 +40,7 @@ fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result
         let (taken, drafts) = rules::plan(target, rest, catalog);
         match drafts {
             Err(why) if !is_of_no_table(statement) => {
-                return Err(Error::refused(target, file, (statement.line, why)));
+                return Err(Error::refused(target, file, (statement.line.clone(), why)));
             }
             // A block that cannot be opened is taken to have run those of its renames that fit the schema.
             Err(_) if name::first_word(&statement.sql) == "do" => {

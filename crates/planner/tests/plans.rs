@@ -39,7 +39,8 @@ fn text_of(plan: &Plan) -> String {
         }
     }
     for (step, note) in plan.change.steps.iter().zip(&plan.notes) {
-        let _ = writeln!(text, "\n{} `{}` for lines {:?}: {}", step.phase, step.name, note.lines, note.why);
+        let lines = Vec::from_iter(note.lines.iter().map(|line| line.number));
+        let _ = writeln!(text, "\n{} `{}` for lines {:?}: {}", step.phase, step.name, lines, note.why);
         let _ = writeln!(text, "  forward {:#?}", step.forward);
         let _ = writeln!(text, "  revert {:#?}", step.revert);
         let _ = writeln!(
@@ -57,6 +58,9 @@ fn text_of(plan: &Plan) -> String {
     }
     if let Some(step) = plan.change.step_between_releases() {
         let _ = writeln!(text, "\nreleases cannot overlap: the new one needs `{}`", step.name);
+    }
+    for gap in &plan.gaps {
+        let _ = writeln!(text, "  line {}: {}; {}", gap.line, gap.reason, gap.remedy);
     }
     text
 }

@@ -131,7 +131,7 @@ fn hazards(plan: &Plan, look: Look) -> Vec<String> {
     let reverts = plan
         .reverts_by_hand
         .iter()
-        .map(|revert| (revert.line, format!("{REVERT_BY_HAND}: {}", one_line(&revert.sql))));
+        .map(|revert| (&revert.line, format!("{REVERT_BY_HAND}: {}", one_line(&revert.sql))));
     let hazards = reverts.chain(plan.hazards().map(|(line, hazard)| (line, hazard.to_string())));
     hazards
         .map(|(line, hazard)| look.paint(Tone::Care, &hanging(&format!("  line {line}: "), &hazard, look.width)))

@@ -4,6 +4,7 @@ use lockstep_core::rehearsal::Problem;
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::draft::{Lock, Stall};
 use lockstep_planner::plan::Note;
+use lockstep_planner::script::Line;
 use lockstep_planner::{Hazard, script};
 use serde::Serialize;
 
@@ -128,7 +129,7 @@ pub(crate) struct Conflict {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct RevertByHand {
     /// Of the statement that it reverts.
-    pub(crate) line: usize,
+    pub(crate) line: Line,
     /// As written.
     pub(crate) sql: String,
 }
@@ -139,7 +140,7 @@ impl RevertByHand {
         let statements = script::parse(engine, text).into_iter().flat_map(|script| script.statements);
         statements
             .flat_map(|statement| {
-                statement.reverts().into_iter().map(move |sql| Self { line: statement.line, sql })
+                statement.reverts().into_iter().map(move |sql| Self { line: statement.line.clone(), sql })
             })
             .collect()
     }
@@ -147,9 +148,9 @@ impl RevertByHand {
 
 impl Plan {
     /// What can go wrong in spite of Lockstep, each with the line of its statement.
-    pub(crate) fn hazards(&self) -> impl Iterator<Item = (usize, &Hazard)> {
+    pub(crate) fn hazards(&self) -> impl Iterator<Item = (&Line, &Hazard)> {
         let statements = self.planned.statements.iter();
-        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (statement.line, hazard)))
+        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (&statement.line, hazard)))
     }
 
     /// Why statements are skipped, a line each.

@@ -193,6 +193,14 @@ impl Catalog {
         self.created_columns.insert((table.to_owned(), column.to_owned()));
     }
 
+    /// Notes that a column has another name: it is as new as it was.
+    pub(crate) fn rename_column(&mut self, table: &str, from: &str, to: &str) {
+        self.created_columns.remove(&(table.to_owned(), to.to_owned()));
+        if self.created_columns.remove(&(table.to_owned(), from.to_owned())) {
+            self.create_column(table, to);
+        }
+    }
+
     /// True for a column that this change itself added.
     pub(crate) fn is_column_created_here(&self, table: &str, column: &str) -> bool {
         self.created_columns.contains(&(table.to_owned(), column.to_owned()))

@@ -1,7 +1,7 @@
 //! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
 
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::wording::{Refused, refusal};
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,18 +10,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// table, unless they are about different columns.
 ///
 /// Fails with the line of a function that cannot be replaced in time.
-pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (usize, Refused)> {
+pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (Line, Refused)> {
     let mut segments: Vec<Vec<Placed>> = vec![Vec::new()];
     // The last segment's statements that are unfinished after its Expand steps.
     let mut busy: Vec<&Drafts> = Vec::new();
     // For each outdated function, the segment and the line that take a name away from it.
-    let mut outdated: BTreeMap<&String, (usize, usize)> = BTreeMap::new();
+    let mut outdated: BTreeMap<&String, (usize, &Line)> = BTreeMap::new();
     for (statement, drafts) in drafted {
-        let steps = placed(statement.line, &drafts.steps);
+        let steps = placed(&drafts.steps);
         let replaced = drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function");
         if let Some((function, (segment, line))) = replaced.and_then(|made| outdated.remove_entry(&made.name)) {
             if !can_overtake(&segments[segment..]) {
-                return Err((statement.line, refusal!(FunctionReplacedTooLate { function, line })));
+                return Err((statement.line.clone(), refusal!(FunctionReplacedTooLate { function, line })));
             }
             segments[segment].extend(steps.map(|placed| Placed { reached: Phase::Validate, ..placed }));
             continue;
@@ -36,10 +36,14 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
         let last = segments.len() - 1;
         segments[last].extend(steps);
         for function in &drafts.outdates {
-            outdated.entry(function).or_insert((last, statement.line));
+            outdated.entry(function).or_insert((last, &statement.line));
         }
     }
-    let mut done: Vec<Draft> = segments.into_iter().flat_map(by_phase).collect();
+    Ok(complete(segments.into_iter().flat_map(by_phase).collect()))
+}
+
+/// Settles what depends on a step's place among all others.
+pub(super) fn complete(mut done: Vec<Draft>) -> Vec<Draft> {
     // A step that another one follows cannot wait for days.
     let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
@@ -47,45 +51,49 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (u
     keep_needed_steps_first(&mut done);
     done.iter_mut().for_each(|draft| shorten(&mut draft.step.name));
     number_equal_names(&mut done);
-    Ok(done)
+    done
 }
 
 /// True when a step can run before the switch of the first segment: nothing after that makes what the step may need.
 fn can_overtake(segments: &[Vec<Placed>]) -> bool {
     let late = segments[0].iter().filter(|placed| placed.reached > Phase::Validate);
-    late.chain(segments[1..].iter().flatten())
-        .all(|Placed { draft, .. }| is_switch(draft) || !draft.step.is_needed_by_new_release())
+    late.chain(segments[1..].iter().flatten()).all(|placed| !is_needed(&placed.draft))
+}
+
+/// True when the new release cannot start before this step, wherever it is placed.
+pub(super) fn is_needed(draft: &Draft) -> bool {
+    !is_switch(draft) && draft.step.is_needed_by_new_release()
 }
 
 /// A step, and the furthest phase that its statement has reached with it: a step that its rule puts behind a later phase stays there.
-struct Placed {
-    reached: Phase,
-    draft: Draft,
+#[derive(Clone)]
+pub(super) struct Placed {
+    pub(super) reached: Phase,
+    pub(super) draft: Draft,
 }
 
-fn placed(line: usize, steps: &[Draft]) -> impl Iterator<Item = Placed> {
+pub(super) fn placed(steps: &[Draft]) -> impl Iterator<Item = Placed> {
     let (mut reached, mut furthest) = (Phase::Expand, Phase::Expand);
-    steps.iter().cloned().map(move |mut draft| {
+    steps.iter().cloned().map(move |draft| {
         reached = draft.step.phase.max(match draft.begins {
             None => reached,
             Some(Begins::Beside) => Phase::Expand,
             Some(Begins::After) => furthest,
         });
         furthest = furthest.max(reached);
-        draft.lines.insert(line);
         Placed { reached, draft }
     })
 }
 
 /// True when a statement touches what an earlier one touches. `*` stands for every table.
-fn meet(before: &Drafts, drafts: &Drafts) -> bool {
+pub(super) fn meet(before: &Drafts, drafts: &Drafts) -> bool {
     let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == EVERYTHING));
     let is_shared = drafts.touches.iter().any(|table| before.touches.contains(table))
         || (is_wide && !before.touches.is_empty() && !drafts.touches.is_empty());
     is_shared && !before.is_apart_from(drafts)
 }
 
-fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> {
+pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> {
     segment.sort_by_key(|placed| placed.reached);
     // Everything is hidden before anything is dropped.
     let stays = |Placed { draft, .. }: &Placed| !draft.step.is_housekeeping && draft.role != Some(Role::Hiding);
@@ -155,7 +163,7 @@ fn join_in_line(into: &mut String, separator: &str, more: &str, bytes_max: usize
 
 /// Makes one step of two.
 pub(super) fn merge(before: &mut Draft, after: Draft) {
-    let Draft { step, impact, why, lines, .. } = after;
+    let Draft { step, impact, why, statements, .. } = after;
     let keeps_name = is_switch(before) || step.name == before.step.name;
     let into = &mut before.step;
     if let Action::Statements { statements, .. } = &mut into.forward {
@@ -179,7 +187,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     add_missing(&mut into.preconditions, step.preconditions);
     before.add_targets(&step.targets);
-    before.lines.extend(lines);
+    before.statements.extend(statements);
     add_missing(&mut before.impact.locks, impact.locks);
     before.impact.rewrites |= impact.rewrites;
     if !before.why.contains(&why) {

@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::name;
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::tokens::plain_words;
 use crate::wording::hazard;
 use lockstep_core::Engine;
@@ -22,7 +22,7 @@ pub(super) fn of_table<'a>(names: &'a Names, table: &'a str) -> impl Iterator<It
 pub(super) struct Copies {
     engine: Engine,
     /// The line of each, and what it read.
-    read: Vec<(usize, Names)>,
+    read: Vec<(Line, Names)>,
     /// The tables that existed or were touched so far, by the word that names them.
     tables: BTreeMap<String, BTreeSet<String>>,
 }
@@ -69,7 +69,7 @@ impl Copies {
             |(_, column): &&(String, String)| column.is_empty() || says(&column.to_lowercase()) || says("*");
         let read: Names = sources.flat_map(|table| of_table(names, table)).filter(is_read).cloned().collect();
         if !read.is_empty() {
-            self.read.push((statement.line, read));
+            self.read.push((statement.line.clone(), read));
         }
     }
 

@@ -1,21 +1,28 @@
 //! From a file of SQL to a change: each statement by its engine's rules, then the steps in an order that keeps their meaning.
 
+mod access;
 mod arrange;
+mod candidate;
+mod drafting;
+mod explain;
 mod lost_writes;
+mod new_keys;
+mod operation;
+mod overlap;
 mod recreate_table;
 mod replace_index;
 mod replace_object;
+mod schedule;
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafts, Impact, Role};
-use crate::script::{self, Directive, LeftOut, Script, Statement};
-use crate::wording::{Hazard, Notice, Refused, hazard};
-use crate::{footprint, rules};
+use crate::draft::Impact;
+use crate::rules;
+use crate::script::{self, LeftOut, Line, Script, Statement};
+use crate::wording::{GapCause, Hazard, Notice};
+use candidate::Candidate;
+use drafting::Refusals;
 use lockstep_core::Engine;
-use lockstep_core::change::{STEPS_MAX, Spec};
-use lockstep_core::message::Flaw;
-use lockstep_core::step::{Action, Phase};
-use lost_writes::{Copies, Names};
+use lockstep_core::change::Spec;
 use serde::Serialize;
 
 /// What a plan is made for.
@@ -37,6 +44,9 @@ pub struct Plan {
     pub notes: Vec<Note>,
     /// One for each statement of the file, in order; none when the steps were written by hand.
     pub statements: Vec<Explained>,
+    /// Why the old and the new release cannot run side by side. Empty: they can, or the steps were written by hand.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<Gap>,
     /// What the file says and is not run, in order.
     pub left_out: Vec<LeftOut>,
     /// What a person should know of the file as a whole.
@@ -51,11 +61,37 @@ impl Plan {
     }
 }
 
+/// One reason why the new release needs a step that can only run after the old release has left.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Gap {
+    /// Of the statement that has to wait.
+    pub line: Line,
+    /// In an upgrade, the file of that line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    /// Stays the same in later releases.
+    pub code: String,
+    /// Why.
+    pub reason: String,
+    /// The edit, or the split into two releases, that closes the gap.
+    pub remedy: String,
+}
+
+impl Gap {
+    fn new(line: Line, cause: &GapCause) -> Self {
+        let [reason, remedy] = cause.sentences();
+        Self { file: line.file.as_deref().map(str::to_owned), line, code: cause.code(), reason, remedy }
+    }
+}
+
 /// Why a step is there, and what it costs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Note {
     /// Lines of the statements that it is for.
-    pub lines: Vec<usize>,
+    pub lines: Vec<Line>,
+    /// In an upgrade, the file of each of these lines.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<String>,
     /// In a sentence.
     pub why: String,
     /// What it costs others.
@@ -68,8 +104,11 @@ pub struct Note {
 /// What would have happened to a statement, had it been run as written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Explained {
-    /// Of its first word, counted from 1.
-    pub line: usize,
+    /// Of its first word.
+    pub line: Line,
+    /// In an upgrade, the file of that line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
     /// As written.
     pub sql: String,
     /// What it would have cost; `None` when it runs unchanged.
@@ -131,6 +170,8 @@ pub enum Error {
         line: usize,
         /// Why, and what would make it safe.
         refusal: Box<Refusal>,
+        /// The refusals of later statements.
+        others: Vec<Self>,
     },
 }
 
@@ -139,14 +180,16 @@ impl Error {
         Self::Invalid { file: file.to_owned(), problem: problem.to_string() }
     }
 
-    pub(crate) fn refused(target: Target, file: &str, (line, refused): (usize, Refused)) -> Self {
+    pub(crate) fn refused(target: Target, file: &str, refusals: impl Into<Refusals>) -> Self {
+        let Refusals { first: (line, refused), others } = refusals.into();
         let [reason, remedy] = refused.sentences();
         // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
         let finding = refused.finding().filter(|_| target.engine == Engine::Postgres);
         Self::Refused {
-            file: file.to_owned(),
-            line,
+            file: line.file.as_deref().unwrap_or(file).to_owned(),
+            line: line.number,
             refusal: Box::new(Refusal { code: refused.code(), reason, remedy, finding }),
+            others: others.into_iter().map(|other| Self::refused(target, file, other)).collect(),
         }
     }
 }
@@ -178,12 +221,12 @@ pub enum Finding {
 ///
 /// # Errors
 ///
-/// See [`Error`]; never retryable. The catalog is then somewhere in between.
+/// See [`Error`]; never retryable.
 pub fn plan(target: Target, file: &str, name: &str, text: &str, catalog: &mut Catalog) -> Result<Plan, Error> {
     plan_script(target, file, name, &read(target, file, text)?, catalog)
 }
 
-/// Plans a file that was read.
+/// Plans a file that was read, or the files of an upgrade as one script.
 pub(crate) fn plan_script(
     target: Target,
     file: &str,
@@ -195,146 +238,46 @@ pub(crate) fn plan_script(
     if *is_blank {
         return Err(Error::invalid(file, "it is empty: what is the change?"));
     }
-    let refused = |refused| Error::refused(target, file, refused);
-    let before = catalog.clone();
-    let mut created = footprint::Created::default();
-    let mut statements = statements.clone();
-    rules::before_row_security(&mut statements, catalog);
-    let note_created = |now: &Catalog, drafts: &Drafts| created.note(&before, now, drafts);
-    let drafted = draft(target, &statements, catalog, note_created).map_err(refused)?;
-    let mut steps = arrange::arrange(&drafted).map_err(refused)?;
-    if steps.len() > STEPS_MAX {
-        return Err(Error::invalid(file, Flaw::StepCount { steps: steps.len() }));
-    }
-    let footprint = footprint::of(target.engine, &drafted, &before, catalog, created);
-    let explained = explain(drafted, &steps);
-    if steps.is_empty() {
-        // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
-        let lines = [statements.first().map_or(1, |statement| statement.line)].into();
-        let nothing = Draft { lines, ..Draft::traceless("nothing to do", Phase::Expand, Action::Nothing) };
-        steps.push(nothing.why("The database is as the statements want it."));
-    }
-    steps.iter_mut().for_each(|draft| draft.step.is_heavy = is_heavy(draft));
-    let with_note = |Draft { step, lines, why, impact, role, .. }| {
-        (step, Note { lines: Vec::from_iter(lines), why, impact, is_opaque: role == Some(Role::Opaque) })
-    };
-    let (steps, notes) = steps.into_iter().map(with_note).unzip();
+    let mut written = statements.clone();
+    rules::before_row_security(&mut written, catalog);
+    written.iter_mut().enumerate().for_each(|(position, statement)| statement.position = position);
+
+    let chosen = choose(target, &written, catalog).map_err(|refusals| Error::refused(target, file, refusals))?;
+    let Candidate { steps, notes, statements, footprint, gaps, catalog: after } = chosen;
+    *catalog = after;
     let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
     match change.problem() {
         Some(problem) => Err(Error::invalid(file, problem)),
-        None => Ok(Plan { change, notes, statements: explained, left_out: left_out.clone(), remarks: Vec::new() }),
+        None => Ok(Plan { change, notes, statements, gaps, left_out: left_out.clone(), remarks: Vec::new() }),
     }
 }
 
-/// True for a step that goes through all rows of a table, unless the table is known to be small.
-fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
-    const SMALL_ROWS_MAX: u64 = 50_000;
-    let reads_all = impact.scans || impact.rewrites || matches!(step.forward, Action::Backfill(_));
-    reads_all && impact.rows_estimate.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+/// A file keeps its order unless that leaves no moment for both releases. An upgrade is always ordered by its dependencies, so that
+/// it waits for the old release only once.
+fn choose(target: Target, written: &[Statement], catalog: &Catalog) -> Result<Candidate, Refusals> {
+    let is_upgrade = written.iter().any(|statement| statement.line.file.is_some());
+    let as_written = Candidate::in_order(target, written, written, catalog);
+    let has_gap = as_written.as_ref().is_ok_and(|candidate| !candidate.gaps.is_empty());
+    if !(is_upgrade || has_gap) || written.len() > overlap::STATEMENTS_MAX {
+        return as_written;
+    }
+
+    let simplified = rules::rewrite::simplified(target.engine, written, catalog);
+    let found = match Candidate::in_order(target, written, &simplified, catalog) {
+        Ok(candidate) if !candidate.waits_for_clients() => Some(candidate),
+        _ => overlap::search(target, written, simplified, catalog),
+    };
+    match (as_written, found) {
+        (_, Some(found)) if found.gaps.is_empty() => Ok(found),
+        (Ok(as_written), Some(found)) if has_gap => Ok(Candidate { gaps: found.gaps, ..as_written }),
+        (Err(_), Some(found)) => Ok(found),
+        (as_written, _) => as_written,
+    }
 }
 
 /// Reads a file.
 pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Error> {
     script::parse(target.engine, text).map_err(|error| Error::invalid(file, error))
-}
-
-/// Drafts each statement by its engine's rules. Afterwards the catalog treats what the file created as in use.
-/// Fails with the line of a refused statement.
-fn draft<'a>(
-    target: Target,
-    statements: &'a [Statement],
-    catalog: &mut Catalog,
-    mut after_each: impl FnMut(&Catalog, &Drafts),
-) -> Result<Vec<(&'a Statement, Drafts)>, (usize, Refused)> {
-    let mut drafted = Vec::with_capacity(statements.len());
-    let mut names = names(catalog, catalog.schema.tables.keys());
-    let mut copies = Copies::new(target.engine, catalog);
-    let mut rest = statements;
-    while let Some(statement) = rest.first() {
-        let (taken, drafts) = rules::plan(target, rest, catalog);
-        let mut drafts = drafts.map_err(|refused| (statement.line, refused))?;
-        after_each(catalog, &drafts);
-        let now = self::names(catalog, &drafts.touches);
-        copies.warn(statement, &names, &now, &mut drafts);
-        copies.note(statement, &names, catalog, &drafts);
-        drafts.makes_names = !now.is_subset(&names);
-        for table in &drafts.touches {
-            for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {
-                names.remove(&name);
-            }
-        }
-        names.extend(now);
-        recreate_table::bring_back(&drafted, &mut drafts);
-        guard_irreversible_steps(statement, &mut drafts);
-        drafts.extend_scaffolding();
-        drafted.push((statement, drafts));
-        drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
-        rest = &rest[taken..];
-    }
-    replace_object::join(target.engine, &mut drafted)?;
-    replace_index::build_first(&mut drafted);
-    catalog.end_change();
-    Ok(drafted)
-}
-
-/// The names of the known ones among these tables, and of their columns.
-fn names<'a>(catalog: &Catalog, tables: impl IntoIterator<Item = &'a String>) -> Names {
-    let mut names = Names::new();
-    for (table, known) in tables.into_iter().filter_map(|table| catalog.schema.tables.get_key_value(table)) {
-        let columns = known.columns.iter().map(|column| column.name.clone());
-        names.extend(columns.chain([String::new()]).map(|column| (table.clone(), column)));
-    }
-    names
-}
-
-/// A step without a revert needs approval. A Contract step has that anyway, and dropping what the change itself created loses nothing.
-fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
-    for draft in drafts.steps.iter_mut().filter(|draft| draft.is_of_own) {
-        (draft.step.needs_approval, draft.step.is_housekeeping) = (false, false);
-    }
-    let has_no_way_back = |draft: &&mut Draft| draft.step.revert.is_none() && draft.step.phase != Phase::Contract;
-    let accepted = statement.says(&Directive::Irreversible);
-    for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
-        draft.step.needs_approval |= !accepted;
-        let name = &draft.step.name;
-        let hazard = if accepted {
-            hazard!(IrreversibleAccepted { step: name })
-        } else {
-            hazard!(Irreversible { step: name })
-        };
-        drafts.hazards.push(hazard);
-    }
-}
-
-/// Explains each statement. Applications learn the phase of the change, not of each statement, so a table or column that is only
-/// created after the first switch is a hazard. So is one that gets its rights only then.
-fn explain(drafted: Vec<(&Statement, Drafts)>, steps: &[Draft]) -> Vec<Explained> {
-    let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
-    let is_late = |line: usize| steps.iter().position(|draft| draft.lines.contains(&line)) > Some(first_switch);
-    let explain_one = |(statement, mut drafts): (&Statement, Drafts)| {
-        let line = statement.line;
-        if drafts.makes_names && is_late(line) {
-            drafts.warn(Hazard::AnnouncedTooEarly);
-        }
-        if let Some(created) = drafts.protects.filter(|created| is_late(line) && !is_late(*created)) {
-            drafts.warn(hazard!(ProtectedLate { line: created }));
-        }
-        let Drafts { as_written, prevented, hazards, notices, renames, .. } = drafts;
-        let messages = messages(&prevented, &hazards, &notices);
-        Explained { line, sql: statement.sql.clone(), as_written, prevented, hazards, notices, messages, renames }
-    };
-    drafted.into_iter().map(explain_one).collect()
-}
-
-fn messages(prevented: &[Hazard], hazards: &[Hazard], notices: &[Notice]) -> Vec<Message> {
-    let of_hazard = |kind| move |hazard: &Hazard| Message { kind, code: hazard.code(), text: hazard.to_string() };
-    let of_notice =
-        |notice: &Notice| Message { kind: MessageKind::Note, code: notice.code(), text: notice.to_string() };
-    let prevented = prevented.iter().map(of_hazard(MessageKind::Prevented));
-    prevented
-        .chain(hazards.iter().map(of_hazard(MessageKind::Hazard)))
-        .chain(notices.iter().map(of_notice))
-        .collect()
 }
 
 /// The steps of a change on PostgreSQL 15.

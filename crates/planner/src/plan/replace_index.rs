@@ -9,7 +9,7 @@ use std::mem::take;
 /// Moves each such build before the drops, if only indexes of other names are built or dropped in between. Otherwise names the gap.
 pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
     for at in 0..drafted.len() {
-        let (before, [(statement, build), ..]) = drafted.split_at_mut(at) else { continue };
+        let (before, [(_, build), ..]) = drafted.split_at_mut(at) else { continue };
         let Some(new) = unique(build, false).map(|work| work.name.clone()) else { continue };
         let built = build.steps.iter().map(|draft| draft.index.as_ref().filter(|work| !work.is_drop));
         let built: Option<Vec<&IndexWork>> = built.collect();
@@ -29,9 +29,7 @@ pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
         if let Some((_, drop)) = ahead.iter_mut().find(|(_, drafts)| replaced(drafts).is_some()) {
             let builds = |draft: &&Draft| draft.index.as_ref().is_some_and(|work| !work.is_drop);
             let end = drop.steps.iter().take_while(builds).count();
-            let moved =
-                take(&mut build.steps).into_iter().map(|draft| Draft { lines: [statement.line].into(), ..draft });
-            drop.steps.splice(end..end, moved);
+            drop.steps.splice(end..end, take(&mut build.steps));
         }
     }
 }

@@ -4,7 +4,7 @@
 use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one, statements_of};
 use crate::name;
 use crate::plan::arrange::merge;
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
@@ -13,14 +13,14 @@ use std::mem::take;
 /// Makes one step of the steps that drop an object and those that make it again; names as a hazard what cannot be joined.
 ///
 /// Refuses, with the line of the drop, to leave a table without a policy or trigger for as long as a Contract step waits.
-pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), (usize, Refused)> {
+pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), (Line, Refused)> {
     let mut steps: Vec<(usize, Draft)> = Vec::new();
     for number in 0..drafted.len() {
         for mut draft in take(&mut drafted[number].1.steps) {
-            draft.lines.insert(drafted[number].0.line);
+            draft.statements.insert(number);
             let about = steps_about(drafted, &steps, &draft);
             if let Some(first) = about.first() {
-                drafted[number].1.protects = Some(drafted[steps[*first].0].0.line);
+                drafted[number].1.protects = Some(steps[*first].0);
             }
             match about.last().copied().filter(|at| can_host(&steps[*at..])) {
                 Some(at) => merge(&mut steps[at].1, draft),
@@ -39,7 +39,7 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
             let waits = |draft: &Draft| draft.step.phase == Phase::Contract && draft.effect.is_none();
             let is_long = steps[at..at + gap].iter().skip(1).any(|(_, draft)| waits(draft));
             if is_long && ["policy", "trigger"].contains(&object.kind) {
-                return Err((drafted[steps[at].0].0.line, refusal!(AbsentForDays { object })));
+                return Err((drafted[steps[at].0].0.line.clone(), refusal!(AbsentForDays { object })));
             }
             let hazard = hazard!(AbsentMeanwhile { object, line: drafted[steps[at + gap].0].0.line });
             // What would block the new view or function must not show only when the old one is gone.
@@ -155,7 +155,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
         Some(Action::Statements { statements, .. }) => join_alter_table(statements),
         _ => {}
     }
-    (joined.joins, joined.effect, joined.index) = (false, None, None);
+    (joined.joins, joined.effect, joined.index, joined.finish) = (false, None, None, None);
     joined.why("The old one goes and the new one comes together: nobody is without it.")
 }
 

@@ -7,6 +7,7 @@ mod dialect;
 mod mysql;
 pub(crate) mod outline;
 mod postgres;
+pub(crate) mod rewrite;
 mod rule;
 mod sqlite;
 pub(crate) mod strategy;

@@ -5,12 +5,14 @@ mod cut;
 mod directive;
 mod executable;
 pub mod limits;
+mod line;
 mod session;
 mod session_mysql;
 mod statement;
 mod time_zone;
 
 pub use directive::Directive;
+pub use line::Line;
 pub use session::LeftOut;
 pub use statement::{Kind, Statement};
 
@@ -89,7 +91,7 @@ mod tests {
     fn a_byte_order_mark_is_no_part_of_the_first_statement() {
         let script = parse(Engine::Postgres, "\u{feff}SELECT 1").unwrap();
         assert_eq!(script.statements[0].sql, "SELECT 1");
-        assert_eq!(script.statements[0].line, 1);
+        assert_eq!(script.statements[0].line.number, 1);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! Each step has a transaction and time limits of its own, on every node; a file cannot control them.
 
 use super::cut::{Piece, directive_line};
-use super::{Error, session_mysql, time_zone};
+use super::{Error, Line, session_mysql, time_zone};
 use crate::name::{is_listed, words_in};
 use crate::tokens::{Reader, tokens};
 use lockstep_core::Engine;
@@ -13,8 +13,8 @@ use serde::Serialize;
 /// A statement that is not run, and why that is right.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LeftOut {
-    /// Of its first word, counted from 1.
-    pub line: usize,
+    /// Of its first word.
+    pub line: Line,
     /// As written, without the semicolon.
     pub sql: String,
     /// In one sentence.
@@ -85,7 +85,7 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
             let problem = format!("the directive stands above a statement that is not run ({why}): take it out");
             return Err(Error { line, problem });
         }
-        left_out.push(LeftOut { line: piece.line, sql: piece.sql.into_owned(), why: why.to_owned() });
+        left_out.push(LeftOut { line: piece.line.into(), sql: piece.sql.into_owned(), why: why.to_owned() });
     }
     Ok((kept, left_out))
 }

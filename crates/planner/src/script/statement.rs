@@ -1,7 +1,7 @@
 //! One statement: its text, its place, its directives, and what the parser makes of it.
 
 use super::cut::{Piece, directive_line};
-use super::{Directive, Error};
+use super::{Directive, Error, Line};
 use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
@@ -12,8 +12,10 @@ use lockstep_sql::postgres;
 pub struct Statement {
     /// As written, without the semicolon.
     pub sql: String,
-    /// Of its first word, counted from 1.
-    pub line: usize,
+    /// Of its first word.
+    pub line: Line,
+    /// Among all statements that are planned together. A statement that is rewritten passes it on.
+    pub(crate) position: usize,
     /// Those right above it.
     pub directives: Vec<Directive>,
     /// What it is.
@@ -39,7 +41,13 @@ impl Statement {
         if let Some(problem) = problems.next() {
             return Err(Error { line: directive_line(&piece.comments).unwrap_or(piece.line), problem });
         }
-        Ok(Self { kind: parse(engine, &piece.sql), sql: piece.sql.to_string(), line: piece.line, directives })
+        Ok(Self {
+            kind: parse(engine, &piece.sql),
+            sql: piece.sql.to_string(),
+            line: piece.line.into(),
+            position: 0,
+            directives,
+        })
     }
 
     /// What existing rows of a column are to get, by directive. `column` is unquoted.

@@ -79,6 +79,8 @@ messages! {
     ExtensionFiles: "its files must be on every node";
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
+    FollowsUpdate { column }: "until older releases have left, a trigger repeats this UPDATE for each row that is written: \
+         a client cannot insert the default of {column} where the UPDATE gives another value";
     FollowsSource { column, expression }: "until the last step, an UPDATE that changes `{expression}` also changes {column} \
          where the two were equal, even if a client wrote that value: to keep such values, add the column in an earlier \
          change, and backfill it with SET NOT NULL";
@@ -109,6 +111,10 @@ messages! {
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
          row type fail; ONLY no longer leaves partitions out; Rails needs `self.primary_key` in the model";
     OmittingFails { column }: "from here on, a write that gives {column} no value fails";
+    NewKeyBlocksDeletes { name, table, parent }: "the running release does not know {table}: its DELETE from {parent} fails where {name} refers to the row";
+    NullUntilRefilled { column }: "rows that older releases insert have NULL in {column} until those releases have left; then the UPDATE runs again \
+         where it is NULL, and misses rows that they updated";
+    OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE do not get its value in {column}";
     OnConflictFails { name }: "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
     OverlapsFail: "from here on writes fail that would make two rows overlap";
@@ -161,6 +167,7 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
          ON CONFLICT` that name this key and have the same new value, one can fail with a duplicate key (23505) or a \
          deadlock (40P01), and must be retried";
+    UniqueUntilDropped: "the unique index stays until older releases have left, and until then rejects the new release's duplicates";
     ViolationsBlockRollback { name }: "rows that break {name} from here on stand in the way of a rollback";
     ViolationsFail { name }: "from here on writes fail that break {name}";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";

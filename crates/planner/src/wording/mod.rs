@@ -34,6 +34,7 @@ macro_rules! messages {
     };
 }
 
+mod gaps;
 mod hazards;
 mod notices;
 mod refusals;
@@ -62,11 +63,16 @@ macro_rules! notice {
 
 pub use hazards::Hazard;
 pub use notices::Notice;
-pub(crate) use {hazard, message, notice, refusal, refusals::Refused};
+pub(crate) use {gaps::GapCause, hazard, message, notice, refusal, refusals::Refused};
 
-/// Every code, after `refusal`, `hazard` or `note`.
+/// Every code, after `refusal`, `hazard`, `note` or `gap`.
 pub fn codes() -> impl Iterator<Item = (&'static str, String)> {
-    let all = [("refusal", Refused::NAMES), ("hazard", Hazard::NAMES), ("note", Notice::NAMES)];
+    let all = [
+        ("refusal", Refused::NAMES),
+        ("hazard", Hazard::NAMES),
+        ("note", Notice::NAMES),
+        ("gap", GapCause::NAMES),
+    ];
     all.into_iter()
         .flat_map(|(kind, names)| names.iter().map(move |name| (kind, heck::AsSnakeCase(name).to_string())))
 }

@@ -20,4 +20,5 @@ messages! {
     Exists { kind, name }: "{kind} {name} already exists: nothing is done";
     HasValue { name, value }: "type {name} has {value} already: nothing is done";
     NoIdentity { column }: "{column} has no identity: nothing is done";
+    Superseded: "its effect is folded into another statement: nothing is done";
 }

@@ -53,7 +53,8 @@ impl Findings {
 
         let mut searched_to = 0;
         for statement in script::parse(target.engine, change).unwrap().statements {
-            let line_start: usize = change.split_inclusive('\n').take(statement.line - 1).map(str::len).sum();
+            let line_start: usize =
+                change.split_inclusive('\n').take(statement.line.number - 1).map(str::len).sum();
             let from = searched_to.max(line_start);
             // One with executable comments does not stand in the file as it is read.
             let Some(start) = change[from..].find(&statement.sql).map(|at| from + at) else { continue };
@@ -94,21 +95,21 @@ fn steps_of(plan: &Plan, line: usize) -> impl Iterator<Item = &Step> {
         .steps
         .iter()
         .zip(&plan.notes)
-        .filter(move |(_, note)| note.lines.contains(&line))
+        .filter(move |(_, note)| note.lines.contains(&line.into()))
         .map(|(step, _)| step)
 }
 
 /// True for a statement that does nothing because of its `IF EXISTS` or `IF NOT EXISTS`: its other clauses do not matter.
 fn is_skipped(plan: &Plan, statement: &Statement) -> bool {
     statement.sql.to_uppercase().contains(" EXISTS ")
-        && steps_of(plan, statement.line).all(|step| step.forward == Action::Nothing)
+        && steps_of(plan, statement.line.number).all(|step| step.forward == Action::Nothing)
 }
 
 /// The variants of a statement, each with its situation. One variant of each situation is planned, to keep the test short: each clause
 /// with each sequence of steps, and each token in each place.
 fn variants(plan: &Plan, statement: &Statement) -> Vec<(String, Mutation)> {
     let (engine, sql) = (plan.change.engine, &statement.sql);
-    let steps = Vec::from_iter(steps_of(plan, statement.line));
+    let steps = Vec::from_iter(steps_of(plan, statement.line.number));
     let first_word = |step: &&Step| format!("{} {},", step.phase, step.name.split(' ').next().unwrap_or_default());
     let sequence: String = steps.iter().map(first_word).collect();
     let of_clauses =

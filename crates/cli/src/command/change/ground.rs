@@ -249,7 +249,10 @@ impl Ground {
 impl Ground {
     fn refused(&self, error: &lockstep_planner::plan::Error) -> Failure {
         let mut failure = Failure::usage(error.to_string());
-        let lockstep_planner::plan::Error::Refused { file, line, refusal } = error.clone() else { return failure };
+        let lockstep_planner::plan::Error::Refused { file, line, refusal, others } = error.clone() else {
+            return failure;
+        };
+        failure = others.iter().map(|other| format!("also refused: {other}")).fold(failure, Failure::hint);
         let lockstep_planner::plan::Refusal { code, reason, remedy, .. } = *refusal;
         failure.refusal = Some(Box::new(crate::view::Refusal { file, line, code, reason, remedy }));
         if self.basis == Basis::Nothing && self.cluster.is_none() {

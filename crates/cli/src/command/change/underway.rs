@@ -41,7 +41,7 @@ impl Underway {
         change: &Change,
         before: Catalog,
     ) -> Option<Failure> {
-        let Error::Refused { file, line, refusal } = error else { return None };
+        let Error::Refused { file, line, refusal, .. } = error else { return None };
         let mut settled = before.without_helpers();
         settled.is_complete |= !self.unfinished.is_empty();
         let is_their_doing =

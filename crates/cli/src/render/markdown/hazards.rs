@@ -6,6 +6,7 @@ use crate::view::{Basis, Plan};
 use lockstep_core::Step;
 use lockstep_core::objects::listed;
 use lockstep_planner::Hazard;
+use lockstep_planner::script::Line;
 
 /// How bad a hazard is; the worst first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,7 +66,7 @@ pub(super) fn hazards(plan: &Plan) -> Vec<(Severity, String)> {
 
 /// Statements with the same hazard share an item.
 fn of_statements(plan: &Plan) -> Vec<(Severity, String)> {
-    let mut folded: Vec<(Severity, &Hazard, Vec<usize>)> = Vec::new();
+    let mut folded: Vec<(Severity, &Hazard, Vec<&Line>)> = Vec::new();
     for (line, hazard) in plan.hazards() {
         let severity = severity(plan, line);
         match folded.iter_mut().find(|(other, text, _)| (*other, *text) == (severity, hazard)) {
@@ -73,7 +74,7 @@ fn of_statements(plan: &Plan) -> Vec<(Severity, String)> {
             None => folded.push((severity, hazard, vec![line])),
         }
     }
-    let item = |(severity, hazard, mut lines): (Severity, &Hazard, Vec<usize>)| {
+    let item = |(severity, hazard, mut lines): (Severity, &Hazard, Vec<&Line>)| {
         lines.dedup();
         let label = if lines.len() == 1 { "Line" } else { "Lines" };
         (severity, format!("{label} {}: {}", listed(&lines), prose(&hazard.to_string())))
@@ -82,7 +83,7 @@ fn of_statements(plan: &Plan) -> Vec<(Severity, String)> {
 }
 
 /// A statement is as bad as its worst step.
-fn severity(plan: &Plan, line: usize) -> Severity {
+fn severity(plan: &Plan, line: &Line) -> Severity {
     let of_step = |step: &Step| match step.revert {
         None => Severity::Irreversible,
         Some(_) if step.needs_approval => Severity::NeedsApproval,
@@ -90,7 +91,7 @@ fn severity(plan: &Plan, line: usize) -> Severity {
     };
     let steps = plan.planned.change.steps.iter().zip(&plan.planned.notes);
     steps
-        .filter(|(_, note)| note.lines.contains(&line))
+        .filter(|(_, note)| note.lines.contains(line))
         .map(|(step, _)| of_step(step))
         .min()
         .unwrap_or(Severity::Other)

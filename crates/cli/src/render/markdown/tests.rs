@@ -58,7 +58,7 @@ fn comment_full_of(text: &str) -> String {
     let check = plan.cluster.as_mut().unwrap();
     (check.queued_behind, check.waits_for) = (vec![text()], vec![text()]);
     check.conflict = Some(Conflict { change: text(), object: text(), ..sample::conflict() });
-    plan.reverts_by_hand = vec![RevertByHand { line: 1, sql: text() }];
+    plan.reverts_by_hand = vec![RevertByHand { line: 1.into(), sql: text() }];
     for statement in &mut plan.planned.statements {
         (statement.sql, statement.hazards) = (text(), vec![Hazard::LocksAllRows { because: text().into() }]);
         statement.as_written.iter_mut().for_each(|impact| impact.locks[0].table = text());

@@ -68,7 +68,14 @@ pub(crate) fn explained_plan() -> Plan {
     let (steps, notes) = steps().into_iter().unzip();
     let source = Some(Source::of("0043_users_team/up.sql", b"..."));
     let change = Spec { source, ..Spec::new("0043_users_team", Engine::Postgres, steps) };
-    let planned = plan::Plan { change, notes, statements: statements(), left_out: left_out(), remarks: remarks() };
+    let planned = plan::Plan {
+        change,
+        notes,
+        statements: statements(),
+        gaps: Vec::new(),
+        left_out: left_out(),
+        remarks: remarks(),
+    };
     let basis = Basis::Database { node: "shard-a".to_owned(), version: Version(7), is_complete: true };
     let file = "migrations/0043_users_team/up.sql".to_owned();
     Plan { basis, engine_version: Some(15), cluster: Some(check(Engine::Postgres)), ..Plan::of(file, planned) }
@@ -80,7 +87,16 @@ fn noted(mut step: Step, lines: &[usize], lock: Option<Lock>, why: &str) -> (Ste
     let scans = lock.as_ref().is_some_and(|lock| lock.stall == Stall::Never);
     let rows_estimate = scans.then_some(1_200_000);
     let impact = Impact { locks: Vec::from_iter(lock), scans, rewrites: false, rows_estimate };
-    (step, Note { lines: lines.to_vec(), why: why.to_owned(), impact, is_opaque: false })
+    (
+        step,
+        Note {
+            lines: lines.iter().map(|line| (*line).into()).collect(),
+            files: Vec::new(),
+            why: why.to_owned(),
+            impact,
+            is_opaque: false,
+        },
+    )
 }
 
 fn steps() -> Vec<(Step, Note)> {
@@ -127,8 +143,9 @@ fn steps() -> Vec<(Step, Note)> {
 }
 
 fn statements() -> Vec<Explained> {
-    let explained = |line, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
-        line,
+    let explained = |line: usize, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
+        line: line.into(),
+        file: None,
         sql: sql.to_owned(),
         as_written,
         prevented: Vec::new(),
@@ -160,7 +177,7 @@ fn statements() -> Vec<Explained> {
 
 fn left_out() -> Vec<LeftOut> {
     let why = "each step has a transaction of its own".to_owned();
-    vec![LeftOut { line: 1, sql: "BEGIN".to_owned(), why }]
+    vec![LeftOut { line: 1.into(), sql: "BEGIN".to_owned(), why }]
 }
 
 fn remarks() -> Vec<String> {

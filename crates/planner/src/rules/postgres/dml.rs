@@ -1,9 +1,9 @@
 //! INSERT, UPDATE, DELETE, TRUNCATE and queries. A table in use is updated and deleted from in batches.
 
-use crate::draft::{Draft, Drafts, switch, together};
+use crate::draft::{Draft, Drafts, together};
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::batchable::{self, RowClauses};
-use crate::rules::postgres::column::order;
+use crate::rules::postgres::column::{derived, order};
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::dialect::{self, RuleContext, TableInfo, children, clause};
 use crate::rules::postgres::procedural;
@@ -117,17 +117,22 @@ pub(crate) fn update(rule: &mut RuleContext<'_>, update: &Update) -> Planned {
         condition: condition.as_deref(),
     };
     let because = whole_because(rule, &found, &update.table, clauses);
-    let mut drafts = match in_batches(&found, update).filter(|_| because.is_none()) {
+    let drafts = match in_batches(&found, update).filter(|_| because.is_none()) {
         Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
         None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
     };
-    if is_of_the_change {
-        let shown: Vec<String> = columns.iter().map(|column| found.display_name(column)).collect();
-        let told = switch(Phase::SwitchWrites, format!("write {}", shown.join(", ")))
-            .why("Rows that are written without it from here on would stay as they are.");
-        drafts.steps.insert(0, told);
+    if !is_of_the_change {
+        return Ok(drafts);
     }
-    Ok(drafts)
+    Ok(derived::keep_filled(rule, &found, update, single_value(&found, update), drafts))
+}
+
+/// What the statement's only column gets, as an expression over its row.
+fn single_value(found: &TableInfo, update: &Update) -> Option<String> {
+    let [Assignment { columns, value: Some(value), .. }] = &update.assignments[..] else { return None };
+    let (value, sources) = (typed(found, columns.first()?, value), sources(&update.table, &update.from));
+    let filter = clause("WHERE", update.condition.as_ref());
+    Some(if sources.is_empty() { value } else { format!("(SELECT {value} FROM {sources}{filter} LIMIT 1)") })
 }
 
 /// What follows SET, as written.

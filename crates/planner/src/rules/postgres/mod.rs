@@ -13,6 +13,7 @@ mod object;
 pub(super) mod outline;
 mod procedural;
 pub(crate) mod references;
+pub(super) mod rewrite;
 pub(crate) mod sync;
 pub(crate) mod syntax;
 mod table;

@@ -1,6 +1,6 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
-use crate::draft::{Draft, Mode, switch, together};
+use crate::draft::{Draft, Finish, Mode, switch, together};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{RuleContext, TableInfo};
 use crate::wording::{Hazard, Refused, hazard};
@@ -64,7 +64,8 @@ impl<D: Dialect> Triggers<'_, D> {
     pub(crate) fn stop(self) -> Draft {
         let Self { found, column, create, drop } = self;
         let name = format!("stop filling {}", found.display_name(column));
+        let finish = Finish::Fill { table: found.to_string(), columns: vec![column.to_owned()] };
         let why = "No client is left that leaves the column out.";
-        found.ddl(name, Phase::Contract, drop, create).restored_at_once().why(why)
+        found.ddl(name, Phase::Contract, drop, create).restored_at_once().finishes(finish).why(why)
     }
 }

@@ -1,7 +1,7 @@
 //! ALTER COLUMN: defaults and NOT NULL.
 
 use crate::catalog::column::Generation;
-use crate::draft::switch;
+use crate::draft::{Finish, switch};
 use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
 use crate::rules::postgres::column::column_option::{self, Collating, Setting};
 use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
@@ -101,7 +101,12 @@ fn set_default(
         return Ok(on(found, vec![step]));
     }
     // Whoever leaves the column out fails from then on, or writes NULL.
-    Ok(on(found, vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once()]))
+    let finish =
+        Finish::NoDefault { table: found.to_string(), column: column.to_owned(), is_nullable: known.nullable };
+    Ok(on(
+        found,
+        vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once().finishes(finish)],
+    ))
 }
 
 pub(crate) fn set_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) -> Planned {

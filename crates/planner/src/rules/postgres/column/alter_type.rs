@@ -76,7 +76,7 @@ pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
     let more = joined(&group[1..], "", |alter| format!("\n, {}", alter.actions_sql));
     let directives = rest[..group.len()].iter().flat_map(|statement| statement.directives.clone()).collect();
     let statement = syntax::statement(&format!("{}{more}", rest[0].sql))?;
-    Some((group.len(), Statement { line: rest[0].line, directives, ..statement }))
+    Some((group.len(), Statement { line: rest[0].line.clone(), directives, ..statement }))
 }
 
 /// A column and the type that it gets.

@@ -5,6 +5,7 @@ pub(crate) mod alter_column;
 pub(crate) mod alter_type;
 pub(crate) mod column_option;
 pub(crate) mod conversion;
+pub(crate) mod derived;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
 pub(crate) mod identity;

@@ -1,7 +1,7 @@
 //! NOT NULL without a lock across a scan: a check that is not yet validated, its validation, then the server believes the check
 //! (from PostgreSQL 12 on SET NOT NULL does not scan when a valid check proves it).
 
-use crate::draft::{Draft, one_by_one, together};
+use crate::draft::{Draft, Finish, one_by_one, together};
 use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::table_name::Name;
@@ -38,7 +38,8 @@ pub(crate) fn step_over(whole: &TableInfo, partitions: &[TableInfo], column: &st
     let name = format!("not null {}", whole.display_name(column));
     let why = "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL looks at no row.";
     let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert)))
-        .can_follow_release();
+        .can_follow_release()
+        .finishes(Finish::NotNull { table: whole.to_string(), column: column.to_owned() });
     step.holds(whole, ACCESS_EXCLUSIVE).with_precondition(whole.no_null(column)).goes_through(whole.rows).why(why)
 }
 

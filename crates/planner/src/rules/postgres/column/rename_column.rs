@@ -13,7 +13,7 @@ use crate::rules::postgres::dialect::{RuleContext, TableInfo, is_key};
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{dependents, references, sync, users};
-use crate::rules::rule::Planned;
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::facts::{ObjectKind, ObjectRef};
@@ -24,13 +24,17 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
     let (from, to) = (from.to_owned(), to.to_owned());
     let there = found.column(&from)?.clone();
     found.refuse_taken(&to)?;
+    let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
     let drafts = if found.is_new {
-        let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
         removal::rename_new(found, found.display_name(&from), forward, revert)
+    } else if rule.catalog.is_column_created_here(&found.name.key(), &from) {
+        let step = found.ddl(format!("rename {}", found.display_name(&from)), Phase::Expand, forward, revert);
+        on(found, vec![step.why("The column is new: nobody uses the old name.")])
     } else {
         in_place(rule, found, &there, &to)?
     };
     rename_in_catalog(rule.catalog, &found.name, &from, &to);
+    rule.catalog.rename_column(&found.name.key(), &from, &to);
     Ok(drafts)
 }
 

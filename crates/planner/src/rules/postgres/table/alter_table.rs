@@ -50,7 +50,7 @@ fn needs_no_columns(action: &TableAction) -> bool {
 
 /// The server does not go through the actions in their order, but in passes.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Pass {
+pub(crate) enum Pass {
     Drop,
     SetType,
     AddColumn,
@@ -62,7 +62,7 @@ enum Pass {
 }
 
 impl Pass {
-    fn of(action: &TableAction, all: &[TableAction]) -> Self {
+    pub(crate) fn of(action: &TableAction, all: &[TableAction]) -> Self {
         let is_added = |name: &str| {
             all.iter().any(|other| matches!(other, TableAction::AddColumn { column, .. } if column.name == name))
         };

@@ -4,7 +4,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::Options;
-use crate::draft::{Drafts, catalog_assertion, step, switch};
+use crate::draft::{Drafts, Finish, catalog_assertion, step, switch};
 use crate::name::quoted_list;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, children, literal};
@@ -75,6 +75,7 @@ fn both_names(
     let dropped = step(format!("drop the old name {from}"), Phase::Contract, drop_view, view)
         .holds(from, ACCESS_EXCLUSIVE)
         .drops_object("view", &from.key(), None)
+        .finishes(Finish::OldTableName)
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
     Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))

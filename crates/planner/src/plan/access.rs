@@ -1,0 +1,115 @@
+//! What one statement reads and writes: the edges of the dependency graph come from this.
+
+use crate::catalog::Catalog;
+use crate::draft::Drafts;
+use crate::footprint::{self, Created};
+use crate::rules::outline::Outline;
+use crate::script::Statement;
+use lockstep_core::Engine;
+use lockstep_core::footprint::{Claim, Footprint};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+
+/// What a statement reads and writes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Access {
+    /// `None`: anything.
+    pub(super) footprint: Option<Footprint>,
+    /// How it changes the columns of tables that stay.
+    pub(super) edits: Vec<ColumnEdit>,
+    pub(super) changes_primary_key: bool,
+    pub(super) adds_foreign_key: bool,
+}
+
+/// A change of one column.
+#[derive(Clone, Debug)]
+pub(super) struct ColumnEdit {
+    pub(super) table: String,
+    pub(super) column: String,
+    pub(super) kind: Edit,
+}
+
+/// What changes about a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Edit {
+    Added,
+    Dropped,
+    /// Listed for both names.
+    Renamed,
+    Default,
+    AllowsNull,
+    ForbidsNull,
+    /// Its type, or anything else.
+    Redefined,
+}
+
+impl Access {
+    /// Of the statements that a rule has taken together, and that move the catalog from `before` to `after`.
+    pub(super) fn of(
+        engine: Engine,
+        statements: &[Statement],
+        drafts: &Drafts,
+        [before, after]: [&Catalog; 2],
+    ) -> Self {
+        let drafted = Vec::from_iter(statements.iter().map(|statement| (statement, drafts.clone())));
+        let mut access = Self {
+            footprint: footprint::of(engine, &drafted, before, after, Created::default()),
+            adds_foreign_key: statements.iter().any(|statement| Outline::of(engine, statement).adds_foreign_key),
+            ..Self::default()
+        };
+        for (name, old) in &before.schema.tables {
+            let Some(new) = after.schema.tables.get(name).filter(|new| *new != old) else { continue };
+            access.changes_primary_key |= primary_key(old).map(|key| key.columns.len())
+                != primary_key(new).map(|key| key.columns.len())
+                || (old.columns == new.columns && primary_key(old) != primary_key(new));
+            let edit =
+                |(column, kind): (&String, Edit)| ColumnEdit { table: name.clone(), column: column.clone(), kind };
+            access.edits.extend(edits(old, new).into_iter().map(edit));
+        }
+        access
+    }
+
+    /// Adds what another statement does in the same steps.
+    pub(super) fn add(&mut self, other: &Self) {
+        self.footprint = self.footprint.take().zip(other.footprint.as_ref()).map(|(mut own, other)| {
+            own.claims.extend(other.claims.iter().cloned());
+            own
+        });
+        self.edits.extend(other.edits.iter().cloned());
+        self.changes_primary_key |= other.changes_primary_key;
+        self.adds_foreign_key |= other.adds_foreign_key;
+    }
+
+    /// None if it may touch anything.
+    pub(super) fn claims(&self) -> &[Claim] {
+        self.footprint.as_ref().map_or(&[], |footprint| &footprint.claims)
+    }
+}
+
+fn primary_key(table: &Table) -> Option<&Constraint> {
+    table.constraints.values().find(|constraint| constraint.kind == ConstraintKind::PrimaryKey)
+}
+
+fn edits<'a>(old: &'a Table, new: &'a Table) -> Vec<(&'a String, Edit)> {
+    let find = |table: &'a Table, column: &Column| table.columns.iter().find(|other| other.name == column.name);
+    let dropped = Vec::from_iter(old.columns.iter().filter(|column| find(new, column).is_none()));
+    let added = Vec::from_iter(new.columns.iter().filter(|column| find(old, column).is_none()));
+    let may_be_rename = !dropped.is_empty() && !added.is_empty();
+
+    let mut edits = Vec::new();
+    for (columns, kind) in [(dropped, Edit::Dropped), (added, Edit::Added)] {
+        edits.extend(
+            columns.into_iter().map(|column| (&column.name, if may_be_rename { Edit::Renamed } else { kind })),
+        );
+    }
+    for (before, after) in old.columns.iter().filter_map(|column| Some((column, find(new, column)?))) {
+        let rest = Column { default: before.default.clone(), nullable: before.nullable, ..after.clone() };
+        let changes = [
+            (Edit::Default, before.default != after.default),
+            (Edit::AllowsNull, !before.nullable && after.nullable),
+            (Edit::ForbidsNull, before.nullable && !after.nullable),
+            (Edit::Redefined, rest != *before),
+        ];
+        edits.extend(changes.into_iter().filter(|(_, is_so)| *is_so).map(|(kind, _)| (&before.name, kind)));
+    }
+    edits
+}

@@ -1,0 +1,104 @@
+//! One way to run the statements: its steps in order, and what there is to say of them.
+
+use super::drafting::{self, Drafted, Refusals};
+use super::{Explained, Gap, Note, Target, arrange, explain, new_keys};
+use crate::catalog::Catalog;
+use crate::draft::{Draft, Role};
+use crate::footprint::{self, Created};
+use crate::script::{Line, Statement};
+use crate::wording::message;
+use lockstep_core::footprint::Footprint;
+use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
+
+/// A plan without a name.
+pub(super) struct Candidate {
+    pub(super) steps: Vec<Step>,
+    pub(super) notes: Vec<Note>,
+    pub(super) statements: Vec<Explained>,
+    pub(super) footprint: Option<Footprint>,
+    pub(super) gaps: Vec<Gap>,
+    /// After all steps.
+    pub(super) catalog: Catalog,
+}
+
+impl Candidate {
+    /// With the statements of each table in the order in which they stand. They have the same effect as the `written` ones.
+    pub(super) fn in_order(
+        target: Target,
+        written: &[Statement],
+        statements: &[Statement],
+        before: &Catalog,
+    ) -> Result<Self, Refusals> {
+        let (mut after, mut created) = (before.clone(), Created::default());
+        let drafted =
+            drafting::draft(target, statements, &mut after, |_, drafts, now| created.note(before, now, drafts))?;
+        let steps = arrange::arrange(&drafted)?;
+        Ok(Self::new(target, written, drafted, steps, before, after, created))
+    }
+
+    /// `steps` are those of `drafted`, in order.
+    pub(super) fn new(
+        target: Target,
+        written: &[Statement],
+        mut drafted: Drafted<'_>,
+        mut steps: Vec<Draft>,
+        before: &Catalog,
+        after: Catalog,
+        created: Created,
+    ) -> Self {
+        let footprint = footprint::of(target.engine, &drafted, before, &after, created);
+        new_keys::warn(target.engine, &mut drafted, before, &after);
+        let lines = |draft: &Draft| {
+            let mut statements = Vec::from_iter(draft.statements.iter().map(|at| drafted[*at].0));
+            statements.sort_by(|one, other| {
+                let is_same_file = one.line.file == other.line.file;
+                if is_same_file {
+                    one.line.number.cmp(&other.line.number)
+                } else {
+                    one.position.cmp(&other.position)
+                }
+            });
+            let mut lines = Vec::from_iter(statements.into_iter().map(|statement| statement.line.clone()));
+            lines.dedup();
+            lines
+        };
+        let mut lines = Vec::from_iter(steps.iter().map(lines));
+        let statements = explain::explain(written, drafted, &steps);
+
+        if steps.is_empty() {
+            // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
+            let nothing = Draft::traceless("nothing to do", Phase::Expand, Action::Nothing);
+            steps.push(nothing.why("The database is as the statements want it."));
+            lines.push(vec![written.first().map_or(Line::from(1), |statement| statement.line.clone())]);
+        }
+        let (steps, notes): (Vec<_>, Vec<_>) = steps.into_iter().zip(lines).map(with_note).unzip();
+        let gaps = Vec::from_iter(first_gap(&steps, &notes));
+        Self { steps, notes, statements, footprint, gaps, catalog: after }
+    }
+
+    /// True when a step waits for older releases to leave.
+    pub(super) fn waits_for_clients(&self) -> bool {
+        self.steps.iter().any(|step| step.requires != ClientRequirement::Nothing)
+    }
+}
+
+fn with_note((draft, lines): (Draft, Vec<Line>)) -> (Step, Note) {
+    let is_heavy = is_heavy(&draft);
+    let Draft { step, why, impact, role, .. } = draft;
+    let files = lines.iter().filter_map(|line| line.file.as_deref().map(str::to_owned)).collect();
+    (Step { is_heavy, ..step }, Note { lines, files, why, impact, is_opaque: role == Some(Role::Opaque) })
+}
+
+/// True for a step that goes through all rows of a table, unless the table is known to be small.
+fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
+    const SMALL_ROWS_MAX: u64 = 50_000;
+    let reads_all = impact.scans || impact.rewrites || matches!(step.forward, Action::Backfill(_));
+    reads_all && impact.rows_estimate.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+}
+
+/// All that the steps alone tell of a gap.
+fn first_gap(steps: &[Step], notes: &[Note]) -> Option<Gap> {
+    let mut late = steps.iter().zip(notes).skip_while(|(step, _)| step.requires == ClientRequirement::Nothing);
+    let (step, note) = late.find(|(step, _)| step.is_needed_by_new_release())?;
+    Some(Gap::new(note.lines.first()?.clone(), &message!(GapCause NeedsLateStep { step: step.name })))
+}

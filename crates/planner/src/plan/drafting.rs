@@ -1,0 +1,111 @@
+//! Has each statement planned by its engine's rules, and joins those that only make sense together.
+
+use super::lost_writes::{self, Copies, Names};
+use super::{Target, recreate_table, replace_index, replace_object};
+use crate::catalog::Catalog;
+use crate::draft::{Draft, Drafts};
+use crate::rules;
+use crate::script::{Directive, Line, Statement};
+use crate::wording::{Refused, hazard};
+use lockstep_core::step::Phase;
+
+/// Refusals that are reported at once.
+const REFUSALS_MAX: usize = 20;
+
+/// Each statement with what its rule makes of it.
+pub(super) type Drafted<'a> = Vec<(&'a Statement, Drafts)>;
+
+/// The statements that cannot be planned.
+pub(crate) struct Refusals {
+    pub(super) first: (Line, Refused),
+    pub(super) others: Vec<(Line, Refused)>,
+}
+
+impl From<(Line, Refused)> for Refusals {
+    fn from(first: (Line, Refused)) -> Self {
+        Self { first, others: Vec::new() }
+    }
+}
+
+/// Drafts each statement. `after_each` gets the statements that a rule took together, their drafts, and the catalog after them.
+/// Afterwards the catalog treats what the statements created as in use.
+pub(super) fn draft<'a>(
+    target: Target,
+    statements: &'a [Statement],
+    catalog: &mut Catalog,
+    mut after_each: impl FnMut(&[Statement], &Drafts, &Catalog),
+) -> Result<Drafted<'a>, Refusals> {
+    let mut drafted = Vec::with_capacity(statements.len());
+    let mut names = names(catalog, catalog.schema.tables.keys());
+    let mut copies = Copies::new(target.engine, catalog);
+    let mut rest = statements;
+    while let Some(statement) = rest.first() {
+        let (taken, drafts) = rules::plan(target, rest, catalog);
+        let mut drafts = drafts.map_err(|refused| Refusals {
+            first: (statement.line.clone(), refused),
+            others: later_refusals(target, &rest[taken.max(1)..], catalog),
+        })?;
+        after_each(&rest[..taken], &drafts, catalog);
+        let now = self::names(catalog, &drafts.touches);
+        copies.warn(statement, &names, &now, &mut drafts);
+        copies.note(statement, &names, catalog, &drafts);
+        drafts.makes_names = !now.is_subset(&names);
+        for table in &drafts.touches {
+            for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {
+                names.remove(&name);
+            }
+        }
+        names.extend(now);
+        recreate_table::bring_back(&drafted, &mut drafts);
+        guard_irreversible_steps(statement, &mut drafts);
+        drafts.extend_scaffolding();
+        drafted.push((statement, drafts));
+        drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
+        rest = &rest[taken..];
+    }
+    replace_object::join(target.engine, &mut drafted)?;
+    replace_index::build_first(&mut drafted);
+    catalog.end_change();
+    Ok(drafted)
+}
+
+/// The refusals after a first one. An object that is missing or in the way may be due to that one, and is not reported.
+fn later_refusals(target: Target, mut rest: &[Statement], catalog: &mut Catalog) -> Vec<(Line, Refused)> {
+    let mut refusals = Vec::new();
+    while let Some(statement) = rest.first().filter(|_| refusals.len() < REFUSALS_MAX - 1) {
+        let (taken, drafts) = rules::plan(target, rest, catalog);
+        let refused = drafts.err().filter(|refused| refused.finding().is_none());
+        refusals.extend(refused.map(|refused| (statement.line.clone(), refused)));
+        rest = &rest[taken.max(1)..];
+    }
+    refusals
+}
+
+/// The names of the known ones among these tables, and of their columns.
+fn names<'a>(catalog: &Catalog, tables: impl IntoIterator<Item = &'a String>) -> Names {
+    let mut names = Names::new();
+    for (table, known) in tables.into_iter().filter_map(|table| catalog.schema.tables.get_key_value(table)) {
+        let columns = known.columns.iter().map(|column| column.name.clone());
+        names.extend(columns.chain([String::new()]).map(|column| (table.clone(), column)));
+    }
+    names
+}
+
+/// A step without a revert needs approval. A Contract step has that anyway, and dropping what the change itself created loses nothing.
+fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
+    for draft in drafts.steps.iter_mut().filter(|draft| draft.is_of_own) {
+        (draft.step.needs_approval, draft.step.is_housekeeping) = (false, false);
+    }
+    let has_no_way_back = |draft: &&mut Draft| draft.step.revert.is_none() && draft.step.phase != Phase::Contract;
+    let accepted = statement.says(&Directive::Irreversible);
+    for draft in drafts.steps.iter_mut().filter(has_no_way_back).filter(|draft| !draft.is_of_own) {
+        draft.step.needs_approval |= !accepted;
+        let name = &draft.step.name;
+        let hazard = if accepted {
+            hazard!(IrreversibleAccepted { step: name })
+        } else {
+            hazard!(Irreversible { step: name })
+        };
+        drafts.hazards.push(hazard);
+    }
+}

@@ -1,0 +1,68 @@
+//! What a plan says of each statement as it was written.
+
+use super::drafting::Drafted;
+use super::{Explained, Message, MessageKind, arrange};
+use crate::draft::{Draft, Drafts};
+use crate::script::Statement;
+use crate::wording::{Hazard, Notice, hazard};
+use lockstep_core::step::Phase;
+
+/// Explains the `written` statements by those that were planned in their place.
+///
+/// Applications learn the phase of the change, not of each statement, so a table or column that is only created after the first
+/// switch is a hazard. So is one that gets its rights only then.
+pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draft]) -> Vec<Explained> {
+    let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
+    let is_late = |at: usize| steps.iter().position(|draft| draft.statements.contains(&at)) > Some(first_switch);
+    let lines = Vec::from_iter(drafted.iter().map(|(statement, _)| &statement.line));
+
+    let mut parts: Vec<Option<Drafts>> = vec![None; written.len()];
+    for (at, (statement, mut drafts)) in drafted.into_iter().enumerate() {
+        if drafts.makes_names && is_late(at) {
+            drafts.warn(Hazard::AnnouncedTooEarly);
+        }
+        if let Some(created) = drafts.protects.filter(|created| is_late(at) && !is_late(*created)) {
+            drafts.warn(hazard!(ProtectedLate { line: lines[created] }));
+        }
+        if drafts.steps.iter().any(drops_unique_index_late) {
+            drafts.warn(Hazard::UniqueUntilDropped);
+        }
+        drafts.steps.clear();
+        match &mut parts[statement.position] {
+            Some(earlier) => earlier.append(drafts),
+            none => *none = Some(drafts),
+        }
+    }
+
+    let explain_one = |(statement, drafts): (&Statement, Option<Drafts>)| {
+        let superseded = || Drafts { notices: vec![Notice::Superseded], ..Drafts::default() };
+        let Drafts { as_written, prevented, hazards, notices, renames, .. } = drafts.unwrap_or_else(superseded);
+        Explained {
+            line: statement.line.clone(),
+            file: statement.line.file.as_deref().map(str::to_owned),
+            sql: statement.sql.clone(),
+            messages: messages(&prevented, &hazards, &notices),
+            as_written,
+            prevented,
+            hazards,
+            notices,
+            renames,
+        }
+    };
+    written.iter().zip(parts).map(explain_one).collect()
+}
+
+fn drops_unique_index_late(draft: &Draft) -> bool {
+    draft.step.phase == Phase::Contract && draft.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique)
+}
+
+fn messages(prevented: &[Hazard], hazards: &[Hazard], notices: &[Notice]) -> Vec<Message> {
+    let of_hazard = |kind| move |hazard: &Hazard| Message { kind, code: hazard.code(), text: hazard.to_string() };
+    let of_notice =
+        |notice: &Notice| Message { kind: MessageKind::Note, code: notice.code(), text: notice.to_string() };
+    let prevented = prevented.iter().map(of_hazard(MessageKind::Prevented));
+    prevented
+        .chain(hazards.iter().map(of_hazard(MessageKind::Hazard)))
+        .chain(notices.iter().map(of_notice))
+        .collect()
+}

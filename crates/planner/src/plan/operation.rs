@@ -1,0 +1,199 @@
+//! A statement as a node of the dependency graph, and when one may overtake another.
+//!
+//! An operation has *early* steps, which break no running release, and *late* ones, which wait until older releases have left. It was
+//! planned as if all operations before it were complete. To overtake one is to run beside the leftovers of its early steps.
+
+use super::access::{Access, ColumnEdit, Edit};
+use super::arrange::{self, Placed};
+use super::drafting::Drafted;
+use crate::draft::{Draft, Drafts, Finish};
+use lockstep_core::footprint::{Claim, Footprint, Object};
+use lockstep_core::step::{Action, ClientRequirement, Phase};
+
+/// A statement's steps, and what they read and write.
+pub(super) struct Operation<'a> {
+    pub(super) drafts: &'a Drafts,
+    pub(super) access: Access,
+    pub(super) early: Vec<Placed>,
+    pub(super) late: Vec<Placed>,
+}
+
+impl<'a> Operation<'a> {
+    /// One for each statement. `accesses` are in the same order.
+    pub(super) fn all(drafted: &'a Drafted<'_>, accesses: &[Access]) -> Vec<Self> {
+        let is_late = |placed: &Placed| placed.reached >= Phase::SwitchWrites || waits_for_clients(&placed.draft);
+        let of = |(at, (_, drafts)): (usize, &'a (_, Drafts))| {
+            let mut access = accesses[at].clone();
+            let joined = drafts.steps.iter().flat_map(|draft| &draft.statements).filter(|other| **other != at);
+            joined.for_each(|other| access.add(&accesses[*other]));
+            let (late, early) = arrange::placed(&drafts.steps).partition(is_late);
+            Self { drafts, access, early, late }
+        };
+        drafted.iter().enumerate().map(of).collect()
+    }
+
+    pub(super) fn has_steps(&self) -> bool {
+        !self.drafts.steps.is_empty()
+    }
+
+    /// True when its late steps are late only by preference, as the drop of a plain index is.
+    pub(super) fn can_be_early(&self) -> bool {
+        !self.late.iter().any(|placed| waits_for_clients(&placed.draft))
+    }
+
+    /// True when the order of the two matters.
+    pub(super) fn meets(&self, other: &Self) -> bool {
+        !Footprint::are_apart(self.access.footprint.as_ref(), other.access.footprint.as_ref())
+    }
+
+    /// True when it replaces a function that uses a name which `earlier` takes away: that must happen before the switch.
+    pub(super) fn updates_function_of(&self, earlier: &Self) -> bool {
+        let mut made = self.drafts.steps.iter().filter_map(Draft::made);
+        made.any(|made| made.kind == "function" && earlier.drafts.outdates.contains(&made.name))
+    }
+
+    /// True when it can run before the late steps of `earlier`, with the same result.
+    pub(super) fn can_overtake(&self, earlier: &Self) -> bool {
+        if earlier.late.is_empty()
+            || self.updates_function_of(earlier)
+            || self.drafts.is_apart_from(earlier.drafts)
+        {
+            return true;
+        }
+        if self.access.footprint.is_none() || earlier.access.footprint.is_none() {
+            return false;
+        }
+        if self.may_rely_on_key_of(earlier) {
+            return false;
+        }
+        let removes = earlier.finishes().is_none_or(|finishes| finishes.contains(&&Finish::DropIndex));
+        if removes && self.writes_rows_of(earlier) {
+            return false;
+        }
+        let writes_rows = self.written().any(|object| ["rows", "data"].contains(&object.kind.as_str()));
+        if !self.meets(earlier) && (removes || !writes_rows) {
+            return true;
+        }
+        let replaces_table = |own: &Object| {
+            let is_whole = ["table", "view", "options"].contains(&own.kind.as_str());
+            is_whole && earlier.access.claims().iter().any(|claim| claim.object.owner() == own.owner())
+        };
+        if self.written().any(replaces_table) {
+            return false;
+        }
+        (!writes_rows && self.only_loosens_for(earlier))
+            || earlier.finishes().is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    fn written(&self) -> impl Iterator<Item = &Object> {
+        self.access.footprint.iter().flat_map(Footprint::written)
+    }
+
+    /// What its late steps do; `None` if one of them does not say.
+    fn finishes(&self) -> Option<Vec<&Finish>> {
+        let acting = self.late.iter().map(|placed| &placed.draft).filter(|draft| !arrange::is_switch(draft));
+        acting.map(|draft| draft.finish.as_ref()).collect()
+    }
+
+    /// The server may bind a new foreign key to a unique index that is about to be dropped.
+    fn may_rely_on_key_of(&self, earlier: &Self) -> bool {
+        let drops_key = earlier.access.changes_primary_key
+            || earlier.late.iter().any(|placed| placed.draft.index.as_ref().is_some_and(|work| work.is_unique));
+        let mut columns = earlier.access.claims().iter().filter(|claim| claim.object.kind == "column").peekable();
+        let is_used = |claim: &Claim| self.access.claims().iter().any(|own| own.object == claim.object);
+        self.access.adds_foreign_key && drops_key && columns.peek().is_some() && columns.all(is_used)
+    }
+
+    /// Keys, triggers and constraints that `earlier` has yet to remove would act on these rows.
+    fn writes_rows_of(&self, earlier: &Self) -> bool {
+        let acts_on = |written: &Object, Claim { object, .. }: &Claim| match written.kind.as_str() {
+            _ if object.owner() != written.owner() => false,
+            "rows" => true,
+            "data" => object.table.is_none() || object.kind == "trigger" || object.name == written.name,
+            _ => false,
+        };
+        self.written().any(|written| earlier.access.claims().iter().any(|claim| acts_on(written, claim)))
+    }
+
+    /// Before its own late steps, it only allows NULL in columns that `earlier` does not change.
+    fn only_loosens_for(&self, earlier: &Self) -> bool {
+        let edits = &self.access.edits;
+        let is_in_the_way = |object: &Object| {
+            let is_edited =
+                |edit: &ColumnEdit| object.overlaps(&Object::part("column", &edit.table, &edit.column));
+            // The drop of a column first checks that no trigger uses it.
+            ["trigger", "function"].contains(&object.kind.as_str()) || edits.iter().any(is_edited)
+        };
+        !edits.is_empty()
+            && edits.iter().all(|edit| matches!(edit.kind, Edit::Dropped | Edit::AllowsNull))
+            && self.early.iter().all(|placed| placed.draft.index.is_none() && placed.draft.made().is_none())
+            && !earlier.access.changes_primary_key
+            && !earlier.written().any(is_in_the_way)
+            && earlier
+                .finishes()
+                .is_none_or(|finishes| !finishes.iter().any(|one| matches!(one, Finish::Fill { .. })))
+    }
+
+    /// True when it does not depend on this late step of `earlier`, and leaves it working.
+    fn suits(&self, finish: &Finish, earlier: &Self) -> bool {
+        let edits_only = |is_meant: &dyn Fn(&ColumnEdit) -> bool, allowed: &[Edit]| {
+            self.access.edits.iter().filter(|edit| is_meant(edit)).all(|edit| allowed.contains(&edit.kind))
+        };
+        let claims = |kind: &str, table: &str, name: &str| {
+            self.access.claims().iter().find(|claim| claim.object == Object::part(kind, table, name))
+        };
+        let writes =
+            |kind: &str, table: &str, name: &str| claims(kind, table, name).is_some_and(|claim| claim.writes);
+        // `LIKE` would copy the default or the nullability that the column has for now.
+        let copies = |table: &str| {
+            self.drafts.steps.iter().any(|draft| draft.creates.is_some())
+                && self.access.claims().iter().any(|claim| claim.object == Object::whole("table", table))
+        };
+        let is_used_by_earlier = |edit: &ColumnEdit| {
+            let column = Object::part("column", &edit.table, &edit.column);
+            earlier.access.claims().iter().any(|claim| claim.object.overlaps(&column))
+        };
+        const ATTRIBUTES: &[Edit] = &[Edit::Default, Edit::AllowsNull, Edit::ForbidsNull];
+
+        match finish {
+            Finish::NotNull { table, column } => {
+                let is_batch_key = |draft: &Draft| matches!(&draft.step.forward, Action::Backfill(batches) if batches.key.contains(column));
+                edits_only(&|edit| edit.table == *table && edit.column == *column, &[Edit::Default])
+                    && !self.access.changes_primary_key
+                    && !self.drafts.steps.iter().any(is_batch_key)
+                    && !copies(table)
+            }
+            Finish::NoDefault { table, column, is_nullable } => {
+                let may_use_default = *is_nullable && (writes("rows", table, "") || writes("data", table, column));
+                let nullability = &[Edit::AllowsNull, Edit::ForbidsNull];
+                edits_only(&|edit| edit.table == *table && edit.column == *column, nullability)
+                    && !may_use_default
+                    && !copies(table)
+            }
+            Finish::Fill { table, columns } => {
+                let is_of_rows = |claim: &&Claim| ["rows", "data"].contains(&claim.object.kind.as_str());
+                let shares_values = |claim: &Claim| {
+                    let mut own = self.access.claims().iter().filter(is_of_rows);
+                    own.any(|own| own.conflicts_with(claim) && (own.writes || !self.late.is_empty()))
+                };
+                let of_source = &[Edit::Default, Edit::AllowsNull, Edit::ForbidsNull, Edit::Dropped];
+                edits_only(&|edit| edit.table == *table && columns.contains(&edit.column), ATTRIBUTES)
+                    && edits_only(&is_used_by_earlier, of_source)
+                    && !writes("rows", table, "")
+                    && !columns.iter().any(|column| writes("data", table, column))
+                    && !earlier.access.claims().iter().filter(is_of_rows).any(shares_values)
+            }
+            Finish::OldTableName => {
+                !self.access.edits.iter().any(|edit| edit.kind == Edit::Redefined && is_used_by_earlier(edit))
+            }
+            Finish::DropIndex => {
+                edits_only(&is_used_by_earlier, ATTRIBUTES)
+                    && !self.written().any(|own| earlier.written().any(|other| own.overlaps(other)))
+            }
+        }
+    }
+}
+
+fn waits_for_clients(draft: &Draft) -> bool {
+    draft.step.requires != ClientRequirement::Nothing
+}

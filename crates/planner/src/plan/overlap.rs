@@ -1,0 +1,163 @@
+//! Looks for a plan in which the old and the new release can run side by side, and says why where there is none.
+//!
+//! Steps are ordered by their dependencies. Where a statement still has to wait for the old release, the statements are rewritten
+//! into others with the same effect, and planned again.
+
+use super::access::{Access, Edit};
+use super::candidate::Candidate;
+use super::drafting::{self, Drafted};
+use super::operation::Operation;
+use super::schedule::{Schedule, Wait};
+use super::{Gap, Target, arrange};
+use crate::catalog::Catalog;
+use crate::draft::Effect;
+use crate::footprint::Created;
+use crate::rules::rewrite;
+use crate::script::Statement;
+use crate::wording::{GapCause, message};
+use lockstep_core::footprint::Claim;
+use std::ops::RangeInclusive;
+
+/// How often the statements are planned, at most.
+const ATTEMPTS_MAX: usize = 24;
+
+/// More statements keep their order: each one is compared with all others.
+pub(super) const STATEMENTS_MAX: usize = 2_000;
+
+/// The plan with the fewest gaps. `statements` have the same effect as the `written` ones. `None` if they are refused.
+pub(super) fn search(
+    target: Target,
+    written: &[Statement],
+    mut statements: Vec<Statement>,
+    catalog: &Catalog,
+) -> Option<Candidate> {
+    let mut best: Option<Candidate> = None;
+    let mut tried = Vec::new();
+    while tried.len() < ATTEMPTS_MAX && !tried.contains(&statements) {
+        let Some((candidate, rewritten)) = attempt(target, written, &statements, catalog) else { break };
+        if best.as_ref().is_none_or(|best| candidate.gaps.len() <= best.gaps.len()) {
+            best = Some(candidate);
+        }
+        tried.push(std::mem::replace(&mut statements, rewritten));
+    }
+    best
+}
+
+/// The plan of these statements, and the statements to try next.
+fn attempt(
+    target: Target,
+    written: &[Statement],
+    statements: &[Statement],
+    before: &Catalog,
+) -> Option<(Candidate, Vec<Statement>)> {
+    let (mut after, mut created, mut accesses) = (before.clone(), Created::default(), Vec::new());
+    let without_hashes = |catalog: &Catalog| {
+        let mut catalog = catalog.clone();
+        catalog.observed = None;
+        catalog
+    };
+    let mut previous = without_hashes(before);
+    let drafted = drafting::draft(target, statements, &mut after, |taken, drafts, now| {
+        created.note(before, now, drafts);
+        let access = Access::of(target.engine, taken, drafts, [&previous, now]);
+        accesses.extend(std::iter::repeat_n(access, taken.len()));
+        previous = without_hashes(now);
+    });
+    let drafted = drafted.ok()?;
+
+    let schedule = Schedule::of(Operation::all(&drafted, &accesses));
+    if !schedule.updates_functions_in_time() {
+        return None;
+    }
+    let (steps, gaps) = (schedule.steps(), gaps(&drafted, &schedule));
+    let rewritten = rewritten(target, statements, &schedule);
+    let candidate = Candidate::new(target, written, drafted, steps, before, after, created);
+    Some((Candidate { gaps, ..candidate }, rewritten))
+}
+
+/// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.
+fn rewritten(target: Target, statements: &[Statement], schedule: &Schedule<'_>) -> Vec<Statement> {
+    let mut rewrites: Vec<(RangeInclusive<usize>, Vec<Statement>)> = Vec::new();
+    for (needed, wait) in schedule.needed_too_late() {
+        let Some(Wait { blocker, blocked }) = wait else { continue };
+        if rewrites.iter().any(|(range, _)| blocker <= *range.end()) {
+            continue;
+        }
+        let rewrite = |last: usize| {
+            let (statements, operations) = (&statements[blocker..=last], &schedule.operations[blocker..=last]);
+            Some((blocker..=last, unblocked(target, statements, operations)?))
+        };
+        rewrites.extend(rewrite(needed).or_else(|| rewrite(blocked)));
+    }
+
+    let mut rewritten = statements.to_vec();
+    for (range, replacement) in rewrites.into_iter().rev() {
+        rewritten.splice(range, replacement);
+    }
+    rewritten
+}
+
+/// Statements with the same effect, in which the last of these need not wait for the first.
+fn unblocked(target: Target, statements: &[Statement], operations: &[Operation<'_>]) -> Option<Vec<Statement>> {
+    let [first, between @ .., last] = operations else { return None };
+    let passes = |moved: &Operation<'_>| !between.iter().any(|other| moved.meets(other));
+
+    // Next to each other, the drop of an object and its creation become one exchange.
+    let dropped = first.drafts.steps.iter().find_map(|draft| match &draft.effect {
+        Some(Effect::Drops(object)) if draft.index.is_none() => Some(object),
+        _ => None,
+    });
+    let is_exchange = dropped.is_some() && last.drafts.steps.iter().any(|draft| draft.made() == dropped);
+    let mut moved = statements.to_vec();
+    match is_exchange && !between.is_empty() {
+        true if passes(first) => moved[..=between.len()].rotate_left(1),
+        true if passes(last) => moved[1..].rotate_right(1),
+        _ => return rewrite::unblocked(target.engine, statements, passes(last)),
+    }
+    Some(moved)
+}
+
+/// One for each cause.
+fn gaps(drafted: &Drafted<'_>, schedule: &Schedule<'_>) -> Vec<Gap> {
+    let (mut gaps, mut blockers) = (Vec::new(), Vec::new());
+    for (at, wait) in schedule.needed_too_late() {
+        let (at, cause) = match wait {
+            None => (at, own_cause(&schedule.operations[at])),
+            Some(wait) if blockers.contains(&wait.blocker) => continue,
+            Some(wait) => (wait.blocked, cause(drafted, schedule, wait)),
+        };
+        blockers.push(wait.map_or(at, |wait| wait.blocker));
+        gaps.push(Gap::new(drafted[at].0.line.clone(), &cause));
+    }
+    gaps
+}
+
+fn own_cause(operation: &Operation<'_>) -> GapCause {
+    if let Some(edit) = operation.access.edits.iter().find(|edit| edit.kind == Edit::Redefined) {
+        return message!(GapCause TypesDiffer { column: format!("{}.{}", edit.table, edit.column) });
+    }
+    let needed = operation.late.iter().map(|placed| &placed.draft).find(|draft| arrange::is_needed(draft));
+    message!(GapCause NeedsLateStep { step: needed.map_or("", |draft| &draft.step.name) })
+}
+
+fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked }: Wait) -> GapCause {
+    let [earlier, later] = [blocker, blocked].map(|at| &schedule.operations[at]);
+    let [line, waiting] = [blocker, blocked].map(|at| &drafted[at].0.line);
+    if earlier.access.footprint.is_none() {
+        return message!(GapCause UnknownEffects { line, other: waiting });
+    }
+    if later.access.footprint.is_none() {
+        return message!(GapCause UnknownEffects { line: waiting, other: line });
+    }
+
+    let is_reused = |removed: &&Claim| {
+        let creates = |claim: &Claim| claim.writes && !claim.removes && claim.object == removed.object;
+        removed.removes && later.access.claims().iter().any(creates)
+    };
+    if let Some(reused) = earlier.access.claims().iter().find(is_reused) {
+        return message!(GapCause NameStillInUse { name: reused.object, line });
+    }
+    let steps = earlier.late.iter().map(|placed| &placed.draft);
+    let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
+    message!(GapCause DependsOnLateStep { step, line })
+}

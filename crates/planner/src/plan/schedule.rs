@@ -1,0 +1,142 @@
+//! Orders operations by their dependencies, so that as many steps as possible come before the first one that waits for clients.
+//!
+//! A *round* is the early steps of some operations, then their late steps. Each operation goes into the first round that is safe.
+//! Both releases can run if only the first round has steps that the new release needs.
+
+use super::arrange::{self, Placed};
+use super::operation::Operation;
+use crate::draft::Draft;
+use lockstep_core::step::Phase;
+
+/// Why an operation is not in the first round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Wait {
+    /// The operation whose late steps come first.
+    pub(super) blocker: usize,
+    /// The operation that cannot overtake them: the waiting one, or one that it depends on.
+    pub(super) blocked: usize,
+}
+
+/// The round of each operation.
+pub(super) struct Schedule<'a> {
+    pub(super) operations: Vec<Operation<'a>>,
+    rounds: Vec<usize>,
+    waits: Vec<Option<Wait>>,
+}
+
+impl<'a> Schedule<'a> {
+    pub(super) fn of(operations: Vec<Operation<'a>>) -> Self {
+        let mut schedule = Self { operations, rounds: Vec::new(), waits: Vec::new() };
+        loop {
+            schedule.assign_rounds();
+            let mut blockers = schedule.needed_too_late().filter_map(|(_, wait)| Some(wait?.blocker));
+            let Some(blocker) = blockers.find(|blocker| schedule.operations[*blocker].can_be_early()) else {
+                drop(blockers);
+                return schedule;
+            };
+            drop(blockers);
+            let Operation { early, late, .. } = &mut schedule.operations[blocker];
+            early.append(late);
+        }
+    }
+
+    fn assign_rounds(&mut self) {
+        (self.rounds, self.waits) = (Vec::new(), Vec::new());
+        for (at, operation) in self.operations.iter().enumerate() {
+            let (mut round, mut wait) = (0, None);
+            for (before, earlier) in self.operations[..at].iter().enumerate().filter(|_| operation.has_steps()) {
+                let (its_round, its_wait) = (self.rounds[before], self.waits[before]);
+                // Late steps keep their order, so an operation with some follows even one that it can overtake.
+                let is_bound = !earlier.early.is_empty() || !operation.late.is_empty();
+                let earliest = if !operation.can_overtake(earlier) {
+                    wait = wait.or(its_wait).or(Some(Wait { blocker: before, blocked: at }));
+                    its_round + 1
+                } else if its_round > 0 && is_bound && operation.meets(earlier) {
+                    wait = wait.or(its_wait);
+                    its_round
+                } else {
+                    0
+                };
+                round = round.max(earliest);
+            }
+            self.rounds.push(round);
+            self.waits.push(wait);
+        }
+    }
+
+    /// The operations with a step that the new release needs, and that runs after the old release has left. Without a [`Wait`], that
+    /// step is one of their own late steps.
+    pub(super) fn needed_too_late(&self) -> impl Iterator<Item = (usize, Option<Wait>)> {
+        let is_needed = |placed: &Placed| arrange::is_needed(&placed.draft);
+        self.operations.iter().enumerate().filter_map(move |(at, operation)| {
+            if operation.late.iter().any(is_needed) {
+                return Some((at, None));
+            }
+            self.waits[at].filter(|_| operation.early.iter().any(is_needed)).map(|wait| (at, Some(wait)))
+        })
+    }
+
+    /// False when a function would be replaced only after a name that it uses is gone.
+    pub(super) fn updates_functions_in_time(&self) -> bool {
+        let outdating = self.operations.iter().enumerate().filter(|(_, one)| !one.drafts.outdates.is_empty());
+        outdating.into_iter().all(|(before, earlier)| {
+            let mut later = self.operations.iter().zip(&self.rounds).skip(before + 1);
+            let update = later.find(|(operation, _)| operation.updates_function_of(earlier));
+            update.is_none_or(|(operation, round)| *round == self.rounds[before] && operation.late.is_empty())
+        })
+    }
+
+    /// All steps, in order.
+    pub(super) fn steps(&self) -> Vec<Draft> {
+        let (mut steps, mut housekeeping) = (Vec::new(), Vec::new());
+        for round in 0..=self.rounds.iter().copied().max().unwrap_or_default() {
+            let members = Vec::from_iter((0..self.operations.len()).filter(|at| self.rounds[*at] == round));
+            steps.extend(self.early_steps(&members));
+
+            let mut late = Vec::new();
+            for at in members {
+                let own = &self.operations[at].late;
+                let postponed = own.iter().rev().take_while(|placed| placed.draft.step.is_housekeeping).count();
+                let (now, last) = own.split_at(own.len() - if self.has_dependents(at) { 0 } else { postponed });
+                late.extend_from_slice(now);
+                housekeeping.extend_from_slice(last);
+            }
+            steps.extend(arrange::by_phase(late));
+        }
+        steps.extend(arrange::by_phase(housekeeping));
+        arrange::complete(steps)
+    }
+
+    /// By phase, except that an operation begins only when the early steps that it depends on have run.
+    fn early_steps(&self, members: &[usize]) -> Vec<Draft> {
+        let (mut steps, mut segment) = (Vec::new(), Vec::new());
+        let mut busy: Vec<&Operation<'_>> = Vec::new();
+        for operation in members.iter().map(|at| &self.operations[*at]).filter(|one| !one.early.is_empty()) {
+            let depends_on = |earlier: &&Operation<'_>| {
+                arrange::meet(earlier.drafts, operation.drafts)
+                    || operation.updates_function_of(earlier)
+                    || (operation.meets(earlier) && !operation.drafts.is_apart_from(earlier.drafts))
+            };
+            if busy.iter().any(depends_on) {
+                steps.extend(arrange::by_phase(std::mem::take(&mut segment)));
+                busy.clear();
+            }
+            if operation.early.iter().any(|placed| placed.reached != Phase::Expand) {
+                busy.push(operation);
+            }
+            segment.extend_from_slice(&operation.early);
+        }
+        steps.extend(arrange::by_phase(segment));
+        steps
+    }
+
+    /// True when a later operation may need its housekeeping done.
+    fn has_dependents(&self, at: usize) -> bool {
+        let own = &self.operations[at];
+        let mut later = self.operations.iter().zip(&self.rounds).skip(at + 1).filter(|(one, _)| one.has_steps());
+        later.any(|(other, round)| {
+            let follows = *round > self.rounds[at] || !other.late.is_empty();
+            follows && !other.drafts.is_apart_from(own.drafts) && (other.meets(own) || !other.can_overtake(own))
+        })
+    }
+}

@@ -1,0 +1,141 @@
+//! Statements with the same effect as those that were written. The rehearsal compares the two.
+
+mod net_effect;
+mod renames;
+
+use crate::catalog::Catalog;
+use crate::rules::outline::KeyOutline;
+use crate::rules::postgres::column::alter_type;
+use crate::rules::postgres::syntax::{self, lex};
+use crate::rules::postgres::table::alter_table;
+use crate::rules::postgres::table_name::Name;
+use crate::script::{Directive, Statement};
+use crate::tokens::Reader;
+use lockstep_core::Engine;
+use lockstep_sql::postgres::{self as sql, AlterTable, ConstraintRule, ObjectKind, TableAction, quote_if_needed};
+
+/// See [`crate::rules::rewrite::simplified`].
+pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+    let mut simplified = Vec::new();
+    for statement in statements {
+        simplified.extend(key_drops(statement, statements, catalog));
+        simplified.extend(split(statement).unwrap_or_else(|| vec![statement.clone()]));
+    }
+    net_effect::of(simplified)
+}
+
+/// See [`crate::rules::rewrite::unblocked`].
+pub(crate) fn unblocked(statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
+    with_name_freed(statements)
+        .or_else(|| renames::table_first(statements))
+        .or_else(|| renames::column_first(statements))
+        .or_else(|| renames::before_column_rename(statements).filter(|_| passes_others))
+}
+
+/// Another text in the place of a statement.
+fn replaced(statement: &Statement, text: &str) -> Option<Statement> {
+    let Statement { sql, kind, .. } = syntax::statement(text).filter(|new| new.parsed().is_some())?;
+    Some(Statement { sql, kind, ..statement.clone() })
+}
+
+/// An ALTER TABLE that is planned by the rules.
+fn alter_table(statement: &Statement) -> Option<&AlterTable> {
+    match statement.parsed()? {
+        sql::Statement::AlterTable(alter) if !statement.says(&Directive::Opaque) => Some(alter),
+        _ => None,
+    }
+}
+
+/// The table and the action of an ALTER TABLE that has one action and no directive.
+fn single_action(statement: &Statement) -> Option<(Name, &TableAction)> {
+    let alter = alter_table(statement).filter(|alter| statement.directives.is_empty() && !alter.is_only)?;
+    let [action] = &alter.actions[..] else { return None };
+    Some((Name::of(&alter.table), action))
+}
+
+/// The index that a DROP INDEX without a directive drops alone.
+fn dropped_index(statement: &Statement) -> Option<(Name, bool)> {
+    let sql::Statement::DropObjects(drop) = statement.parsed()? else { return None };
+    let [index] = &drop.objects[..] else { return None };
+    let is_plain = drop.kind == ObjectKind::Index && !drop.cascade && statement.directives.is_empty();
+    is_plain.then(|| (Name::of(&index.name), drop.if_exists))
+}
+
+/// A statement for each action, in the order in which the server takes them. `None` if they belong together.
+fn split(statement: &Statement) -> Option<Vec<Statement>> {
+    let alter = alter_table(statement).filter(|alter| alter.actions.len() > 1)?;
+    let tokens = lex(&alter.actions_sql);
+    let texts = Reader::new(&tokens).items();
+    let is_about_one_action = |directive: &Directive| matches!(directive, Directive::Backfill { .. });
+    if texts.len() != alter.actions.len()
+        || !statement.directives.iter().all(is_about_one_action)
+        || alter.actions.iter().any(|action| alter_type::takes_along(action, &alter.actions))
+    {
+        return None;
+    }
+
+    let if_exists = if alter.if_exists { "IF EXISTS " } else { "" };
+    let only = if alter.is_only { "ONLY " } else { "" };
+    let mut parts = Vec::from_iter(alter.actions.iter().zip(texts));
+    parts.sort_by_key(|(action, _)| alter_table::Pass::of(action, &alter.actions));
+    let part = |text: Reader<'_>| {
+        replaced(statement, &format!("ALTER TABLE {if_exists}{only}{} {}", alter.table, text.text()))
+    };
+    parts.into_iter().map(|(_, text)| part(text)).collect()
+}
+
+/// For a DROP TABLE of an upgrade: drops the foreign keys that would make the new release's deletes fail, since that release does not
+/// know the table. A table that a statement alters may have other keys by then, and keeps them.
+fn key_drops(statement: &Statement, all: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+    let Some(sql::Statement::DropObjects(drop)) = statement.parsed() else { return Vec::new() };
+    if drop.kind != ObjectKind::Table || statement.line.file.is_none() || !statement.directives.is_empty() {
+        return Vec::new();
+    }
+    let dropped = Vec::from_iter(drop.objects.iter().map(|table| Name::of(&table.name)));
+    let is_altered =
+        |table: &Name| all.iter().filter_map(alter_table).any(|alter| Name::of(&alter.table) == *table);
+
+    let mut drops = Vec::new();
+    for table in dropped.iter().filter(|table| !is_altered(table)) {
+        let known = catalog.schema.tables.get(&table.key()).filter(|known| !known.is_partition());
+        for (name, constraint) in known.into_iter().flat_map(|known| &known.constraints) {
+            let key = KeyOutline::of(Engine::Postgres, constraint);
+            if key.is_some_and(|key| !key.follows_deletes && dropped.iter().all(|one| one.key() != key.parent)) {
+                let name = quote_if_needed(name);
+                let text = format!("ALTER TABLE IF EXISTS {} DROP CONSTRAINT IF EXISTS {name}", table.sql());
+                drops.extend(replaced(statement, &text));
+            }
+        }
+    }
+    drops
+}
+
+/// When the last statement takes the name of an index or a key that the first one drops: the old one is renamed, and stays in force.
+fn with_name_freed(statements: &[Statement]) -> Option<Vec<Statement>> {
+    let [first, rest @ ..] = statements else { return None };
+    let taken = match rest.last()?.parsed()? {
+        sql::Statement::CreateIndex(create) => create.name.as_ref()?,
+        sql::Statement::AlterTable(AlterTable { actions, .. }) => match &actions[..] {
+            [TableAction::AddConstraint(sql::Constraint { name, rule: ConstraintRule::Key(key), .. })]
+                if !key.is_primary =>
+            {
+                name.as_ref()?
+            }
+            _ => return None,
+        },
+        _ => return None,
+    };
+
+    let texts = if let Some((index, _)) = dropped_index(first).filter(|(index, _)| index.name == *taken) {
+        let aside = index.beside(&index.own("old", ""));
+        [index.rename_index(&aside.name), format!("DROP INDEX {}", aside.sql())]
+    } else {
+        let (table, TableAction::DropConstraint { name, cascade: false, .. }) = single_action(first)? else {
+            return None;
+        };
+        let aside = Some(table.own("old", name)).filter(|_| name == taken)?;
+        [table.rename_constraint(name, &aside), table.drop_constraint(&aside)]
+    };
+    let freed: Option<Vec<Statement>> = texts.iter().map(|text| replaced(first, text)).collect();
+    Some([&freed?, rest].concat())
+}

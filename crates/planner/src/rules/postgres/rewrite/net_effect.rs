@@ -1,0 +1,123 @@
+//! Leaves out what a later statement takes back, unless a statement in between may depend on it.
+
+use super::{alter_table, dropped_index, single_action};
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
+use crate::script::{Directive, Statement};
+use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
+
+/// What a statement does that a later one can take back.
+#[derive(Clone, Copy)]
+enum Passing<'a> {
+    NoDefault(&'a str),
+    Nullable(&'a str),
+    NotNull(&'a str),
+    Constraint(&'a str),
+    Index(&'a str),
+}
+
+/// The statements that are left.
+pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
+    let mut is_kept = vec![true; statements.len()];
+    for (at, statement) in statements.iter().enumerate() {
+        let Some((table, passing)) = Passing::of(statement).filter(|_| is_kept[at]) else { continue };
+        let mut later = statements.iter().enumerate().skip(at + 1).filter(|(other, _)| is_kept[*other]);
+        let found =
+            later.find(|(_, later)| passing.is_ended_by(&table, later) || passing.may_matter_to(&table, later));
+        let Some((end, ending)) = found.filter(|(_, later)| passing.is_ended_by(&table, later)) else { continue };
+        match passing {
+            // Within one file, a constraint that comes and goes is there to check the rows.
+            Passing::Constraint(_) | Passing::Index(_) if ending.line.file == statement.line.file => {}
+            Passing::Constraint(_) | Passing::Index(_) => (is_kept[at], is_kept[end]) = (false, false),
+            _ => is_kept[at] = false,
+        }
+    }
+    statements.into_iter().zip(is_kept).filter_map(|(statement, is_kept)| is_kept.then_some(statement)).collect()
+}
+
+impl<'a> Passing<'a> {
+    /// With its table.
+    fn of(statement: &'a Statement) -> Option<(Name, Self)> {
+        if let sql::Statement::CreateIndex(create) = statement.parsed()? {
+            let name =
+                create.name.as_ref().filter(|_| !create.if_not_exists && statement.directives.is_empty())?;
+            return Some((Name::of(&create.table), Self::Index(name)));
+        }
+        let (table, action) = single_action(statement)?;
+        let passing = match action {
+            TableAction::AlterColumn { column, change: ColumnChange::DropDefault } => Self::NoDefault(column),
+            TableAction::AlterColumn { column, change: ColumnChange::DropNotNull } => Self::Nullable(column),
+            TableAction::AlterColumn { column, change: ColumnChange::SetNotNull } => Self::NotNull(column),
+            TableAction::AddConstraint(added) if is_plain(&added.rule) => Self::Constraint(added.name.as_ref()?),
+            _ => return None,
+        };
+        Some((table, passing))
+    }
+
+    fn is_ended_by(self, table: &Name, later: &Statement) -> bool {
+        if let Self::Index(name) = self {
+            return dropped_index(later).is_some_and(|(index, _)| index == table.beside(name));
+        }
+        let Some((_, action)) = single_action(later).filter(|(other, _)| other == table) else { return false };
+        match (self, action) {
+            (Self::NoDefault(own), TableAction::AlterColumn { column, change: ColumnChange::SetDefault(_) })
+            | (Self::Nullable(own), TableAction::AlterColumn { column, change: ColumnChange::SetNotNull })
+            | (Self::NotNull(own), TableAction::AlterColumn { column, change: ColumnChange::DropNotNull })
+            | (Self::NoDefault(own) | Self::NotNull(own), TableAction::DropColumn { column, .. }) => own == column,
+            (Self::Constraint(own), TableAction::DropConstraint { name, cascade: false, .. }) => own == name,
+            _ => false,
+        }
+    }
+
+    fn may_matter_to(self, table: &Name, later: &Statement) -> bool {
+        let tokens = lex(&later.sql);
+        let names = |name: &str| tokens.iter().any(|token| token.names(name));
+        if later.says(&Directive::Opaque)
+            || matches!(self, Self::Constraint(name) | Self::Index(name) if names(name))
+        {
+            return true;
+        }
+        if let Some(alter) = alter_table(later).filter(|alter| Name::of(&alter.table) == *table) {
+            return alter.actions.iter().any(|action| self.may_matter_to_action(action));
+        }
+        match later.parsed() {
+            Some(sql::Statement::CreateIndex(_) | sql::Statement::Comment(_)) => false,
+            Some(sql::Statement::DropObjects(drop)) if drop.kind == ObjectKind::Index => false,
+            Some(
+                sql::Statement::CreateTable(_) | sql::Statement::AlterTable(_) | sql::Statement::CreateObject(_),
+            ) => names(&table.name),
+            _ => true,
+        }
+    }
+
+    fn may_matter_to_action(self, action: &TableAction) -> bool {
+        let is_object = matches!(self, Self::Constraint(_) | Self::Index(_));
+        match action {
+            TableAction::AlterColumn { column, change } => match change {
+                ColumnChange::SetType { .. } | ColumnChange::SetCollatedType { .. } => {
+                    matches!(self, Self::NoDefault(own) if own == column)
+                }
+                ColumnChange::AddIdentity(_) => true,
+                _ => false,
+            },
+            // A foreign key may point at the table itself.
+            TableAction::AddConstraint(added) => {
+                !is_plain(&added.rule) || (is_object && matches!(added.rule, ConstraintRule::ForeignKey(_)))
+            }
+            TableAction::AddColumn { column, .. } => is_object && !column.constraints.is_empty(),
+            TableAction::DropColumn { .. } => is_object,
+            TableAction::DropConstraint { .. } | TableAction::ValidateConstraint(_) => false,
+            _ => true,
+        }
+    }
+}
+
+/// True for a constraint that leaves its columns as they are.
+fn is_plain(rule: &ConstraintRule) -> bool {
+    matches!(
+        rule,
+        ConstraintRule::Check { .. }
+            | ConstraintRule::ForeignKey(_)
+            | ConstraintRule::Key(sql::Key { is_primary: false, .. })
+    )
+}
